@@ -181,7 +181,6 @@ async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> 
   try {
     return toQuorumState(await describeQuorum(kafka));
   } catch (error) {
-    // A `Refusal` is a failed request. Its `error` has the broker's error code and message.
     if (!(error instanceof Refusal)) throw error;
 
     const problem = NO_LEADER_MESSAGE_BY_ERROR_CODE.get(errorCodeOf(error));

@@ -203,6 +203,5 @@ export async function moveLeader(
   // Restores the order. Otherwise, a later election would make the broker the leader after all.
   await reassignReplicas(replicaNodes);
   const message = `broker ${brokerId} cannot lead ${partitionLabel}: ${failedResult.errorMessage} In sync: ${isrNodes.join(', ')}`;
-  // 'conflict': the cluster's current state does not allow the operation.
   throw new Refusal('conflict', message, { subject: partitionLabel, ...failedResult });
 }

@@ -74,7 +74,6 @@ export async function resetOffsets(
 
   const isShift = typeof target === 'object' && 'shiftBy' in target;
   const committedOffsets = await fetchGroupOffsets({ groupId, type: group?.type }, kafka);
-  // A group's progress has one entry for each partition that it reads, with its committed offset.
   const consumedPartitions =
     group === undefined || isShift ? committedOffsets : await fetchGroupProgress(group, kafka);
   const partitionsToReset =

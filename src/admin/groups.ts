@@ -79,7 +79,6 @@ export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> 
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
   const brokerIds = await kafka.listBrokerIds();
-  // A Refusal is the error of a failed operation. `refusals` has them by broker id.
   const { responses, refusals } = await requestFromEachBroker(brokerIds, (nodeId) =>
     listGroupsOnBroker(nodeId, kafka),
   );

@@ -20,8 +20,8 @@ export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, conte
   const { apiVersion, transactions, groups } = context;
 
   // Create the topic first, since partitions that this broker does not know get no transaction
-  // marker. Offsets that were committed through another broker would then stay pending.
-  // `groups.topic` is the offsets topic, which the look-up of a coordinator creates.
+  // marker. Offsets that were committed through another broker would then stay pending. The look-up
+  // of a coordinator creates the topic.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's response may arrive before the topic is in this broker's metadata.
   if (!groups.topic.exists) {

@@ -29,7 +29,6 @@ async function findUnresolvableHosts(
     if (entityType === 'ip' && entityName !== null) hosts.add(entityName);
   }
 
-  // `addressOf` resolves a host name to an IP address.
   const isUnresolvable = (host: string): Promise<boolean> =>
     context.addressOf(host).then(
       () => false,

@@ -10,7 +10,6 @@ export const alterShareGroupOffsets: Handler<'alterShareGroupOffsets'> = async (
   request,
   context,
 ) => {
-  // `share` loads the group coordinator's part for share groups.
   const shareGroups = await context.groups.share();
   const response = await shareGroups.alterOffsets(request);
   if (response.errorCode === ErrorCode.NONE) return response;

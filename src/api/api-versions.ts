@@ -49,7 +49,6 @@ function checkRouting(
 
 /** With ZooKeeper, the features have their first epoch, or none. */
 function getFinalizedFeaturesEpoch({ olderRelease, image }: RequestContext): number {
-  // `olderRelease` is the earlier Kafka release that this broker imitates, if any.
   if (olderRelease?.hasZooKeeper !== true) return image.offset;
   return olderRelease.behaviourFlags.hasFeatures ? 0 : NO_EPOCH;
 }

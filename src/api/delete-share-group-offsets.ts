@@ -10,7 +10,6 @@ export const deleteShareGroupOffsets: Handler<'deleteShareGroupOffsets'> = async
   request,
   context,
 ) => {
-  // `share()` loads the part of the group coordinator that serves share groups.
   const shareGroups = await context.groups.share();
   const response = await shareGroups.deleteOffsets(request);
   if (response.errorCode === ErrorCode.NONE) return response;

@@ -10,7 +10,7 @@ import { describeNodes } from './describe-cluster.ts';
 export const describeControllers: Handler<'describeCluster'> = (request, context) =>
   describeNodes(request, context, 'CONTROLLER', () => ({
     controllerId: context.controller.leaderId,
-    // `controllers` returns the endpoints of all controllers. The response calls them brokers.
+    // The response calls the controllers brokers.
     brokers: context
       .controllers(context.connection)
       .map(({ nodeId: brokerId, host, port, rack }) => ({ brokerId, host, port, rack })),

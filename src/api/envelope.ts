@@ -12,7 +12,6 @@ export const envelope: Handler<'envelope'> = async (
   { requestData, requestPrincipal, clientHostAddress },
   { answerForwarded, connection, controller },
 ) => {
-  // `answerForwarded` handles the enclosed request, and returns the response or an error code.
   if (answerForwarded === undefined) {
     return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
   }

@@ -202,7 +202,6 @@ function buildFetchResponse(
 
   let throttleTimeMs = 0;
   if (quotaCharge !== undefined) {
-    // `preview` selects the results to send as `answer` does, without updating the session.
     const previewedResults = fetchSessions.preview(session, results);
     throttleTimeMs = quotaCharge.chargeFetchedBytes(
       measureResponseSize(previewedResults, apiVersion),
@@ -356,7 +355,6 @@ function endsInLaterSegment(
   context: RequestContext,
 ): boolean {
   const partition = context.partitions.find(topic, index);
-  // `failure` is the error code of a replica that is offline or deleted.
   if (partition?.unavailabilityError !== ErrorCode.NONE) return false;
 
   const { log } = partition;

@@ -150,7 +150,6 @@ function* describeRequestedTopics(
     return yield* mapStepwise(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
   }
 
-  // `olderRelease` is the earlier Kafka release that this broker imitates, if any.
   const { configs, olderRelease } = context;
   const shouldAutoCreate =
     existingTopics.size < keys.size &&

@@ -363,7 +363,6 @@ function appendBatch(
  * replicas.
  */
 function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
-  // `imitatedBrokers` stands for the brokers of the real cluster that the profile describes.
   const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(
     partition,
     image.brokers.size,

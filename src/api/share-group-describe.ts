@@ -6,7 +6,6 @@ import type { Handler } from './context.ts';
 import { withGroupAuthorizedOperations } from './shared/authorized-operations.ts';
 
 export const shareGroupDescribe: Handler<'shareGroupDescribe'> = async (request, context) => {
-  // `share()` returns the part of the group coordinator that handles share groups.
   const shareGroups = await context.groups.share();
   const groups = await shareGroups.describe(request.groupIds);
   return {

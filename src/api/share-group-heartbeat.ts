@@ -21,7 +21,6 @@ export const shareGroupHeartbeat: Handler<'shareGroupHeartbeat'> = (request, con
     return { ...respondWithError(ErrorCode.INVALID_REQUEST), errorMessage: problem };
   }
 
-  // `share()` loads the coordinator's code for share groups on first use.
   return context.groups
     .share()
     .then((groups) => groups.heartbeat(request, toGroupClientInfo(context)));

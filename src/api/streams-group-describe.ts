@@ -10,7 +10,6 @@ import { ALL_GROUP_OPERATIONS } from './shared/authorized-operations.ts';
 const TOPOLOGY_DESCRIPTION_NOT_STORED = 1;
 
 export const streamsGroupDescribe: Handler<'streamsGroupDescribe'> = async (request, context) => {
-  // `streams()` loads the coordinator's code for streams groups on first use.
   const streamsGroups = await context.groups.streams();
   const describedGroups = await streamsGroups.describe(request.groupIds);
 

@@ -16,8 +16,7 @@ type FeatureUpdateResult = NonNullable<Response<'updateFeatures'>['results']>[nu
 const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
-  // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
-  // It has feature levels if it knows features other than metadata.version (KIP-1022).
+  // A release has feature levels if it knows features other than metadata.version (KIP-1022).
   const release = context.olderRelease?.behaviourFlags.hasFeatureLevels
     ? context.olderRelease
     : undefined;

@@ -91,7 +91,6 @@ export interface RunningBroker extends ObservedBroker {
 const UNBOUND_LISTENER: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
 
 export async function composeBroker(options: ComposeBrokerOptions): Promise<RunningBroker> {
-  // `olderRelease` is the Kafka release to imitate. `worstCase` delays steps to expose races.
   const { settings, world, loggers, olderRelease, worstCase, eventLoopMeter } = options;
   checkRoles(settings);
   checkCompactionSettings(settings);

@@ -59,7 +59,6 @@ export class Loggers implements LoggerLevels {
     const sink = this.#sink;
     const ranks = this.#rankByComponent;
 
-    // `Facts` are the structured fields of a log line.
     return {
       error: (message: string, fields?: Facts) => {
         if (ranks[name] >= ERROR_RANK) sink.error(escapeControlCharacters(message), fields);

@@ -84,7 +84,6 @@ export class EventLoopStallMonitor {
       return;
     }
 
-    // `Facts` are the structured fields of a log line.
     const logFields: Facts = {
       ...this.#describeLikelyCause(cpuTimeMs, nowMs),
       ...(this.#suppressedCount > 0 && { unreported: this.#suppressedCount }),

@@ -33,7 +33,6 @@ export function createNodeServices(
     controller,
     authorizer,
     quotas: createClientQuotas(controller, settings),
-    // `olderRelease` is the earlier Kafka release that this node imitates, if any.
     supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
     finalizedFeatures: () => {
       const storedFeatures = listSupportedFinalizedFeatures(image, controller.kraftVersion);

@@ -61,7 +61,6 @@ export async function createRequestDispatchFactories(
   options: StorageOptions,
   dependencies: RequestLayerDependencies,
 ): Promise<DispatchFactories> {
-  // `worstCase` is set in the mode that adds delays, to expose races in clients.
   const { settings, world, loggers, olderRelease, worstCase } = options;
   const { services, interception, eventLoopMeter, hasPeers } = dependencies;
   const aclModule = services.authorizer && (await import('../api/access/table.ts'));

@@ -28,7 +28,6 @@ export function checkRoles(settings: BrokerConfigs): void {
   }
 
   const nodeId = settings.int('node.id');
-  // `explicit()` has the settings that were set, without Kafka's defaults.
   if (settings.explicit().has('broker.id') && settings.int('broker.id') !== nodeId) {
     throw new SettingsError(
       `\`node.id\` and \`broker.id\` must be set to the same value: they are ${nodeId} and ${settings.int('broker.id')}; leave broker.id out`,

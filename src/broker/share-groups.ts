@@ -59,7 +59,6 @@ export class LazyShareServices {
 
     const coordinator = new ShareCoordinatorClass({ ...options, image: controller.image });
     if (this.#stopController.signal.aborted) coordinator.stop();
-    // `coordinator.topic` loads and unloads the state of partitions as their leadership changes.
     partitions.addLeadershipListener(SHARE_STATE_TOPIC, coordinator.topic);
 
     controller.onChange((changes) => {

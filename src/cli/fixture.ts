@@ -29,7 +29,6 @@ export async function runFixtureCommand([
   onStdinEnd(() => stopController.abort());
 
   try {
-    // `NeedsBlumfeld` is the error for a feature that the external Kafka lacks.
     if (command !== 'start') throw new NeedsBlumfeld('a cluster');
     const parsedArgs = parseArguments(
       command,

@@ -264,7 +264,6 @@ function openStdinInput(
     return [splitByDelimiter(chunks, delimiter)];
   }
 
-  // 'text' converts line ends, 'json' skips blank lines, and 'json text' does both.
   const jsonKind = values.text ? 'json text' : 'json';
   const lineSplitter = new TextLineSplitter(delimiter, isJson ? jsonKind : 'text');
   return [lineSplitter.readStream(process.stdin), lineSplitter];

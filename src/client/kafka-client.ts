@@ -201,7 +201,6 @@ export class KafkaClient implements Kafka {
     } catch (error) {
       const clientError = toClientError(error);
       if (isSent || !(clientError instanceof Refusal)) throw clientError;
-      // NotSent tells the caller that the broker has certainly not received the request.
       throw new NotSent(clientError.kind, clientError.message, clientError.error);
     }
   }
@@ -537,7 +536,6 @@ export class KafkaClient implements Kafka {
       return response;
     } catch (error) {
       if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
-        // The kind `conflict` means that the request is valid, but this cluster cannot serve it.
         throw new Refusal(
           'conflict',
           `This release of Kafka does not support ${APIS[name].name} requests`,

@@ -63,7 +63,6 @@ export class Partitioner {
     }
 
     if (this.#remainingStickyBytes <= 0) {
-      // `below(n)` returns a random integer from 0 to n - 1.
       const index = this.#random.below(availablePartitions.length);
       this.#stickyPartition = availablePartitions[index] as number;
       this.#remainingStickyBytes = batchBytes;

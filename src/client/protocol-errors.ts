@@ -8,10 +8,6 @@ import {
 } from '../wire/refusal.ts';
 
 interface ErrorExplanation {
-  /**
-   * The category of the Refusal, an error for users. `invalid`: the request is wrong. `missing`:
-   * it names something unknown. `conflict`: the cluster's current state does not allow it.
-   */
   readonly kind: RefusalKind;
   /** The reason, used if the response has no error message. */
   readonly defaultReason: string;

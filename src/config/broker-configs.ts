@@ -32,7 +32,6 @@ export function validateDynamicBrokerConfigs(
   isBeforeKafka4 = false,
 ): string | null {
   const names = [...configs.keys()];
-  // A ConfigFact is Kafka's definition of a config; `update` is its dynamic update mode.
   const readOnlyNames = names.filter(
     (name) => BROKER_CONFIGS_BY_NAME.get(name)?.update === 'read-only',
   );

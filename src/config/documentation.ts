@@ -11,7 +11,6 @@ export function describeConfigEffect({
   does: effectText,
   broker: brokerConfigName,
 }: ConfigFact): string | undefined {
-  // A ConfigFact is a config's definition; `does` describes its effect in Blumfeld.
   if (effectText !== undefined) return effectText;
   if (typeof brokerConfigName !== 'string') return undefined;
   return BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does;

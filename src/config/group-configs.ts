@@ -107,7 +107,6 @@ function resolveGroupConfigValue(
   overrides: ReadonlyMap<string, string>,
   layers: ConfigLayers,
 ): string | null {
-  // `definition.broker` names the broker config that provides the default.
   const configuredValue =
     overrides.get(definition.name) ??
     (typeof definition.broker === 'string' ? getBrokerValue(definition.broker, layers) : undefined);

@@ -35,7 +35,6 @@ export function deduplicateListConfig(
   { name, valid: validValues }: ConfigFact,
   values: readonly string[],
 ): readonly string[] {
-  // A `ConfigFact` is Kafka's definition of a config; `valid` describes its values as text.
   const isReplicaList = validValues?.startsWith(REPLICA_LIST_FORMAT) === true;
   if (isReplicaList || CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)) return values;
   return [...new Set(values)];

@@ -26,7 +26,6 @@ export function createListenerConfigReader(
   mechanism?: string,
 ): ListenerConfigReader {
   const mechanismPrefix = mechanism === undefined ? '' : `${mechanism.toLowerCase()}.`;
-  // `explicit()` returns the configs that are set, without Kafka's defaults.
   return new PrefixedListenerConfigs(
     brokerConfigs.explicit(),
     `listener.name.${listenerName.toLowerCase()}.${mechanismPrefix}`,

@@ -14,10 +14,8 @@ export const LEGACY_MIN_SEGMENT_BYTES = 14;
 
 /** Lowers the minimum of `segment.bytes` and `log.segment.bytes`. Other configs are unchanged. */
 export function withLegacyMinSegmentBytes(definition: ConfigFact): ConfigFact {
-  // A `ConfigFact` is the generated definition of one of Kafka's configs.
   const { name } = definition;
   if (name !== SEGMENT_BYTES_CONFIG && name !== `log.${SEGMENT_BYTES_CONFIG}`) return definition;
-  // `valid` is the range of valid values, as Kafka's documentation writes it.
   return { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` };
 }
 

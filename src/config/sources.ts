@@ -36,7 +36,6 @@ export interface ConfigLayers {
   /** The static configs, with which the broker was started. */
   readonly properties: ReadonlyMap<string, string>;
   readonly isBeforeKafka4?: boolean | undefined;
-  // True if the imitated release accepts a `segment.bytes` below 1 MiB.
   readonly allowsSmallSegments?: boolean | undefined;
 }
 

@@ -42,7 +42,6 @@ export function resolveEffectiveTopicConfigs(
   layers: ConfigLayers,
   names?: ReadonlySet<string>,
 ): readonly EffectiveConfig[] {
-  // `allowsSmallSegments`: the imitated older release accepts a `segment.bytes` below 1 MiB.
   const overrides = layers.allowsSmallSegments
     ? restoreLegacySegmentBytes(storedConfigs)
     : storedConfigs;

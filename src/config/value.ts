@@ -141,7 +141,6 @@ function findValueProblem(
     return findListConfigProblem(definition, value, allowedValues);
   }
 
-  // A `ConfigFact` is Kafka's definition of a config; `valid` describes its values as text.
   if (definition.valid === undefined) return null;
   if (typeof value === 'bigint' || typeof value === 'number') {
     return findNumberProblem(definition.name, definition.valid, value);

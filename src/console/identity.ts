@@ -3,8 +3,6 @@ import type { BrokerIdentity } from '../control/operations/broker.ts';
 import type { ExternalClusterIdentity } from '../control/console-operations.ts';
 import { usePolledResource, type PolledResource } from './polled-resource.ts';
 
-// `like`: what the broker imitates. `hasProfile`: `--like` names a file that describes a cluster.
-// `worstCase`: it adds the delays that a real cluster can have.
 export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | 'worstCase'> {
   readonly clusterId: string;
   readonly isCluster: boolean;

@@ -195,7 +195,6 @@ async function routeRequest(
   }
 
   rejectCrossSiteRequest(request);
-  // `isSecured`: reading needs the token, too.
   if (access.isSecured) requireToken(request, access);
 
   if (isRead && path === '/openapi.json') {

@@ -42,7 +42,6 @@ export interface BrokerResult {
 /** A broker in this process. `getLaboratory` returns undefined while the broker is not running. */
 export function createLocalControlledBroker(
   id: number,
-  // A `Laboratory` holds the test functions of one running broker, such as snapshots.
   getLaboratory: () => Promise<Laboratory> | undefined,
   getStartupBlocker?: () => string | undefined,
 ): ControlledBroker {

@@ -174,7 +174,6 @@ interface BrokerOperationDefinition<
   TBody extends TSchema,
   TResponse extends TSchema,
 > extends JsonOperationDefinition<TParameters, TBody, TResponse> {
-  /** The laboratory is the API through which tests inspect and control one broker. */
   run(
     laboratory: Laboratory,
     input: OperationInput<TParameters, TBody>,

@@ -88,7 +88,6 @@ export function createExternalKafkaControlHandler(
     runOperation: (operation, input) =>
       runOperation(operation, input).catch((error: unknown) => {
         if (!(error instanceof NeedsBlumfeld)) throw error;
-        // `need` names the feature that the other Kafka lacks, such as `faults`.
         throw new Failure(error.code, error.message, { need: error.need });
       }),
   };

@@ -35,21 +35,14 @@ export function createRemoteSnapshotNode(
 
   return {
     id: broker.id,
-    // `isReplaced`: the topics will be replaced while the requests of clients are held.
     hold: (isReplaced) => runStep('hold', { isReplaced }),
-    // Captures the groups, producers and schemas before the topics are replaced.
     former: () => runStep<PreResetClientState>('former'),
     listOpenTransactionWrites: async () =>
       (await runStep<{ readonly writes: readonly OpenTransactionWrite[] }>('open-writes')).writes,
-    // Lets clients continue with their previous producer ids and schema ids.
     resume: (previousState) => runStep('resume', previousState),
-    // Lets the held requests continue.
     release: () => runStep('release'),
-    // Copies partitions into the snapshot. `part`: those of `__transaction_state`, or the others.
     copy: (folders, part) => runStep('copy', { ...toSnapshotRequest(folders), part }),
-    // Completes the snapshot from the copies of all brokers.
     finish: (folders) => runStep('finish', toSnapshotRequest(folders)),
-    // Copies the snapshot's logs for the partitions that the node will host.
     receive: (folders) => runStep<DirectoryIdsByReplica>('receive', toSnapshotRequest(folders)),
     replaceTopics: (folders, logLocations, unusedPartitionNames) =>
       runStep('replace-topics', {
@@ -59,9 +52,7 @@ export function createRemoteSnapshotNode(
       }),
     raiseNewPartitionLeaderEpoch: async (epoch) =>
       (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
-    // Returns the configs, quotas, ACLs and users that the node had at startup.
     getStartupAdminState: () => runStep<StartupAdminState>('start-state'),
-    // Replaces all topics with those that the node was started with.
     empty: (startState, unusedPartitionNames) =>
       runStep('empty', { start: startState, unused: unusedPartitionNames }),
     truncate: async (target, validateOnly) => {
@@ -70,19 +61,15 @@ export function createRemoteSnapshotNode(
       return endOffset;
     },
     raiseLeaderEpoch: ({ topic, partition }) => runStep('raise-leader-epoch', { topic, partition }),
-    // Returns the end offsets of the node's partitions, below which `clear` deletes the records.
     ends: async (brokerIds) =>
       (await runStep<{ readonly ends: readonly PartitionEndOffset[] }>('ends', { brokerIds })).ends,
     clear: (endOffsets) => runStep('clear', { ends: endOffsets }),
     checkpointLogStartOffsets: () => runStep('checkpoint-log-start-offsets'),
-    // Removes faults and recorded requests, and resets the clock.
     undo: () => runStep('undo'),
-    // Returns the epoch in which the node is the active controller, or -1.
     getActiveControllerEpoch: async () =>
       (await runStep<{ readonly epoch: number }>('active-epoch')).epoch,
     metadataOffset: async () =>
       (await runStep<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
-    // Waits until the node has applied the metadata below this offset.
     settle: (metadataOffset) => runStep('settle', { metadataOffset }),
   };
 }

@@ -46,9 +46,7 @@ export function createControlApiInspectionSource(
     now: () => machineClock.now() + clockOffsetMs,
     monotonic: () => machineClock.monotonic(),
     after: (delayMs, run) => machineClock.after(delayMs, run),
-    // Runs at the end of the current turn of the event loop.
     endOfTurn: (run) => machineClock.endOfTurn(run),
-    // The clock for timeouts between nodes, which tests do not move.
     steady: machineClock.steady,
   };
 

@@ -129,7 +129,6 @@ export function withUnresponsiveBrokerTimeout(
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
 
-    // `steady` is the clock that tests do not move.
     const clock = kafka.clock.steady;
     const pendingResponse = probeState.quorumProbes.probe(nodeId, timeout, async () => {
       const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, {

@@ -102,7 +102,6 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
   });
   const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
 
-  // `topic` manages a coordinator's partitions as this broker gains and loses their leadership.
   partitions.addLeadershipListener(OFFSETS_TOPIC, groups.topic);
   partitions.addLeadershipListener(TRANSACTION_TOPIC, transactions.topic);
 

@@ -162,7 +162,6 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const incarnation = ++this.#incarnation;
 
     const { partition } = this.#options;
-    // The worst-case mode delays the load on purpose, to expose races in clients.
     const loadDelay = partition.worstCaseDelays?.delayCoordinatorLoad(partition.topic);
     if (loadDelay !== undefined) {
       void loadDelay.whenElapsed.then(() => {

@@ -117,7 +117,6 @@ interface PartitionWithLeader extends TopicPartition {
 
 /** A count without this partition would make a change look safer than it is. */
 function throwNotReported(partition: PartitionWithLeader, missingValue: string): never {
-  // 'conflict': the current state of the cluster does not allow the operation.
   throw new Refusal(
     'conflict',
     `the leader of ${toPartitionKey(partition)} does not report its ${missingValue}; check the broker and the ACLs`,
@@ -224,7 +223,6 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
   };
   const getConfigLayers = (configsByResource: ConfigsByResource, nodeId: number): ConfigLayers =>
     buildConfigLayers(configsByResource, nodeId, {
-      // The static configs that are explicitly set on this broker.
       explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS,
     });
   return { configs, getConfigLayers };

@@ -34,7 +34,6 @@ export async function createAutoSecurity(
   sources: readonly SettingsSource[],
   files: Files,
 ): Promise<AutoSecurity> {
-  // `BrokerSources` are a broker's start options; `sources` are its layers of settings.
   const explicitSettings = new Map([
     ['listeners', DEFAULT_LISTENERS],
     ...sources.flatMap(({ values }) => [...values]),
@@ -47,7 +46,6 @@ export async function createAutoSecurity(
     (address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '',
   );
 
-  // `publishedAddress` is where clients reach a container through its published port.
   const hosts = new Set([
     ...listLocalHosts(listenerHosts.some(isWildcardHost)),
     ...listenerHosts.filter((host) => !isWildcardHost(host)),
@@ -75,6 +73,5 @@ function getFirstDataDirectory(sources: readonly SettingsSource[]): string {
     sources.findLast(({ values }) => values.has('log.dir'));
   const text =
     effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
-  // `isOnePath`: commas belong to the path, and do not separate directories.
   return effectiveSource?.isOnePath === true ? text : (splitCommaList(text)[0] ?? '');
 }

@@ -176,7 +176,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   static async start(options: BrokerSources): Promise<BrokerNode> {
-    // `BrokerSources` are the resolved start options; their `sources` are layers of settings.
     const { imitation, brokersOfCluster } = options;
     const world = createWorld(options);
     const loggers = createLoggers(options, world.clock);
@@ -197,7 +196,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     try {
       const olderRelease = await loadOlderRelease(options);
 
-      // `worstCase` delays the broker's asynchronous steps, to expose race conditions in clients.
       const worstCaseModule = options.worstCase
         ? await import('./laboratory/worst-case.ts')
         : undefined;
@@ -277,7 +275,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
-      // `ownsProcess`: the broker is the main program, not embedded in another one.
       const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
 
       const assembleBroker: AssembleBroker = (extraSources = []) =>
@@ -441,7 +438,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   attachFaults(faults: Faults): () => void {
-    // `holdIn` applies the faults to a broker until the returned function is called.
     this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     return () => {
       this.#detachByFaults.get(faults)?.();

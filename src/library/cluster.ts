@@ -40,7 +40,6 @@ export class Cluster extends TestKafka {
   readonly #runningCluster: RunningCluster;
 
   private constructor(runningCluster: RunningCluster) {
-    // The target is what the inherited test methods operate on.
     super(runningCluster.target);
     this.#runningCluster = runningCluster;
     this.brokers = runningCluster.components.brokers;

@@ -22,7 +22,6 @@ export const isProfilePath = (like: string | undefined): like is string =>
 export async function withLoadedClusterProfile<
   Options extends Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry' | 'clock'>,
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
-  // `BrokerSources` are a broker's start options. Its own registry is the embedded one.
   if (!isProfilePath(options.like)) return options;
 
   // With a virtual clock, a new group would wait forever.

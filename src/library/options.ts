@@ -154,6 +154,7 @@ export interface BrokerSources
     'port' | 'settings' | 'topics' | 'control' | 'schemaRegistry' | 'schemas'
   > {
   readonly port?: number;
+  /** The layers of settings. */
   readonly sources: readonly SettingsSource[];
   /** @internal Settings that yield to a profile and to the worst case, unlike `sources`. */
   readonly baseSources?: readonly SettingsSource[];

@@ -33,7 +33,6 @@ import { bracketIpv6Host } from '../basics/host-and-port.ts';
  * Returns certificates and settings for the options `tls` and `users`; undefined if neither is set.
  */
 export async function loadAutoSecurity(
-  // The parsed options of a broker, with the sources of its settings.
   options: BrokerSources,
   sources: readonly SettingsSource[],
   files: Files,
@@ -64,15 +63,12 @@ export function createNetwork(
 
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
-    // In a container: the address for clients that connect through a published port.
     publishedAddress,
     ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
   });
 }
 
-/** A `World` is the broker's access to the machine: clock, files, network, randomness, threads. */
 export function createWorld(options: BrokerSources): Omit<World, 'network'> {
-  // `time` is the shared virtual clock, which only the nodes of an in-process cluster have.
   const { clock: clockOption, world = {}, time } = options;
   const clock = clockOption
     ? resolveClockOption(clockOption)
@@ -129,7 +125,6 @@ export function buildOptionOverrides(
     values.set('listeners', listeners.replace(/:-?\d+\s*(?=,|$)/, `:${port}`));
   }
 
-  // `isOnePath`: any commas in `log.dirs` belong to the name of a single directory.
   return { origin: 'options', values, isOnePath: directorySource?.isOnePath === true };
 }
 

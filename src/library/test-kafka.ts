@@ -176,7 +176,6 @@ export abstract class TestKafka {
    * `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    // `Met<C>` is the value with which a condition of type `C` resolves.
     return withRequestsBufferedWhileLoading(
       this.#target.listRunningBrokers(),
       condition,

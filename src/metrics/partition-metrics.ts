@@ -39,7 +39,6 @@ export function* writePartitionMetrics(
 
   for (const partition of partitions.listAll()) {
     yield;
-    // `failure` is the error code of a replica that is deleted or offline.
     const { topic, index, unavailabilityError, isLeader } = partition;
     if (unavailabilityError === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
 

@@ -130,7 +130,6 @@ async function inspectCluster(
   const kafka = connect([address]);
   try {
     if (!(await kafka.supportsApi('alterClientQuotas'))) {
-      // 'conflict' means that the cluster responds, but does not allow the operation.
       throw new Refusal(
         'conflict',
         `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`,

@@ -31,7 +31,6 @@ type DigestKind = 'names' | 'states';
 const UPDATE_INTERVAL_MS = 1000;
 const LISTING_TIMEOUT_MS = 30_000;
 const DIGEST_LENGTH = 8;
-// A note is stored in the cluster as a client quota, with its text in the client id.
 /** A client id has at most 32,767 bytes. */
 const DIGESTS_PER_NOTE = 500;
 const MAX_RETAINED_NAMES = DIGESTS_PER_NOTE;

@@ -113,7 +113,6 @@ export class ClusterLock {
 
   #assertHeldInNotes(notes: FixtureNotesByName): void {
     if (!notes.has(this.#clusterMarkerName)) {
-      // The kind `conflict` means that the cluster's current state does not allow the operation.
       throw new Refusal(
         'conflict',
         'BLUMFELD_KAFKA no longer leads to a cluster with the mark of fixtures; start the tests again',

@@ -111,8 +111,8 @@ export class OtherKafka {
     requirements: FixtureRequirements,
     requester: LockRequester,
   ): Promise<OtherKafka> {
-    // Notes are entries that fixtures store in the cluster, as quotas of unused client ids. They
-    // hold the marker of a test cluster, and a ticket for each fixture that has or awaits the lock.
+    // The notes hold the marker of a test cluster, and a ticket for each fixture that has or awaits
+    // the lock.
     const markerName = buildClusterMarkerName(clusterId);
     const initialNotes = await fetchFixtureNotes(kafka);
     if (!initialNotes.has(markerName)) await writeFixtureNote(markerName, { value: 1 }, kafka);

@@ -106,7 +106,6 @@ async function resolveDuplicates(
     const duplicateLog = otherDirectory.get(log.topic, log.partition);
     if (duplicateLog === undefined) continue;
 
-    // `setAside` closes a log and renames its folder to `-stray`.
     if (isAssignedToDirectory(log, directory, options)) {
       await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
     } else if (isAssignedToDirectory(log, otherDirectory, options)) {
@@ -146,12 +145,10 @@ async function completeMove(
   if (currentDirectory !== undefined && currentLog !== undefined) {
     futureLog.setHighWatermark(currentLog.highWatermark);
     futureLog.advanceLogStartOffset(Math.min(currentLog.logStartOffset, futureLog.highWatermark));
-    // `retire` closes the log and renames its folder to `-delete`, for later removal.
     await currentDirectory.retire(currentLog);
   }
 
   directory.promoteFutureLog(futureLog);
-  // `settle` gives the folder of the promoted log its final name, `<topic>-<partition>`.
   await directory.settle(futureLog);
 }
 

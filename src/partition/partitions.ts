@@ -86,7 +86,7 @@ export class Partitions {
   readonly deadlines: DeadlineQueue;
   readonly nodeId: number;
   readonly trafficHooks: TrafficMetricsHooks = {};
-  /** Set only with `--worst-case`, which delays steps as long as Kafka may, to expose races. */
+  /** Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   readonly #replicaDirectories: ReplicaDirectories;
   readonly #moves: ReplicaMoves;
@@ -301,7 +301,6 @@ export class Partitions {
     if (directory.failure !== undefined) return;
 
     // A future log in the partition's own directory is left from an earlier move, and has no use.
-    // `retire` closes a log and schedules its deletion.
     if (this.#replicaDirectories.get(partition) === directory) await directory.retire(futureLog);
     else this.#moves.begin(partition, directory, futureLog);
   }

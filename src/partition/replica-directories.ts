@@ -63,7 +63,6 @@ export class ReplicaDirectories {
    */
   chooseDirectory(topic: string, index: number, directoryId: string): LogDirectory | ErrorCode {
     for (const directory of this.directories) {
-      // `get` returns the partition's log, if it is in this directory.
       if (directory.failure === undefined && directory.get(topic, index) !== undefined) {
         return directory;
       }

@@ -142,7 +142,6 @@ export class ReplicaMoves {
 
     this.#end(move);
     if (partition.unavailabilityError === ErrorCode.NONE) this.#restoreAssignment(move);
-    // `retire` closes the log and renames its folder to `-delete`, for later removal.
     await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
   }
 
@@ -382,7 +381,6 @@ export class ReplicaMoves {
 
     // In the other order, a crash in between would leave the partition with two current logs.
     await runIgnoringDiskFailure(() => source.retire(replacedLog));
-    // `settle` gives the folder of the promoted log its final name, `<topic>-<partition>`.
     await destination.settle(futureLog);
 
     if (cleanedOffset !== undefined) await destination.setCleanedOffset(futureLog, cleanedOffset);

@@ -52,7 +52,6 @@ export async function readClusterProfile(
   { topicPattern, expectedProfile, groupIds = [], registry }: ProfileSelection,
 ): Promise<Profile> {
   if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION))) {
-    // 'conflict' means that the cluster responds, but does not allow the operation.
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
   }
 

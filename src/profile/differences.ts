@@ -53,7 +53,6 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     cluster,
     coversWholeCluster: file.topicPattern !== undefined,
     changes: [],
-    // `unknown` has a profile's gaps: the paths that could not be read or imitated, and why.
     notCompared: new Map(cluster.unknown),
     isInterrupted: false,
   };

@@ -1,6 +1,5 @@
 /**
  * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
- * A profile describes a real cluster to imitate. A shape is a JSON value's schema with its parser.
  */
 import { VALID_NAMES_BY_ACL_FIELD, type AclWithEnumNames } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
@@ -92,7 +91,6 @@ function createConfigsShape(
       validatedShape,
       (text) => toConfigDisplayValue(definition, text) ?? text,
     );
-    // `valid` is the text that describes the allowed values.
     return withDescription(`${definition.type} ${definition.valid ?? ''}`.trim(), normalizedShape);
   };
 

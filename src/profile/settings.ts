@@ -121,7 +121,6 @@ function mergeReleaseDefinitions(
   );
 
   const widenedDefinitions = currentDefinitions.map((definition) => {
-    // `least` is the minimum value in an older release. `valid` is a range in Kafka's notation.
     const minValue = olderConfigs.find(
       (olderConfig) => olderConfig.name === definition.name && olderConfig.least !== undefined,
     )?.least;
@@ -133,7 +132,6 @@ function mergeReleaseDefinitions(
   return [...removedDefinitions, ...widenedDefinitions];
 }
 
-/** A `ConfigFact` is the generated definition of one of Kafka's configs. */
 export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
 const indexByName = (definitions: readonly ConfigFact[]): ConfigDefinitionsByName =>

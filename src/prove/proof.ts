@@ -51,7 +51,6 @@ export interface EventOutcome extends Judgement {
   readonly struck: FaultHit | undefined;
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
-  /** A strike is one attempt to inject the event's fault into the running application. */
   readonly strikes: { readonly tried: number; readonly hit: number };
   /**
    * The input records that were never committed, by partition. Undefined if the application has

@@ -39,7 +39,6 @@ export function createInterNodeTls(
       return tlsOptions;
     },
     checksHost: (configs.optional('ssl.endpoint.identification.algorithm') ?? '').trim() !== '',
-    // Called when a handshake fails.
     failed: ({ remoteHost, remotePort }, reason) =>
       reportProblem(`${remoteHost}:${remotePort} cannot be used over TLS: ${reason}`),
   };

@@ -74,7 +74,6 @@ export function loadServerTlsOptions(
   files: Files,
   listenerName: string,
 ): ListenerTlsOptions {
-  // `TlsTerms` are the options of a TLS context; `identities` are its keys with their chains.
   const tlsOptions = loadTlsOptions(configs, files);
   if (tlsOptions.identities.length === 0) {
     const storeSource = findStoreSource('keystore', configs);

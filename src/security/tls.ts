@@ -88,7 +88,6 @@ export class ListenerTls {
    */
   findConfigProblem(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): string | undefined {
     const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
-    // `optional` returns the value of a config, or null if it has none.
     const hasKeys =
       configs.optional('ssl.keystore.location') !== null ||
       configs.optional('ssl.keystore.key') !== null;
@@ -103,7 +102,6 @@ export class ListenerTls {
     entries,
     trusted: trustedCertificates,
   }: ListenerTlsOptions): string | undefined {
-    // `entries` are those of the key store.
     const problem = findKeyStoreChangeProblem(
       this.#tlsOptions.entries,
       entries,
@@ -153,7 +151,6 @@ export function buildCertificateExpiryWarning(
   listenerName: string,
   nowMs: number,
 ): string | undefined {
-  // An identity is a private key with its certificates. There is one for each type of key.
   const expiryTimesMs = identities.map(({ certificates }) =>
     Date.parse(new X509Certificate(certificates).validTo),
   );

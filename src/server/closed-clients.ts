@@ -92,7 +92,6 @@ export class ClosedConnectionLogger {
     remoteHost: string,
     logFields: Facts & { readonly clientId: string },
   ): void {
-    // `Facts` are the structured fields of a log line.
     const requestLabel =
       header === undefined
         ? 'a request'

@@ -298,7 +298,6 @@ export class ClientConnection implements SaslSessionConnection {
         tls === undefined
           ? onData
           : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
-      // The buffer into which the socket reads next.
       target: () => (this.closed ? undefined : this.#activeReader.getReadBuffer()),
       drain: () => this.#handleDrain(),
       ended: () => this.#handleClientClose(true),
@@ -438,7 +437,6 @@ export class ClientConnection implements SaslSessionConnection {
     const isSilent =
       this.#inFlightRequests.length === 0 &&
       clock.monotonic() - this.lastActiveMs > SILENCE_THRESHOLD_MS;
-    // `whenQuiet` calls back once the peer has sent nothing for a moment.
     this.#shutdown = {
       bytesSinceShutdown: 0,
       onDrained,
@@ -850,7 +848,6 @@ export class ClientConnection implements SaslSessionConnection {
   }
 
   #reportFailure(error: unknown, header: ParsedRequestHeader | undefined): void {
-    // An UnreportedError is a failed Produce request with acks=0, which gets no response.
     if (error instanceof UnreportedError && header !== undefined) {
       return this.#reportErrorResponse(header, error.response, true);
     }

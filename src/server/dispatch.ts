@@ -71,7 +71,6 @@ export function createDispatch(
   return (header, connection, isDuringShutdown = false) => {
     const { servedApi, apiVersion } = header;
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
-      // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
       return respondToUnsupportedVersion(header, services.olderRelease);
     }
 

@@ -218,12 +218,10 @@ export class Listeners {
 
     const logFailure = createHandshakeFailureLogger(log, name);
     return {
-      // The current TLS options, such as the certificate. They are read for each new connection.
       get terms() {
         warnIfExpiring();
         return tls.terms;
       },
-      // Called when a handshake has failed.
       failed: (peer, reason) => {
         logFailure(peer, reason);
         const explanation =
@@ -236,7 +234,6 @@ export class Listeners {
           explanation,
         );
       },
-      // Called if the listener's own certificate is cryptographically weak.
       weak: (reason) =>
         log.warn(
           `The certificate of listener ${name} is signed with SHA-1, or has a short key (${reason}): some clients refuse it. It is served, as by Java, and this listener accepts such certificates of clients; renew it`,

@@ -126,7 +126,6 @@ export function encodeResponseFrame<N extends ApiName>(
   const size = writer.size - 4;
   const chunks = writer.chunks();
   (chunks[0] as Buffer).writeInt32BE(size, 0);
-  // `hasError`: the response contains an error code other than NONE.
   return writer.hasError ? attachFailedResponse(chunks, body) : chunks;
 }
 

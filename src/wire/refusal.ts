@@ -42,6 +42,7 @@ export interface ErrorFields {
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly kind: RefusalKind;
+  /** The broker's error code and message, if a request has failed. */
   readonly error: ProtocolError | undefined;
   readonly fields: ErrorFields | undefined;
 

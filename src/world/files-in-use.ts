@@ -24,7 +24,6 @@ export const removeUnlessInUse = (
   files: Files,
   path: string,
 ): Promise<StorageFailure | undefined> =>
-  // `removeLater` is the asynchronous form of `remove`.
   files.removeLater(path).then(() => undefined, rethrowUnlessInUse);
 
 /** Works like `removeUnlessInUse`, but synchronously and for a single file. */

@@ -45,24 +45,20 @@ export function adaptCustomFiles(files: GivenFiles): Files {
     list: (path) => wrapErrors('list', path, () => files.list(path)),
     readFile: (path) => wrapErrors('read', path, () => files.readFile(path)),
     writeFile: (path, content) => wrapErrors('write', path, () => files.writeFile(path, content)),
-    // `readers` says who may read the new file.
     replaceFile: (path, content, readers) =>
       wrapErrorsAsync('replace', path, () => files.replaceFile(path, content, readers)),
     makeDirectory: (path) =>
       wrapErrors('make directory', path, () => files.makeDirectory(path)) !== false,
     rename: (sourcePath, targetPath) =>
       wrapErrors('rename', sourcePath, () => files.rename(sourcePath, targetPath)),
-    // Returns a promise to wait for while reads or syncs prevent renaming the directory.
     busy: (directory) => files.busy?.(directory),
     hardLink: (sourcePath, targetPath) =>
       wrapErrors('link', sourcePath, () => files.hardLink?.(sourcePath, targetPath) ?? false),
     setModified: (path, modifiedMs) =>
       wrapErrors('set the time', path, () => files.setModified(path, modifiedMs)),
     remove: (path) => wrapErrors('remove', path, () => files.remove(path)),
-    // Methods whose names end in `Later` are the asynchronous variants.
     removeLater: (path) => wrapErrorsAsync('remove', path, () => files.removeLater(path)),
     syncDirectory: (path) => wrapErrorsAsync('sync', path, () => files.syncDirectory(path)),
-    // The total and usable bytes of the disk.
     space: (path) => wrapErrors('space', path, () => files.space(path)),
     lock: (path) => wrapErrorsAsync('lock', path, () => files.lock(path)),
   };
@@ -76,7 +72,6 @@ function adaptCustomFile(file: GivenFile): OpenFile {
     read: (target, position) => wrapErrors('read', path, () => file.read(target, position)),
     readLater: (target, position) =>
       wrapErrorsAsync('read', path, () => file.readLater(target, position)),
-    // This method checks the system's page cache for a range; the next one loads a range into it.
     isInMemory: (position, size) => wrapErrors('read', path, () => file.isInMemory(position, size)),
     cacheLater: (position, size) =>
       wrapErrorsAsync('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),

@@ -17,7 +17,6 @@ export function adaptCustomClock(customClock: GivenClock): Clock {
     monotonic: () => customClock.monotonic(),
     after: (delayMs, run) => customClock.after(delayMs, run),
     endOfTurn: (run) => customClock.endOfTurn(run),
-    // The clock for timeouts between nodes, which tests do not advance.
     get steady() {
       steadyClock ??= customClock.steady ? adaptCustomClock(customClock.steady) : this;
       return steadyClock;
@@ -38,10 +37,8 @@ function createConnectUnsupportedError(): Error {
 
 export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),
-  // `notices` serves and reads short texts that say why a port refuses connections.
   // The nodes of a cluster in this process get their network in the same way as a program's broker.
   udpStartupNotices: (customNetwork as Network).udpStartupNotices,
-  // `addressOf` resolves a host name to one address, and `lookUp` to all of them.
   addressOf: (host) => customNetwork.addressOf(host),
   lookUp: async (host) => customNetwork.lookUp?.(host) ?? [],
   connectTo: (...args) =>

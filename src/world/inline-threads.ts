@@ -21,7 +21,6 @@ export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): 
         }
       });
 
-    // The `Port` is the thread's end of the message channel to its parent.
     run({
       post: (message) => deliver(parentListeners, message),
       onMessage: (listener) => void childListeners.push(listener),

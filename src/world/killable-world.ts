@@ -46,7 +46,6 @@ export class KillableWorld implements GivenWorld {
   ) {
     this.#trafficTracker = trafficTracker;
     this.random = random;
-    // `steady` is the clock for timeouts between nodes, which tests do not move.
     this.clock = { ...this.#wrapClock(clock), steady: this.#wrapClock(clock.steady) };
     this.files = this.#wrapFiles(files);
     this.network = this.#wrapNetwork(network);
@@ -221,7 +220,6 @@ export class KillableWorld implements GivenWorld {
       return socket;
     };
 
-    // Notices are short texts that say why a port refuses connections.
     const { udpStartupNotices } = network;
     return {
       udpStartupNotices: udpStartupNotices && {
@@ -229,7 +227,6 @@ export class KillableWorld implements GivenWorld {
           this.#trackOperation(udpStartupNotices.post(...notice).then(trackSocket)),
         read: (...address) => this.#trackOperation(udpStartupNotices.read(...address)),
       },
-      // Both resolve a host name: `addressOf` to one address, `lookUp` to all of them.
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),
       lookUp: (host) => this.#trackOperation(network.lookUp(host)),
       connectTo: (...args) =>
@@ -262,7 +259,6 @@ export class KillableWorld implements GivenWorld {
       get tlsPeer() {
         return connection.tlsPeer;
       },
-      // The number of written bytes that the operating system has accepted.
       get takenBytes() {
         return connection.takenBytes as number;
       },
@@ -272,12 +268,10 @@ export class KillableWorld implements GivenWorld {
             trafficCounter.onReceived(chunk.length);
             if (!isKilled()) events.data(chunk);
           },
-          // Provides the buffer into which the next bytes are read.
           target: () => (isKilled() ? undefined : events.target?.()),
           drain: () => {
             if (!isKilled()) events.drain();
           },
-          // `ended`: the peer has closed its sending side.
           ...(events.ended !== undefined && {
             ended: () => {
               if (!isKilled()) events.ended?.();
@@ -296,7 +290,6 @@ export class KillableWorld implements GivenWorld {
       },
       pause: () => connection.pause(),
       resume: () => connection.resume(),
-      // `whenQuiet` calls back once the peer has sent nothing for a moment.
       ...(whenQuiet === undefined
         ? {}
         : { whenQuiet: (run: () => void) => whenQuiet.call(connection, run) }),

@@ -3,6 +3,7 @@
  * arrive in order.
  */
 
+/** One end of the message channel between a thread and its parent. */
 export interface Port {
   /**
    * The memory in `transferList` is part of the message. It is not copied, and the sender must not

@@ -35,7 +35,6 @@ const formatClockSkewNote = (aheadMs: number): string =>
   `Clients keep their own time: a record that a client stamps now is ${formatDuration(aheadMs)} old for the broker, ` +
   'and retention may delete it at once. With message.timestamp.type=LogAppendTime the broker stamps records.';
 
-// `GivenClock` is the interface of a clock that a program may pass to a broker.
 export class VirtualClock implements GivenClock {
   /** @internal The clock for timeouts between nodes. */
   readonly steady: Clock = this;

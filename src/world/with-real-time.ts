@@ -13,9 +13,7 @@ export function withRealTimeTimerFallback(virtualClock: Clock): Clock {
   return {
     now: () => virtualClock.now(),
     monotonic: () => virtualClock.monotonic() + systemClock.monotonic(),
-    // Calls `run` at the end of this turn of the event loop.
     endOfTurn: (run) => virtualClock.endOfTurn(run),
-    // The clock that tests do not move, for timeouts between nodes.
     steady: systemClock,
     after: (delayMs, run) => {
       const cancel = (): void => {

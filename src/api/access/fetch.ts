@@ -18,7 +18,6 @@ export function findUnauthorizedFetchTopics(
     return findTopicsWithoutReadAccess(partitions, context);
   }
 
-  // `allowed` returns those of the resource names on which the operation is permitted.
   const allowedNames = authorizer.allowed(
     requester,
     AclOperation.CLUSTER_ACTION,

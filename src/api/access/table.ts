@@ -239,7 +239,6 @@ export function repeatAuthorizationChecks<N extends ApiName>(
 ): void {
   const nonLoggingAuthorizer: Authorizer = {
     allowsAll: false,
-    // Checks the operation for each of the named resources.
     allowed: (requester, operation, type, names, logContext) =>
       authorizer.allowed(requester, operation, type, names, {
         apiName: name,

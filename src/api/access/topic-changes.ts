@@ -119,7 +119,6 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
  * name belongs to an id.
  */
 export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, access) => {
-  // `olderRelease` is the older Kafka release that this broker imitates, if any.
   const { image, settings, olderRelease } = access.context;
   if (!settings.boolean('delete.topic.enable')) return access.handle(request);
   if (access.isAllowedOnCluster(AclOperation.DELETE, 'optionalPermission')) {

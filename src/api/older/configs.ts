@@ -24,7 +24,6 @@ export const isReleaseInRange = (
   { since: sinceRelease, before: beforeRelease }: Span,
   isReleaseAtLeast: ReleaseAtLeastCheck,
 ): boolean =>
-  // A `Span` is a range of Apache Kafka releases. Either end may be open.
   (sinceRelease === undefined || isReleaseAtLeast(sinceRelease)) &&
   (beforeRelease === undefined || !isReleaseAtLeast(beforeRelease));
 

@@ -87,7 +87,6 @@ async function downConvertPartition(
   }
   if (partitionResponse.errorCode !== ErrorCode.NONE) return partitionResponse;
 
-  // `olderRelease` is the Kafka release that this broker imitates. A torn batch is one cut short.
   const { apiVersion, olderRelease } = context;
   const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
   const canTruncateBatch =
@@ -135,7 +134,6 @@ async function readRecordBytes(records: Bytes): Promise<Buffer> {
   if (Buffer.isBuffer(records)) return records;
   if (!('hold' in records)) return Buffer.concat(records);
 
-  // `hold` keeps the segment file open until `giveBack`. `readLater` is an asynchronous read.
   const fileLease = records.hold();
   try {
     const bytes = Buffer.alloc(records.length);

@@ -13,7 +13,6 @@ export function withEmptyGroupDeletion(handler: Handler<'offsetDelete'>): Handle
     const hasDeletedOffsets =
       reply !== NO_REPLY &&
       (reply.topics ?? []).some(({ partitions }) => partitions?.some(hasNoError));
-    // `expire` deletes the group now if it has neither members nor offsets.
     if (hasDeletedOffsets) await context.groups.expire(request.groupId);
     return reply;
   };

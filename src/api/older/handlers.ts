@@ -40,7 +40,6 @@ export function buildOlderReleaseHandlers(
     : currentHandlers;
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
 
-  // `servesOldestVersions`: the release has the API versions that Kafka 4.0 has removed.
   return {
     ...(release.behaviourFlags.servesOldestVersions
       ? withPreKafka4Behaviour(handlers, release)
@@ -57,7 +56,6 @@ export function buildOlderReleaseHandlers(
 function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): HandlerTable {
   const { describeGroups, offsetDelete } = handlers;
   const offsetHandlers = createOlderOffsetHandlers(release);
-  // `checksMembersFirst`: a commit's member is checked before the group's rebalance state.
   const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } =
     release.behaviourFlags;
 
@@ -67,7 +65,6 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
   }
 
   let { heartbeat } = handlers;
-  // Early heartbeats are those between JoinGroup and SyncGroup.
   if (heartbeat && !countsEarlyHeartbeats) heartbeat = withHeartbeatsRejectedBeforeSync(heartbeat);
 
   let produce = routeVersionsBelow(3, handleOlderProduce, handlers.produce);

@@ -139,8 +139,7 @@ function checkFormats({ topicData }: Request<'produce'>, apiVersion: number): vo
 /** For releases that do not know INVALID_RECORD. */
 export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): Handler<'produce'> {
   return (request, context) => {
-    // `checksOnlyTopics`: before 2.0, Produce first checks that the topic exists, not the
-    // partition.
+    // Before 2.0, Produce first checks that the topic exists, not the partition.
     const { answersOlderFormats: respondsToOlderFormats = true, checksOnlyTopics = false } =
       context.olderRelease?.behaviourFlags ?? {};
     if (!respondsToOlderFormats) checkFormats(request, context.apiVersion);

@@ -109,7 +109,6 @@ function validateTopicCounts(
   topic: NewTopic,
   { behaviourFlags }: OlderRelease,
 ): ValidationProblem | undefined {
-  // Default counts: -1 as the number of partitions or as the replication factor.
   if (behaviourFlags.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
 
   if (topic.numPartitions === -1) {
@@ -193,7 +192,6 @@ function validateTopicConfigs(
     : { errorCode: getInvalidValueErrorCode(behaviourFlags), errorMessage };
 }
 
-// `hasFormerCoordinator`: the release has the group coordinator from before Kafka 4.0.
 const hasGroupConfigs = ({ behaviourFlags }: OlderRelease): boolean =>
   !behaviourFlags.hasFormerCoordinator;
 
@@ -300,7 +298,6 @@ export function adaptDescribeConfigsToRelease(
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
 
-    // `showsDefaults`: the release sets `isDefault` in version 0 of the response.
     const shouldFlagDefaults = context.apiVersion === 0 && release.behaviourFlags.showsDefaults;
     const results = reply.results.map((result, index) => {
       if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release)) {

@@ -35,7 +35,6 @@ function buildAutoCreatedTopic(
   name: string,
   { groups, transactions, getShareStateTopic }: RequestContext,
 ): CreatableTopic {
-  // The `topic` of a coordinator is the internal topic in which it stores its state.
   switch (name) {
     case OFFSETS_TOPIC:
       return toCreatableTopic(groups.topic.definition);

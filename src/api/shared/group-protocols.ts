@@ -21,7 +21,6 @@ export function isGroupProtocolEnabled(
 ): boolean {
   const feature = FEATURE_BY_PROTOCOL[protocol];
   const storedLevel = image.featureLevel(feature);
-  // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
   const level = olderRelease?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel;
   if (level <= 0) return false;
 

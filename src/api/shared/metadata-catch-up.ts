@@ -13,11 +13,9 @@ export function waitForMetadataCatchUp({
   controller,
   clock,
 }: Pick<BrokerServices, 'controller' | 'clock'>): Promise<boolean> | undefined {
-  // `upToDate` resolves when this broker has applied all acknowledged changes.
   const catchUpPromise = controller.upToDate?.().then(() => true);
   if (catchUpPromise === undefined) return undefined;
 
-  // `steady` is the clock for timeouts between nodes, which tests do not move.
   return withTimeoutFallback(
     clock.steady,
     METADATA_CATCH_UP_TIMEOUT_MS,

@@ -39,7 +39,6 @@ export function createReadableTopicsFilter(
   requestName: string,
 ): ReadableTopicsFilter | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  // `allowed` returns those of the names for which the requester has the permission.
   return (names) =>
     authorizer.allowed(requester, AclOperation.READ, ResourceType.TOPIC, names, {
       apiName: requestName,

@@ -13,7 +13,6 @@ type QuorumHandlers = {
 
 export function createQuorumHandler<N extends QuorumApi>(name: N): Handler<N> {
   return (request, { quorum, apiVersion, controllers, connection }) => {
-    // `controllers` lists the endpoints of the controllers, this node's first.
     const [localEndpoint] = controllers(connection);
     if (quorum === undefined || localEndpoint === undefined) {
       throw new Error(`only a controller listener serves ${name}`);

@@ -38,7 +38,6 @@ export function negotiateClusterId(
   options: StorageOptions,
   voters: readonly ConfiguredVoter[],
 ): Promise<string> {
-  // `world` provides the clock and random numbers, real or simulated.
   const { settings, world } = options;
   const nodeId = settings.int('node.id');
   const lowestId = Math.min(...voters.map(({ id }) => id));
@@ -78,7 +77,6 @@ export function negotiateClusterId(
         return existingId ?? randomUuid(world.random);
       }
 
-      // `steady` is a clock that tests cannot advance.
       await sleep(world.clock.steady, RETRY_BACKOFF_MS);
     }
   };

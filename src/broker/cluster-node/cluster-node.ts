@@ -22,7 +22,7 @@ export interface StorageOptions {
   readonly formatOptions?: StorageFormatOptions | undefined;
   /** The release that the broker imitates. Default: the newest. */
   readonly olderRelease?: OlderRelease | undefined;
-  /** Set by `--worst-case`, which delays each step as long as Apache Kafka may, to expose races. */
+  /** Set by `--worst-case`. */
   readonly worstCase?: WorstCase | undefined;
   /**
    * Called when the broker cannot continue, because its metadata or all of its data has become

@@ -28,7 +28,6 @@ export async function createCombinedNodeServices(
   options: StorageOptions,
   controller: MetadataLog,
 ): Promise<CombinedNodeServices> {
-  // `world` provides the clock, the files and the network, real or simulated.
   const { settings, world } = options;
   const { clock } = world;
   const peers = await createPeerServices(options, controller, async (draft) => {

@@ -185,13 +185,11 @@ export class ControllerListener {
       metadata.waitUntilImageUpdatesResume(),
     );
 
-    // `olderRelease` is set if this node imitates an earlier release of Kafka.
     const { olderRelease } = services;
     const olderReleaseDispatch =
       olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
     const dispatch: Dispatch = createDispatch(handlers, {
       ...listenerServices,
-      // Handles the client request inside an Envelope from a broker.
       answerForwarded: (data, caller, connection) =>
         handleForwardedRequest(
           olderReleaseDispatch ?? dispatch,

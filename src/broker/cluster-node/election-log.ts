@@ -90,7 +90,6 @@ function describeUncleanElections(
     if (change.kind !== 'partitionChanged') return [];
 
     const { topic, partition, previousPartition } = change;
-    // `recovering`: the leader recovery state is RECOVERING, as after an unclean election.
     const { leader, replicas, recovering, index } = partition;
     const wasEligible =
       leader === NO_LEADER ||

@@ -102,7 +102,6 @@ export function createForwarder(
       );
 
       await recordAuthorizationFailures(header, response, connection, services);
-      // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
       if (services.olderRelease?.hasZooKeeper === true) await waitForMetadataCatchUp(services);
       return response;
     } catch (error) {
@@ -115,7 +114,6 @@ export function createForwarder(
       }
 
       // Not all responses have an error message, and the caller is in this process.
-      // 'conflict' means that the cluster's current state does not allow the operation.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
         subject: header.servedApi.api.name,
         errorCode: error.error,

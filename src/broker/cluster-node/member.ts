@@ -198,12 +198,10 @@ function withAuthFailureReporting(
       },
     },
     tls: tls && {
-      // The TLS options: certificates, keys, protocols and ciphers.
       get terms() {
         return tls.terms;
       },
       checksHost: tls.checksHost,
-      // Called when a handshake fails. `isRejection` is false if the connection was merely lost.
       failed: (socketAddresses, reason, isRejection) => {
         report(
           `${socketAddresses.remoteHost}:${socketAddresses.remotePort} cannot be used over TLS: ${reason}`,

@@ -116,7 +116,6 @@ async function pollUntilSettled(
   const settledPromise = work.then(markSettled, markSettled);
 
   for (;;) {
-    // `steady` is the clock that tests do not move.
     const delay = startDelay(clock.steady, intervalMs);
     await Promise.race([settledPromise, delay.promise]);
     delay.end();

@@ -38,7 +38,6 @@ export async function createPeerServices(
   alterPartition: ReplicationOptions['alterPartition'],
 ): Promise<PeerServices> {
   const { settings, world, loggers } = options;
-  // Timeouts between nodes use the steady clock, which tests do not move.
   const clock = world.clock.steady;
   const { image, nodeId } = controller;
 

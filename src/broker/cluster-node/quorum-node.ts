@@ -84,7 +84,6 @@ export async function openQuorumNode(
       getBrokerEpoch: () => brokerLifecycle?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
       getOutageReason,
-      // `worstCase` is set by `--worst-case`, which adds the delays that a real cluster can have.
       shouldWaitForTopics: (confirmedTopics) =>
         options.worstCase?.shouldWaitToSeeCreatedTopics(confirmedTopics) ?? true,
     });
@@ -126,7 +125,6 @@ export async function openQuorumNode(
     };
   } catch (error) {
     await runCleanups(cleanups);
-    // OtherHistory: the leader's metadata log has other records than this node's committed ones.
     if (error instanceof OtherHistory && metadata.log.logEndOffset === logEndOffset) {
       await restoreShutdownMarkers(directories);
     }
@@ -142,7 +140,6 @@ async function joinAsBroker(
   brokerLifecycle: BrokerLifecycle,
   { quorum }: MetadataLog,
 ): Promise<void> {
-  // `conditions` checks the waiting predicates again after each step of the quorum.
   const { conditionWaiters } = quorum;
   await Promise.race([brokerLifecycle.join(), conditionWaiters.waitUntil(() => quorum.isStopped)]);
   await conditionWaiters.waitUntil(

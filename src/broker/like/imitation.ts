@@ -30,7 +30,6 @@ const STANDARD_AUTHORIZER_CLASS = 'org.apache.kafka.metadata.authorizer.Standard
 const DEFAULT_MAX_MESSAGE_BYTES = 1_048_588;
 const SCHEMAS_REPLICATION_FACTOR = 3;
 
-// A profile is a file that describes a cluster to imitate.
 export interface LoadedProfile extends ProfileFile {
   readonly file: string;
   /** Whether `blumfeld check` compares the topics and rights after the tests. */
@@ -93,7 +92,6 @@ export async function loadProfile(
     getSettingsNotOverridden: (otherSources) => ({
       origin: file,
       values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
-      // Like an existing properties file: unknown settings cause warnings instead of errors.
       isFound: true,
     }),
     mergeTopics: (configuredTopics) =>

@@ -99,7 +99,6 @@ export function buildProfileAdminRecords(
       settingNames.has(value.name);
     if (!overridesProfileSetting) return [record];
 
-    // `explicit()` has the broker configs that were set, without Kafka's defaults.
     const expectedValue = settings.explicit().get(value.name);
     if (expectedValue !== value.value) {
       differences.push(`the dynamic config ${value.name}=${value.value} overrides the setting`);

@@ -102,7 +102,6 @@ export async function applyProfile(
     ?.write(localBroker)
     .catch((error: unknown) => {
       // The leader of the topic may wait for this broker's start.
-      // A Refusal is the error for an operation that cannot be done.
       if (!hadSchemas || !(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       return [`the schemas were neither compared nor completed: ${error.message}`];
     });
@@ -132,7 +131,6 @@ function* generateWarnings(
   groupGaps: ReadonlyMap<string, string>,
 ): Iterable<string> {
   const { profile, release, brokers, schemas, isChecked } = loadedProfile;
-  // A profile describes a cluster to imitate. Its gaps are what it could not capture.
   for (const line of summarizeProfileGaps(profile)) {
     yield `not imitated: ${line}`;
   }

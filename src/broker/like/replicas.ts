@@ -14,7 +14,7 @@ export function createImitatedBrokers(
       (max, topic) => Math.max(max, topic.replicationFactor ?? 1),
       defaultFactor,
     );
-  // `limitsMinIsr`: since Kafka 3.7, min.insync.replicas is capped at the replication factor.
+  // Since Kafka 3.7, min.insync.replicas is capped at the replication factor.
   if (release?.behaviourFlags.limitsMinIsr !== false) return { count: brokerCount };
 
   // The metadata log has no place for the replicas that are not kept.

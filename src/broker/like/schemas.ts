@@ -83,7 +83,6 @@ export async function prepareSchemaImport(
 
     let content: SchemaContent = rawContent;
     try {
-      // `isRegistered` relaxes the checks, as for any schema that a registry has already accepted.
       const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
       content = { ...parsedSchema.content, schema: parsedSchema.text };
     } catch (error) {

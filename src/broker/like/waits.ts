@@ -1,4 +1,4 @@
-/** The waits of a start from a profile (a file that describes a cluster to imitate). */
+/** The waits of a start from a profile. */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';

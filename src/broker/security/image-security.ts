@@ -102,7 +102,7 @@ export function withContainerImageSecurity(
         ];
 
   if (values.size + systemProperties.size + warnings.length === 0) return sources;
-  // `isFound`: the values may be meant for another release, so unknown names only cause warnings.
+  // The values may be meant for another release, so unknown names only cause warnings.
   return [{ origin: 'environment', values, isFound: true, systemProperties, warnings }, ...sources];
 }
 

@@ -22,7 +22,6 @@ export function* generateAclWarnings(
   settings: BrokerConfigs,
   isInRun: boolean,
 ): Iterable<string> {
-  // A profile describes a real cluster that this broker imitates.
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
   // The gaps already say what the login's rights leave unchecked.
   if (hasAuthorizer && getEnforcedRights(profile) !== undefined) return;
@@ -102,7 +101,6 @@ function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).clientListeners;
   if (listener === undefined) return [];
 
-  // `explicit()` has the configs that were set, without Kafka's defaults.
   const getListenerSetting = (name: string) =>
     settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {

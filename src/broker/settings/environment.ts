@@ -127,7 +127,6 @@ export function readEnvironmentSettings(environment: Environment): SettingsSourc
   return {
     origin: 'environment',
     values,
-    // The names as the user wrote them.
     written: variableBySetting,
     // This source may be older than this release, so unknown names only cause warnings.
     isFound: true,

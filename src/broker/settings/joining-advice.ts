@@ -36,7 +36,6 @@ function suggestClusterSettings(settings: Settings): (readonly [name: string, va
     addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
   }
 
-  // `explicit()` has the settings that were set, without Kafka's defaults.
   const protocols = parseSecurityProtocolMap(settings.explicit());
   if (protocols.size > 0 && !protocols.has(name)) {
     protocols.set(name, 'PLAINTEXT');
@@ -61,7 +60,6 @@ function findUnusedPort(listeners: readonly string[]): number {
  * property or a variable.
  */
 function formatSettingName(name: string, sources: readonly SettingsSource[]): string {
-  // `written` maps config names to the user's spelling, such as an environment variable.
   const findVariableName = (setting: string) =>
     sources.findLast(({ values }) => values.has(setting))?.written?.get(setting);
 

@@ -29,7 +29,6 @@ export function withDerivedListeners(
   const isSet = (name: string): boolean => sources.some(({ values }) => values.has(name));
   if (isSet('listeners')) return sources;
 
-  // `written` has the names as the user wrote them, here those of environment variables.
   const environmentSource = sources.find(
     ({ written: originalNames }) => originalNames !== undefined,
   );

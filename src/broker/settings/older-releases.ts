@@ -121,7 +121,6 @@ export function translateLegacyValue(
   definition: ConfigFact,
   text: string,
 ): TranslatedValue | undefined {
-  // A `ConfigFact` is Apache Kafka's definition of a config: its type, default and valid values.
   const { name, type } = definition;
   if ((name === 'broker.id' || name === 'node.id') && /^\s*-\d+\s*$/.test(text)) {
     return { text: undefined, reason: NO_GENERATED_IDS_REASON };

@@ -45,7 +45,6 @@ export function readSettingsFile(files: Files, file: string): SettingsSource {
   // for any folder.
   const dirs = values.get('log.dirs') ?? '';
   const isOnePath = dirs.includes(',') && existsAsSinglePath(dirs, files);
-  // `isFound`: found in a file, not passed as options, so unknown names only cause warnings.
   return { origin: file, values, isFound: true, warnings, ...(isOnePath && { isOnePath }) };
 }
 

@@ -14,7 +14,6 @@ import { hasMultipleControllers } from '../roles.ts';
 /** The config layers at startup, which contain no dynamic configs. */
 export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers {
   const emptyConfigs = new Map<string, string>();
-  // `explicit()` has the settings that were set, without Kafka's defaults.
   return { perBroker: emptyConfigs, clusterDefault: emptyConfigs, properties: settings.explicit() };
 }
 

@@ -10,7 +10,6 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 
 /** Returns the value as messages show it: hidden if it is or contains a secret. */
 export function redactSettingValue(definition: ConfigFact, text: string): string {
-  // A `ConfigFact` is Apache Kafka's definition of a config.
   const isSecret =
     definition.sensitive === true ||
     definition.type === 'PASSWORD' ||

@@ -126,7 +126,6 @@ export class Settings extends ConfigValues {
     options: { readonly kafkaDefaults?: boolean; readonly like?: string | undefined } = {},
   ) {
     super();
-    // `like` names the Kafka release that the broker imitates.
     this.isBeforeKafka4 = isReleaseBefore(options.like, 4, 0);
     this.allowsSmallSegments = isReleaseBefore(options.like, 4, 1);
 
@@ -346,7 +345,6 @@ function applySource(
     }
     if (unprefixedName !== name && !isLenient) parseOrThrow(definition, text, name);
 
-    // `does` describes the effect of a config in Blumfeld.
     const isUnimplemented =
       definition.does === undefined ||
       (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));

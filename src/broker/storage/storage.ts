@@ -307,7 +307,6 @@ function createPartitions(
     clock: world.clock,
     directories: logDirs,
     replication,
-    // Set with `--worst-case`, which delays the broker's steps to expose races in clients.
     worstCaseDelays: worstCase?.delayedSteps,
     logConfigOf: (topic, upcomingImage = image) =>
       resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),

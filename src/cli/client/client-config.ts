@@ -262,7 +262,6 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
 
   // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
   const checksHost = properties.get('ssl.endpoint.identification.algorithm') !== '';
-  // A `TlsCaller` holds a client's TLS options. `failed` is called after a failed handshake.
   return { terms: tlsSettings, checksHost, isClient: true, failed: () => undefined };
 }
 
@@ -283,7 +282,7 @@ function loadClientTlsSettings(properties: Properties, sourceName: string): TlsT
   }
 
   try {
-    // `explicit` returns the configs that were set. A client has no listener name, hence ''.
+    // A client has no listener name, hence ''.
     const configReader = createListenerConfigReader({ explicit: () => effectiveProperties }, '');
     return { ...loadTlsOptions(configReader, new NodeFiles()), protocols };
   } catch (error) {

@@ -216,7 +216,6 @@ export class RecordSender {
 
     const { onRejected } = this.#options;
     this.#unconfirmedNumbers[outcome.status].push(recordNumber);
-    // `refusal` is the error with which the write has failed.
     if (onRejected !== undefined && isRecordLevelError(outcome.refusal)) {
       onRejected(record, outcome.refusal.error?.errorMessage ?? outcome.refusal.message);
       return;

@@ -131,7 +131,6 @@ export async function openRegistryUnlessOtherVendor(
 
 async function openEmbeddedRegistry(client: KafkaClient) {
   if ((await fetchSchemasTopicErrorCode(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
-    // 'conflict' means that the cluster's current state does not allow the operation.
     throw new Refusal(
       'conflict',
       `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`,

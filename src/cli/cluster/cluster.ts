@@ -64,7 +64,6 @@ function formatReadyMessage(
   const addresses = controllers.map(({ address }) => address).join();
   const controllerNoun = hasMultipleControllers ? 'controllers' : 'controller';
   const readyText = `blumfeld is ready on ${bootstrapServers}, ${controllerNoun} on ${addresses}`;
-  // `--worst-case` makes the brokers take each step as late as Apache Kafka may.
   const worstCaseText = formatWorstCaseNotice(nodeOptions.worstCase, isTerminal);
 
   if (isTerminal) {

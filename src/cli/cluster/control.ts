@@ -37,7 +37,6 @@ import type { InspectionSource } from '../../lab/sources/source.ts';
 const CONTROL_URL_PATTERN = /; control at (\S+)\/$/;
 const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 
-// A fork is an independent cluster that starts with a copy of this cluster's data.
 /** The operations that need the parent process of the nodes. */
 interface NodeProcessManager {
   /** `token`: the token of the fork's control interface. */
@@ -132,7 +131,6 @@ export class ClusterControl implements RestorableKafka {
       getControlledBrokers: () => this.#createNodeClients(listBrokerIds(this.#options)),
       cluster: this,
       getEmbeddedRegistryClient: () => this.#createRegistryClient(),
-      // `names`: further host names under which the control interface may be reached.
       getAccessSettings: () => ({ isSecured, names: [] }),
     });
   }
@@ -262,7 +260,6 @@ export class ClusterControl implements RestorableKafka {
     await forks?.stopAll();
   }
 
-  // Unlike `reset`, this keeps the topics, and deletes their records.
   async clear(): Promise<void> {
     const snapshotStore = await this.snapshotStore;
     await snapshotStore.clear();

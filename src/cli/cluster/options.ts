@@ -122,8 +122,6 @@ export async function parseClusterOptions({
 
   const { host } = values;
   const nodeOptions = parseNodeOptions(values, process.env);
-  // `--like` names a Kafka release to imitate, or a file with the profile of a real cluster.
-  // `imitation` is that profile, once it is loaded.
   const {
     like: imitatedSystem,
     imitation,
@@ -141,7 +139,6 @@ export async function parseClusterOptions({
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
-  // `explicit()` returns the configs that were set, without Kafka's defaults.
   const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
 
   const security = parseSecurityOptions(values, process.env, new NodeFiles());

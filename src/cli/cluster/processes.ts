@@ -284,8 +284,6 @@ export class ClusterProcesses {
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node
         // sees the data.
-        // `like` is the value of `--like`: the profile file or Kafka release that the nodes
-        // imitate.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
           line.includes(` profile ${options.nodeOptions.like}: `);

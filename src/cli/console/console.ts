@@ -75,7 +75,6 @@ const SINGLE_CLUSTER_FLAGS = [
 function parseListenConfig(
   values: FlagValues<typeof FLAGS>,
 ): ControlConfig & { readonly isRemotelyReachable: boolean } {
-  // The control server is the HTTP server of the console and its API.
   const flags = { control: values.control, 'control-host': values['control-host'] };
   // `createRegistryFromFlags` reads the address of the registry.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };

@@ -22,7 +22,6 @@ const INTEGER_SHAPE: ValueShape = {
 };
 
 const STRUCT_SHAPE: ValueShape = {
-  // 'key': a member's name is data, as in a map. 'field': it is part of the schema.
   describeMember: () => ['key', STRUCT_SHAPE],
   getItemShape: () => STRUCT_SHAPE,
 };

@@ -34,7 +34,6 @@ const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 
 const MSGPACK_SHAPE: ValueShape = {
   getItemShape: () => MSGPACK_SHAPE,
-  // A member's name is a schema's `field`, a map's `key`, a union's `branch`, or `unknown`.
   describeMember(name, object) {
     const taggedShape = object.size === 1 ? SHAPE_BY_MSGPACK_TAG.get(name) : undefined;
     return taggedShape === undefined ? ['unknown', MSGPACK_SHAPE] : ['branch', taggedShape];

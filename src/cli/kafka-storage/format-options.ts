@@ -51,7 +51,6 @@ export function buildStorageFormatOptions(
   warn: (message: string) => void,
   imitatedLevels?: ReadonlyMap<string, number>,
 ): FormatPlan {
-  // `imitatedLevels` are the feature levels of the older Kafka release that the node imitates.
   const { levels, version } = computeInitialFeatureLevels({
     imitatedLevels,
     release: options.value('release-version'),

@@ -28,7 +28,6 @@ export function findFormerDirectoryId(
   const image = state.committedImage;
   const registeredDirectoryIds = image.brokers.get(nodeId)?.logDirs ?? [];
   const replicaDirectoryIds = folders.flatMap((folder) => {
-    // 'live': the folder's name has no suffix such as -delete, -stray or -future.
     const partition =
       folder.state === 'live' ? image.partition(folder.topic, folder.partition) : undefined;
     return partition === undefined ? [] : [directoryOf(partition, nodeId)];

@@ -37,7 +37,6 @@ const USAGE =
 export async function runKafkaStorage([command, ...args]: readonly string[]): Promise<number> {
   try {
     if (command === 'random-uuid') return printAndSucceed(randomUuid(new NodeRandom()));
-    // RELEASE is the Apache Kafka release that Blumfeld implements, as major.minor.
     if (command === '--version') return printAndSucceed(`${RELEASE}.0`);
 
     const options = parseStorageOptions(args);
@@ -104,7 +103,6 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     settings,
     (message) => void process.stderr.write(`${message}\n`),
   );
-  // The world is the access to the operating system, which simulations replace.
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');

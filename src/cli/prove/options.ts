@@ -100,7 +100,6 @@ export const PROVE_FLAGS = {
   }),
   without: repeatableFlag('EVENT', 'leaves out this event, or several'),
   list: booleanFlag('lists the events'),
-  // An event is a kind of injected failure, and a strike is one occurrence of it.
   strikes: valueFlag('N', 'how often each event strikes, if it can be repeated', {
     parse: createIntegerParser(1, 1000),
     defaultDescription: '2 to 8 times',

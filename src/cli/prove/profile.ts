@@ -1,4 +1,4 @@
-/** Adapts the topics of a profile (a description of a real cluster) for `blumfeld prove`. */
+/** Adapts the topics of a profile for `blumfeld prove`. */
 import type { BrokerSources } from '../../library/broker.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
@@ -12,7 +12,6 @@ export async function applyProfileForProof(
   topicFlagValues: readonly string[],
 ): Promise<BrokerSources> {
   const sources = await withLoadedClusterProfile(baseSources);
-  // The sources are the broker's start options; `imitation` holds the loaded profile.
   const profileTopics = sources.imitation?.profile.topics;
   if (profileTopics === undefined) return sources;
 

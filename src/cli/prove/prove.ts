@@ -58,7 +58,6 @@ export const PROVE_COMMAND = defineCommand({
   splitArgs: splitAtCommand,
   describeError: (error) => ({
     line: `blumfeld: ${getErrorMessage(error)}`,
-    // `unusable`: the application could not be judged.
     exitCode: PROVE_EXIT_CODES.unusable,
   }),
   async run(args) {
@@ -131,7 +130,6 @@ async function proveAllEvents(
   const startedMs = setup.clock.monotonic();
   progress.beginStep('without an event');
   if (!json) progress.printLine('Two runs without an event');
-  // The baseline is what the application does without an injected failure.
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
 
   const outcomes: EventOutcome[] = [];

@@ -97,7 +97,6 @@ export class SchemaMapping implements InputSchemas {
   }
 
   async register(records: readonly InputRecord[], broker: Broker): Promise<void> {
-    // `ownRegistry` returns a client of the schema registry that is embedded in the broker.
     const registry = this.#sourceRegistry && (await broker.ownRegistry());
     if (this.#sourceRegistry === undefined || registry === undefined) return;
 

@@ -56,7 +56,6 @@ interface MachineContext {
 export function createProofSetup(
   options: ProveOptions,
   { clock, files, abortController, reportProgress }: MachineContext,
-  // `BrokerSources` are the parsed options of a broker, with the sources of its settings.
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): ProofSetup {
   const {
@@ -97,7 +96,6 @@ export function createProofSetup(
     ignoredFields,
     unorderedTopics,
     comparisonModeByTopic: compareModeByTopic,
-    // A strike is one injected failure. The seed decides where in a run the strikes fall.
     seed,
     strikeCount,
     strikeAtFraction,
@@ -114,7 +112,6 @@ export function createProofSetup(
       const broker = await startBroker({
         ...options.broker,
         sources: [DEFAULT_SETTINGS_SOURCE, ...options.broker.sources],
-        // Records all client requests from startup on.
         requests: true,
         // If true, the broker takes each step as late as Apache Kafka may.
         worstCase,
@@ -136,7 +133,6 @@ export function createProofSetup(
           : join(keptRunsDirectory, runName);
 
       // With `--keep`, the folder may hold files of an earlier proof, which would affect this run.
-      // `removeLater` is the asynchronous removal; it starts at once.
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) {
         files.makeDirectory(getInstanceDirectory(folder, instance));

@@ -39,7 +39,6 @@ export const COMMON_RUN_AND_PROVE_FLAGS = {
 
 export const RUN_FLAGS = {
   ...COMMON_RUN_AND_PROVE_FLAGS,
-  // These flags make the broker take each step as late as Apache Kafka may, to expose races.
   ...WORST_CASE_FLAGS,
   report: optionalValueFlag(
     'FILE',

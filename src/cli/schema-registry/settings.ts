@@ -133,7 +133,6 @@ export async function loadRegistryTlsSettings(
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.')));
   configs.set('ssl.client.auth', clientAuth);
 
-  // `explicit` supplies the configs that were set, as opposed to defaults.
   const configReader = createListenerConfigReader({ explicit: () => configs }, 'https');
   return loadServerTlsOptions(configReader, files, 'https');
 }

@@ -156,7 +156,6 @@ export function parseBuiltInRegistryConfig(
   if (schemas !== undefined) {
     return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
   }
-  // With `isOptional`, the broker starts without a registry if the port is in use.
   return isInContainer && port === ''
     ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } }
     : {};

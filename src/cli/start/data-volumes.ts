@@ -75,7 +75,6 @@ function listDataDirectories(sources: readonly SettingsSource[]): readonly strin
   const readListSetting = (name: string): readonly string[] => {
     const source = sources.findLast(({ values }) => values.has(name));
     const text = source?.values.get(name) ?? '';
-    // `isOnePath`: any commas belong to the name of a single directory.
     return source?.isOnePath === true ? [text] : splitCommaList(text);
   };
 

@@ -318,7 +318,6 @@ export function parseSettingFlags({
   property,
   override,
 }: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
-  // `isFound` treats a source like an existing properties file: unknown settings only warn.
   return [
     { ...parseFlagSettingsSource('--property', property), isFound: true },
     parseFlagSettingsSource('--override', override),

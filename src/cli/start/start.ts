@@ -40,7 +40,6 @@ export const START_COMMAND = defineCommand({
       parsedOptions.clusterNodePropertiesFile === undefined
         ? process.env[BROKER_COUNT_ENV_VARIABLE]
         : '0';
-    // `like` names what to imitate: a Kafka release, or a profile file that describes a cluster.
     const options = await (brokerCountText === undefined
       ? withLoadedClusterProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
@@ -145,7 +144,6 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
     imitatedRelease: options.like,
-    // The mode that delays each step as long as Apache Kafka may, to expose races.
     worstCase: options.worstCase,
     isOpenToNetwork: clientListeners.some(
       ({ host, securityProtocol }) => isWildcardHost(host) && !usesSasl(securityProtocol),

@@ -87,7 +87,6 @@ export class BrokerConnection {
 
     connection.start({
       data: (chunk) => this.#handleData(chunk),
-      // The memory into which the socket reads next.
       target: () => this.#reader.getReadBuffer(),
       drain: () => undefined,
       closed: () => {
@@ -304,7 +303,6 @@ export class BrokerConnection {
         if (!this.#handleFrame(frame)) return;
       }
     } catch (error) {
-      // ImpossibleSize: the size prefix of a frame is out of range.
       if (!(error instanceof ImpossibleSize)) throw error;
       this.#closeForWrongProtocol();
     }

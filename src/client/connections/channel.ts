@@ -23,7 +23,6 @@ import type { OutageReporter } from './outages.ts';
 import { requestApiVersions, findCommonVersion, type ApiVersionRanges } from './versions.ts';
 
 export interface ChannelOptions {
-  // `lookUp` resolves host names. `udpStartupNotices` tell why a starting node's port is closed.
   readonly network: Pick<Network, 'connectTo' | 'lookUp' | 'udpStartupNotices'>;
   readonly clock: Clock;
   readonly address: Address;

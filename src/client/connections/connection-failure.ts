@@ -19,7 +19,6 @@ export class ConnectionFailure extends Refusal {
   constructor(address: string, reason: string, errorCode: number = ErrorCode.NETWORK_EXCEPTION) {
     const problem =
       errorCode === AUTH_REJECTED_ERROR_CODE ? 'rejected the authentication' : 'cannot be reached';
-    // `subject` names the resource that the error is about.
     super('unavailable', `${address} ${problem}: ${reason}`, { subject: address, errorCode });
     this.reason = reason;
     this.errorCode = errorCode;

@@ -98,7 +98,6 @@ export class ClassicMembership implements Membership {
         kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION),
       );
       if (!supportsStaticMembers) {
-        // A Refusal is an error for users. 'conflict': the request is valid, but not possible here.
         throw new Refusal(
           'conflict',
           'group.instance.id needs Apache Kafka 2.3 or later; remove this config',

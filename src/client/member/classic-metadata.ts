@@ -85,7 +85,6 @@ export function decodeSubscriber(
 ): Subscriber {
   const subscription = decodeSubscription(metadata);
   if (subscription === null) {
-    // A Refusal is an error with a kind, and a message for the user.
     throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
   }
 

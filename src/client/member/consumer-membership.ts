@@ -75,7 +75,6 @@ export class ConsumerMembership implements Membership {
       signal,
     );
     if (!isSupported) {
-      // 'conflict': the request is valid, but the cluster cannot serve it as it is.
       throw new Refusal(
         'conflict',
         'This cluster does not support group.protocol=consumer; use group.protocol=classic',

@@ -347,7 +347,6 @@ export class AssignedPartition implements TopicPartition {
   #createPositionLostError(reason: string): Refusal {
     const subject = formatPartitionLabel(this);
     const error = { subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };
-    // 'conflict': the current state of the log does not allow the read.
     return new Refusal('conflict', `${subject} cannot be read: ${reason}`, error);
   }
 }

@@ -120,7 +120,6 @@ export async function fetchFromLeader(
     })),
   }));
 
-  // `turn` waits until the rate limit allows another request.
   if (rateLimiter !== undefined) await rateLimiter.turn();
   if (signal?.aborted) throw new Refusal('unavailable', 'the reader was closed');
 

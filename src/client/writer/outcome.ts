@@ -68,7 +68,6 @@ export const isRecordLevelError = (refusal: Refusal): boolean =>
  * the new leader may have it.
  */
 export function mayHaveStoredBatch(refusal: Refusal, acks = ACKS_ALL): boolean {
-  // `NotSent`: the client could not connect, so the request never reached the broker.
   if (refusal instanceof NotSent) return false;
 
   const errorCode = getRefusalErrorCode(refusal);

@@ -301,7 +301,6 @@ export class PartitionQueue {
     const name = ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
     const message = `${name} in partition ${this.partition}: ${errorMessage.replace(/\.$/, '')}`;
 
-    // 'conflict' is the general kind of error for a request that the cluster has rejected.
     return new Refusal('conflict', message, {
       subject: `topic ${this.#owner.topic}`,
       errorCode,

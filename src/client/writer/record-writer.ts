@@ -188,7 +188,6 @@ export class RecordWriter {
 
   /** Fails all records that have no outcome yet. */
   close(): void {
-    // The kind `conflict` means that the current state does not allow the operation.
     this.#stopReason ??= new Refusal('conflict', `the writer for topic ${this.#topic} is closed`);
     for (const queue of this.#nonEmptyQueues) queue.failAll(this.#stopReason);
     this.#nonEmptyQueues.clear();

@@ -38,7 +38,6 @@ export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
   const { label, resource, rows, columns, getRowId, emptyState } = props;
   const [isAdding, setAdding] = useState(false);
   const { path, query } = currentLocation.value;
-  // The URL's parameter `open` is the id of the row whose details are shown.
   const { filter = '', open: selectedId } = query;
 
   const matchingRows = rows?.filter((row) =>

@@ -219,7 +219,6 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
   const deleteAcl = async (): Promise<void> => {
     await requestApi('acls', { method: 'DELETE', query: acl });
     showToast(`Deleted: ${formatAclRule(acl)}`);
-    // The query parameter `open` names the row whose details are shown.
     updateQueryParams({ open: undefined });
     onChanged();
   };

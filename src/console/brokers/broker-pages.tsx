@@ -39,7 +39,6 @@ export function BrokerPages(): JSX.Element {
 
   const activeView = Object.hasOwn(VIEWS, pathSegment) ? (pathSegment as keyof typeof VIEWS) : '';
   const View = VIEWS[activeView];
-  // `unsupported` lists the features that the cluster's release of Kafka lacks.
   const titles = Object.fromEntries(
     Object.entries(TITLES).filter(([view]) => identity?.unsupported.includes(view) !== true),
   );

@@ -54,7 +54,6 @@ function applyTopicList(
     // The sum also changes when a leader fails or returns.
     if (previousSummary.uncounted !== partitionsWithoutEndOffset) return 0;
 
-    // `endOffsets` is the sum of the end offsets of the topic's partitions.
     return endOffsets - previousSummary.endOffsets;
   };
 

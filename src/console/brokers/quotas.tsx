@@ -153,7 +153,6 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
     // An entity without limits leaves the list, so there is nothing left to show in the panel.
     const removesAllLimits =
       limitsToRemove.length === Object.keys(values).length && Object.keys(limitsToSet).length === 0;
-    // The query parameter `open` names the row whose details are shown.
     if (removesAllLimits) updateQueryParams({ open: undefined });
     onChanged();
   };

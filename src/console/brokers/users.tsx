@@ -164,7 +164,6 @@ function UserDetail({
   const deletePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
     showToast(`Deleted the ${mechanismToDelete} password of ${sanitizeToSingleLine(name)}`);
-    // The URL parameter `open` names the user whose details are shown.
     if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };

@@ -25,7 +25,6 @@ interface GroupListProps {
  */
 export function describeOmittedGroups(list: GroupListResponse | undefined): readonly string[] {
   const cluster = polledClusterState.value?.value;
-  // `affectedTopics` are those with leaderless or under-replicated partitions.
   const offsetsTopic = cluster?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC);
   const leaderlessCount = offsetsTopic?.leaderless ?? 0;
 

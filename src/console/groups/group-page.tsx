@@ -31,7 +31,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
-  // `uncachedValue` is only ever a fresh response; a cached one has an unknown age.
+  // A cached response has an unknown age.
   const history = useHistory(uncachedValue, resetAtMs);
 
   const onReset = (): void => {

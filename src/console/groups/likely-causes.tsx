@@ -20,7 +20,6 @@ const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
 /** The broker watches the group up to twice before it responds. */
 const OBSERVATION_MS = 12_000;
 
-/** The kind of evidence. `told`: a client received an error. `seen`: the cluster shows it. */
 const LABEL_BY_BASIS = {
   told: 'Told by the broker',
   seen: 'Seen',
@@ -42,7 +41,6 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
 
   // The page of the group has a newer lag and newer rates than the summary.
-  // `withoutFigures` is the summary's text without these numbers.
   const summary = explanation?.summary;
   const [topCause, ...otherCauses] = (explanation?.causes ?? []).map((cause) =>
     cause.cause === summary?.text ? { ...cause, cause: summary.withoutFigures } : cause,
@@ -67,7 +65,6 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
       );
     }
 
-    // `doubt` says that no certain cause was found. `unseen` lists what could not be checked.
     return (
       <CauseLine
         cause={topCause}

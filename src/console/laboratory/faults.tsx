@@ -10,7 +10,6 @@ import { SelectField, TextField } from '../parts/fields.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
-/** `isOver`: it can hit no further request. `held`: the number of requests that it holds now. */
 type Fault = FaultList['faults'][number];
 
 const EFFECT_LABELS: Readonly<Record<Fault['effect'], string>> = {

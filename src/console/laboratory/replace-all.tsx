@@ -130,7 +130,6 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
     return <p>There are no topics and no groups, so nothing will be lost.</p>;
   }
 
-  // `uncounted` is the number of partitions whose offsets are unknown, if there are any.
   return (
     <>
       <p>

@@ -108,7 +108,6 @@ export function formatFieldValue(
   protobufJsonNames?: FieldAndJsonNamePairs,
 ): string | undefined {
   try {
-    // `jsonNames` pairs the names of Protobuf fields with their names in JSON.
     const record = {
       [path.root]: parseExactJson(json),
       jsonNames: { [path.root]: protobufJsonNames },

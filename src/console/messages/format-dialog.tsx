@@ -58,7 +58,6 @@ export function FormatDialog({
   onClose,
 }: FormatDialogProps): JSX.Element {
   const [name, setName] = useState(initialFormat?.name ?? 'protobuf');
-  // Wrappers are encodings around the data, such as a time window of Kafka Streams.
   const [wrappers, setWrappers] = useState(initialFormat?.wrappers ?? []);
   const [files, setFiles] = useState(() => listSchemaFiles(initialFormat));
   const [message, setMessage] = useState(initialFormat?.message);

@@ -30,7 +30,6 @@ export const WRAPPER_TITLES: Readonly<Record<WrapperFormatName, string>> = {
 const MAX_TITLE_CHARS = 24;
 
 export function buildFormatTitle({ wrappers, name, file = '', message }: DataFormat): string {
-  // `file` is the schema's file name, and `message` the full name of a Protobuf message.
   const innerTitle =
     name === 'avro' || name === 'protobuf'
       ? sanitizeToSingleLine(message?.split('.').at(-1) ?? file)

@@ -36,7 +36,6 @@ export function MessageDetail({
   const [error, setError] = useState<Error | undefined>();
   const [isProducing, setProducing] = useState(false);
   const recordLocation = parseMessageId(id);
-  // The API sends `valueSize`, the full size, only with a truncated value.
   const isComplete = message !== undefined && message.valueSize === undefined;
   const failure = message && findRecordFailure(topic, message);
 

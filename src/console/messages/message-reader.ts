@@ -112,7 +112,6 @@ export class MessageReader {
 
   #trackTruncatedValues(messages: readonly Message[]): void {
     for (const { value, valueSize } of messages) {
-      // Only a truncated value has `valueSize`, its full size.
       if (valueSize !== undefined) {
         this.#shortestTruncatedLength = Math.min(this.#shortestTruncatedLength, value?.length ?? 0);
       }

@@ -140,7 +140,6 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
         partitionInfo.endOffset !== null &&
         partitionsSeenWithoutLeader.has(partitionInfo.partition),
     );
-  // `uncounted` is the number of partitions whose offsets no leader has reported, if any.
   const mayLackRecords =
     isLeaderBack || (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined);
 

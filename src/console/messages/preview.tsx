@@ -24,7 +24,6 @@ interface PreviewProps {
 
 export function Preview({ encoded, decodedByBroker, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaIdHeader, format } = encoded;
-  // `encoded.fullSizeBytes` is set only if the bytes are truncated.
   const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
   const payload = useMemo(
     () => extractConnectPayload(content.text, encoded.fullSizeBytes === undefined),

@@ -58,7 +58,6 @@ export function UndecodableRecordsNotice({
   if (firstUndecodable === undefined) return null;
 
   const { path, query } = currentLocation.value;
-  // The query parameter `open` names the message whose details are shown.
   const recordUrl = buildPageUrl(path, { ...query, open: toMessageId(firstUndecodable) });
 
   return (

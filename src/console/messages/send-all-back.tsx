@@ -82,7 +82,6 @@ export function ResendDeadLettersDialog({
       try {
         await produceRecord(failure.origin.topic, await restoreOriginalRecord(message, failure));
       } catch (caughtError) {
-        // LostRecord: the dead letter has no copy of its record, and the original is deleted.
         if (!(caughtError instanceof LostRecord)) throw caughtError;
         deletedOriginalCount.current++;
       }

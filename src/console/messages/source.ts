@@ -166,7 +166,6 @@ export async function fetchMessagePage(
   return {
     ...page,
     ...filterResult,
-    // The fields in the filter expression that none of the searched messages has.
     missingFields: intersectMissingFields([page.missingFields, filterResult.missingFields]),
   };
 }
@@ -176,7 +175,6 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
   const previousTopicCount = topicsWithSchemas.size + topicsWithEnvelopes.size;
 
   for (const message of messages) {
-    // Only truncated values have a `valueSize`.
     if (message.valueSize === undefined) continue;
     const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
     if (schema !== undefined) topicsWithSchemas.add(topic);

@@ -48,7 +48,6 @@ export async function decodeAndFilterMessages(
     matchesExactKey(record) && matchesOtherFilters(record);
   const fieldTracker = createMissingFieldTracker(search);
 
-  // `isUndecided`: the broker could not apply the filters, which need the decoded key or value.
   const outcomes = await Promise.all(
     messages.map((message) =>
       message.isUndecided === true

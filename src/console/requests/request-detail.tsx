@@ -17,7 +17,6 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
   );
   const advice = getErrorAdvice(details?.error ?? '');
 
-  // `race` says how a delay that `--worst-case` injected affected the request, and the remedy.
   return (
     <DetailPanel
       label="Request"

@@ -40,7 +40,6 @@ export function useDecodedContent(
   encoded: EncodedContent,
   content: DetectedContent,
 ): DecodedContent {
-  // `fullSizeBytes` is set only if the bytes are truncated.
   const { base64, format, schemaIdHeader, subject, fullSizeBytes } = encoded;
   const codecId = format && getCodecId(format);
   const cacheKey = `${codecId} ${subject} ${schemaIdHeader ?? ''} ${fullSizeBytes} ${base64}`;

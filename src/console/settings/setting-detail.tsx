@@ -58,7 +58,6 @@ export function SettingDetail({
   const replacesAllConfigs =
     useClusterIdentity().value?.unsupported.includes('incremental-configs') === true;
 
-  // The URL parameter `open` names the setting whose details are shown.
   const closeDetail = (): void => updateQueryParams({ open: undefined });
   const updateSettings = async (body: object, notification: string): Promise<void> => {
     await requestApi(encodeApiPath`settings?kind=${kind}&name=${resourceName}`, {

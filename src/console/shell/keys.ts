@@ -62,7 +62,6 @@ function handleEscape(): void {
   }
 
   const { path, query } = currentLocation.value;
-  // The URL parameter `open` names the row whose details are shown.
   if (query['open'] !== undefined) navigate(buildPageUrl(path, { ...query, open: undefined }));
   else if (path.length > 1) navigate(buildPageUrl(path.slice(0, 1)));
 }

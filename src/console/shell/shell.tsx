@@ -97,7 +97,6 @@ export function Shell(): JSX.Element {
 function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }): JSX.Element {
   const brokers =
     polledClusterState.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
-  // `like` names the Kafka release that the broker imitates.
   const imitationLabels = [identity?.hasProfile && 'a profile', identity?.like].filter(Boolean);
 
   return (

@@ -39,7 +39,6 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
   const closeDialog = (): void => setOpenDialog(undefined);
 
-  // `description.uncounted` is the number of partitions that the totals omit for lack of a leader.
   return (
     <Page
       title={topic}

@@ -49,7 +49,7 @@ function useTopicNames(isNeeded: boolean): TopicNames | undefined {
 }
 
 export function TopicsPage(): JSX.Element {
-  // `uncachedValue` is undefined while the list comes from the cache, whose age is unknown.
+  // A cached list has an unknown age.
   const {
     value: detailedList,
     uncachedValue,
@@ -60,7 +60,6 @@ export function TopicsPage(): JSX.Element {
   const { filter = '', internal: showInternalParam } = currentLocation.value.query;
 
   useMemo(() => {
-    // `endOffsets` is the sum of the end offsets of the topic's partitions.
     for (const { name, endOffsets } of uncachedValue?.topics ?? []) {
       rateTracker.addSample(name, endOffsets, Date.now());
     }
@@ -117,7 +116,6 @@ export function TopicsPage(): JSX.Element {
 function TopicTotals({ topics }: { readonly topics: readonly TopicRow[] }): JSX.Element {
   const totalBytes = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
 
-  // `uncounted` is the number of partitions whose offsets are unknown, if there are any.
   return (
     <>
       <span>{formatCountWithNoun(topics.length, 'topic')}</span>

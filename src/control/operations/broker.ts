@@ -28,7 +28,6 @@ export const BROKER_IDENTITY_OPERATIONS = [
     summary: 'Get the ids, addresses and release of the broker',
     isMutating: false,
     responseSchema: BrokerIdentity,
-    // The laboratory holds a broker's test tools. Its `running` is the running broker.
     run: async (laboratory) => ({
       ...(await laboratory.identity()),
       like: laboratory.services.olderRelease?.name,

@@ -111,7 +111,6 @@ export const CLUSTER_OPERATIONS = [
     summary:
       'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
     isMutating: false,
-    // Responds without waiting until the broker shows all changes acknowledged to clients.
     waitsForAckedChanges: false,
     unresponsiveNodeTimeoutSeconds: UNRESPONSIVE_NODE_TIMEOUT_SECONDS,
     responseSchema: ClusterState,

@@ -69,7 +69,6 @@ export const EXPIRING_RECORDS_OPERATIONS = [
       topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })),
     }),
     run: async ({ services, time }, { parameters }) => {
-      // `time` is the test API that advances the broker's clock.
       const atMs =
         parameters.after === undefined
           ? services.clock.now()

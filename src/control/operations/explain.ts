@@ -95,7 +95,6 @@ const Report = Type.Object({
     description: 'What has happened to clients, the most important first',
   }),
   observations: Type.Optional(Type.Unsafe<readonly HarmObservations[]>(OBSERVATIONS_SCHEMA)),
-  // The worst-case mode delays the broker's steps. A race is a client that met such a delay.
   races: Type.Array(
     Type.Object({
       timeMs: Type.Number(),
@@ -171,11 +170,9 @@ export const EXPLAIN_OPERATIONS = [
         Type.Array(Type.String(), { description: 'What could not be checked' }),
       ),
     }),
-    // A laboratory holds one broker's test tools, such as its faults and recorded requests.
     run: (laboratory, { parameters }) => {
       requireSingleParameter(parameters);
       if (isCoordinatedByOtherBroker(parameters, laboratory.services)) {
-        // `running` is the current instance of the broker, which a restart replaces.
         return explainErrorsSentToClients(parameters, laboratory.running);
       }
       return laboratory.explain(parameters);

@@ -171,7 +171,6 @@ export const FAULT_OPERATIONS = [
       const sharedCounter =
         sharedCounterId === undefined ? undefined : await laboratory.sharedCount(sharedCounterId);
 
-      // `onEach` adds this broker's part of a fault that each broker of the cluster has.
       const faultPoint = faults.onEach(sharedCounter, api, scope);
       const timedFaultPoint = timing === 'after' ? faultPoint.after() : faultPoint;
       const fault = applyFrequency(applyEffect(timedFaultPoint, body), body);

@@ -14,7 +14,6 @@ export const HEALTH_OPERATIONS = [
       isReady: Type.Boolean(),
       reasons: Type.Array(Type.String(), { description: 'Why it is not ready' }),
     }),
-    // The laboratory is the API through which tests inspect and control one broker.
     run: (laboratory) => laboratory.health(),
     merge: (responses, brokerIds) => ({
       isReady: responses.every(({ isReady }) => isReady),

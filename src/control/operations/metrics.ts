@@ -11,7 +11,6 @@ export const METRICS_OPERATIONS = [
       'In the text format 0.0.4, or as OpenMetrics if the Accept header prefers it. Counters start with the first request for metrics.',
     isMutating: false,
     contentType: 'text/plain',
-    // The laboratory is the API through which tests inspect and control one broker.
     run: (laboratory, { accept }) => laboratory.scrape(accept),
     merge: mergeScrapes,
   }),

@@ -43,7 +43,6 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
     body,
     responseSchema,
     run: async (laboratory, input) => {
-      // The laboratory holds a broker's test tools; `nodeSnapshots` runs this node's steps.
       const node = await laboratory.nodeSnapshots;
       const response = await run(node, input.body, laboratory);
       return (response ?? {}) as never;
@@ -236,7 +235,6 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     EmptyObject,
     async (node) => ({ writes: [...(await node.listOpenTransactionWrites())] }),
     Type.Object({
-      // `mark` tells a write from all others.
       writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })),
     }),
   ),

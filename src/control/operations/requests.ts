@@ -33,7 +33,6 @@ const REQUEST_SUMMARY_PROPERTIES = {
   error: Type.Optional(
     Type.String({ description: 'The first error in the response, else `NONE`' }),
   ),
-  // The worst case is a mode that delays the broker's steps, to expose races in clients.
   delay: Type.Optional(
     Type.String({
       description: 'In the worst case: the name of the delay that the request has met',
@@ -112,7 +111,6 @@ export const REQUEST_OPERATIONS = [
     },
     responseSchema: RequestList,
     run: async (laboratory, { parameters: { limit = DEFAULT_LIMIT, ...filter } }) => {
-      // The laboratory holds a broker's test tools.
       const recorder = await laboratory.requests();
       return { requests: recorder.list(filter).slice(-limit).map(toRequestSummary) };
     },
@@ -187,7 +185,6 @@ export const REQUEST_OPERATIONS = [
 const samplerByLaboratory = new WeakMap<Laboratory, RequestSampler>();
 
 function getOrCreateSampler(laboratory: Laboratory): RequestSampler {
-  // `running` is the current broker, which a restart replaces.
   return getOrAdd(
     samplerByLaboratory,
     laboratory,

@@ -28,7 +28,6 @@ export const SNAPSHOT_OPERATIONS = [
       'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
       'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
     isMutating: true,
-    // First waits until all changes that were acknowledged to clients are visible on the brokers.
     waitsForAckedChanges: true,
     responseSchema: EmptyResponse,
     run: async (cluster) => {
@@ -43,7 +42,6 @@ export const SNAPSHOT_OPERATIONS = [
     description: 'Does not change any data. A reset includes this.',
     isMutating: true,
     responseSchema: EmptyResponse,
-    // Runs with the test tools (laboratory) of each broker; `merge` combines their responses.
     run: async (laboratory) => {
       await laboratory.undo();
       return {};

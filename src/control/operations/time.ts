@@ -13,7 +13,6 @@ export const TIME_OPERATIONS = [
     path: 'time',
     summary: "Get the time of the broker's clock",
     isMutating: false,
-    // In a cluster, only one broker runs the operation, instead of all.
     runsOnOneBroker: true,
     responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => ({ now: time.now() }),

@@ -228,7 +228,6 @@ async function waitOnAnyBroker(
   } catch (error) {
     const failures = (error as AggregateError).errors.map(toFailure);
     const timeouts = failures.filter(({ code }) => code === 'timeout');
-    // `sawNothing`: no request of the awaited API has reached that broker.
     const informativeTimeout = timeouts.find(({ fields }) => fields?.sawNothing !== true);
     const failure = informativeTimeout ?? timeouts[0] ?? failures[0];
     throw failure ?? new Failure('unavailable', 'no broker is running yet');

@@ -471,7 +471,6 @@ export class GroupCoordinator {
     await yieldToEventLoopFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
 
-    // `lookAhead` computes the hashes of the topics before the heartbeat needs them.
     for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
       await yieldToEventLoopFairly(clock);
       await this.#submit('lookAhead', index, {

@@ -55,7 +55,6 @@ export class LazyGroupProtocols {
   }
 
   runEffect({ effect }: LazyProtocolEffect, submit: (input: GroupInput) => Promise<unknown>): void {
-    // `carryOut` does the I/O that the state machine has requested; `submit` feeds the result back.
     this.#shareGroups?.carryOut(effect, submit);
   }
 }

@@ -123,7 +123,6 @@ export class ActiveController {
     for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
 
     // Brokers that died under an earlier controller are fenced after a full session timeout.
-    // `steadyClock` is the clock for timeouts, which tests do not advance.
     this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
   }
 

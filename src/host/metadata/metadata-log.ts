@@ -350,7 +350,6 @@ export class MetadataLog implements Controller, Metadata {
    * listener closes.
    */
   async resign(): Promise<void> {
-    // `remote` is the part of the quorum driver that talks to other nodes.
     await this.quorum.remote?.resign();
   }
 

@@ -134,7 +134,6 @@ export class RemoteController implements Controller, Metadata {
     caller: ForwardedCaller | InternalCaller,
     shouldFailFast: () => boolean,
   ): Promise<Buffer> {
-    // `steady` is the clock for timeouts between nodes, which tests do not move.
     const clock = this.#options.clock.steady;
     const abortController = new AbortController();
 

@@ -21,7 +21,10 @@ import { readValidBatches } from '../metadata/metadata-snapshot.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
 import type { QuorumRequestResult } from './quorum-requests.ts';
 
-/** The node has taken nothing from the leader that the message names. */
+/**
+ * The leader's metadata log has other records than this node's committed ones. The node has taken
+ * nothing from the leader that the message names.
+ */
 export class OtherHistory extends Error {}
 
 /** Fetches the batch after `logEnd` from the leader of `epoch`. */
@@ -152,7 +155,6 @@ export class LogHistoryCheck {
 
   async #verifyLeader(leader: Address, epoch: number): Promise<HistoryComparison> {
     const address = formatHostAndPort(leader);
-    // `steadyClock` is the clock for timeouts, which tests do not move.
     const sinceMs = this.#driver.steadyClock.monotonic();
     const comparison = await this.#compare(leader, epoch);
 

@@ -74,7 +74,6 @@ export class ShareCoordinator extends BaseSharePersister {
 
   #openHost(partition: Partition): ShareHost {
     const { clock, image } = this.#options;
-    // `machine` has the settings of the state machine.
     const config = { ...this.#settings.machine, topics: createTopicLookup(image) };
 
     return new Host({

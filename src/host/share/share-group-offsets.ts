@@ -55,7 +55,6 @@ export async function describeShareOffsets(
     return { groupId, topics: unknownTopics, errorCode: ErrorCode.NONE };
   }
 
-  // `shareState()` loads the client of the share coordinators.
   const persister = await services.shareState();
   const { results } = await persister.readSummary({ groupId, topics: knownTopics });
 

@@ -64,7 +64,6 @@ export class RemoteMarkerWriter {
       }
 
       this.#pendingMarkersByBroker.set(brokerId, [marker]);
-      // `endOfTurn` runs its callback at the end of this turn of the event loop.
       this.#clock.endOfTurn(() => void this.#send(brokerId));
     });
   }

@@ -422,7 +422,6 @@ export class TransactionCoordinator {
     if (isInterrupted) this.#interruptedIds.add(transactionalId);
     else this.#interruptedIds.delete(transactionalId);
 
-    // The reply `noted` is an acknowledgement without data.
     const result = await this.#submit('noted', transactionalId, {
       kind: 'resume',
       transactionalId,

@@ -83,7 +83,6 @@ export function assertMessagesFitInResponse(topic: string, messages: readonly un
 }
 
 function createTooLargeError(topic: string, limitText: string): Refusal {
-  // 'conflict': the request is valid, but cannot be served in the current state.
   return new Refusal(
     'conflict',
     `the messages of ${topic} need more than ${limitText}; read them in parts with partition, from and limit, ` +

@@ -27,7 +27,6 @@ export async function excludeMarkersAndAbortedFromLag(
   if (type === 'share') return progress;
 
   const correctedByOriginal = new Map<Progress, ProgressWithDeliverableLag>();
-  // `readRate` is a limiter for the bytes of records that are read.
   const readOptions = { signal: new AbortController().signal, rateLimiter: kafka.readRate };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
   const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);

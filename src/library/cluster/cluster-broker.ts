@@ -218,7 +218,6 @@ export class ClusterBroker {
       }
 
       this.#detachFaults();
-      // `hold` applies the cluster's faults to this broker, too.
       this.#detachFaults = broker.hold(this.#options.faults);
 
       // The first listener is for clients. Further listeners may be for connections between nodes.

@@ -87,7 +87,6 @@ export async function inspectClusterDirectory(
   }
 
   if (firstFormattedId === undefined) return undefined;
-  // `removeLater` is the asynchronous form of `remove`.
   await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
   return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
 }

@@ -43,7 +43,6 @@ const createCountValidator = (max: number): OptionValidator => ({
   isValid: (value) => positiveIntegerValidator.isValid(value) && Number(value) <= max,
 });
 
-// `world` replaces a broker's access to the machine, such as its files and network.
 const {
   port: _port,
   world: _world,

@@ -10,7 +10,6 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-// A laboratory has the test and diagnostic functions of one broker.
 export async function getRunningLaboratories(
   brokers: readonly ClusterBroker[],
 ): Promise<readonly [Laboratory, ...Laboratory[]]> {
@@ -18,7 +17,6 @@ export async function getRunningLaboratories(
     brokers.flatMap(({ laboratory }) => laboratory ?? []),
   );
   if (firstLaboratory === undefined) {
-    // 'conflict': the current state of the cluster does not allow the operation.
     throw new Refusal('conflict', 'no broker of the cluster runs; call restart() of one');
   }
   return [firstLaboratory, ...otherLaboratories];
@@ -63,7 +61,6 @@ export async function explainCluster(
   const explanations = await Promise.all(
     queriedLaboratories.map((laboratory) => laboratory.explain(question)),
   );
-  // `running` holds the internals of the laboratory's running broker.
   const errorExplanations = await Promise.all(
     otherLaboratories.map(({ running }) => explainErrorsSentToClients(question, running)),
   );

@@ -15,7 +15,6 @@ export async function openClusterRegistry(
 ): Promise<EmbeddedRegistry | undefined> {
   if (schemaRegistry === undefined) return undefined;
 
-  // A broker's `registryHost` has the services that the registry needs. A stopped broker has none.
   let hostBroker: ClusterBroker | undefined;
   const getRegistryHost = (): RegistryHost => {
     if (hostBroker?.registryHost === undefined) {

@@ -166,7 +166,6 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     origin: 'default',
     values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),
   };
-  // `imitation` is the loaded profile of a real cluster, which the option `like` has named.
   const commonSources = [
     defaults,
     sharedSources.imitation?.getSettingsNotOverridden(sharedSources.sources) ?? [],
@@ -203,9 +202,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       clusterId,
       dataDir,
       topics: [],
-      // The topics that the controller creates again after a reset.
       topicsOfCluster: sharedSources.topics,
-      // The number of brokers that start together with this node.
       brokersOfCluster: hasStarted ? 0 : brokerCount,
       sources: [...commonSources, buildNodeSource(address)],
     });
@@ -264,7 +261,6 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
           createControlledBrokers(
             new Map(brokers.map((broker) => [broker.id, () => broker.laboratory])),
           ),
-        // `names`: further host names that requests may have in their Host header.
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
     }
@@ -545,7 +541,6 @@ export class RunningCluster implements RestorableKafka {
       ({ Snapshots: SnapshotsClass }) => {
         const { dataDir, files, controllers, brokers } = this.components;
 
-        // `laboratory` has a node's test tools, and `nodeSnapshots` its save and restore steps.
         const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
           Promise.all(
             nodes.flatMap(

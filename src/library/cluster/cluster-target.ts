@@ -15,11 +15,9 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
   const { brokers, faults, time } = cluster.components;
   let stopPromise: Promise<void> | undefined;
 
-  // A laboratory has the test and diagnostic functions of one running broker.
   const listLaboratories = () => brokers.flatMap(({ laboratory }) => laboratory ?? []);
   const waitUntilSettled = async (topic?: string): Promise<void> => {
     const [firstLaboratory, ...otherLaboratories] = await Promise.all(listLaboratories());
-    // `settle` waits until the brokers show all acknowledged changes, and may return a warning.
     emitBlumfeldWarning(await firstLaboratory?.settle(topic, otherLaboratories));
   };
 
@@ -40,7 +38,6 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
     time,
     settle: waitUntilSettled,
     requireInProcess: () => inProcessTarget,
-    // `timed` has the internals of a broker, and is undefined while it is stopped.
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
     getInspectionSource: async () => {
       const { getRunningLaboratories } = await importClusterQueries();
@@ -57,7 +54,6 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
       return buildBrokersReport(listLaboratories(), options, faults.list());
     },
     reset: () => cluster.reset(),
-    // Unlike `reset`, this keeps the topics, and deletes their records.
     clear: () => waitUntilSettled().then(() => cluster.clear()),
     stop: () => {
       stopPromise ??= cluster.stop();

@@ -11,7 +11,6 @@ export type ClockOption = 'virtual' | { readonly virtual: Date | number } | Give
 
 export function resolveClockOption(option: ClockOption): Clock {
   if (option === 'virtual') return new VirtualClock();
-  // A `GivenClock` is the caller's own implementation of a clock.
   return 'virtual' in option
     ? new VirtualClock(parseVirtualStartMs(option))
     : adaptCustomClock(option);

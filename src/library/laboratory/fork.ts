@@ -70,7 +70,6 @@ function inheritSources(
     ownsProcess: _ownsProcess,
     ...optionsWithoutCallbacks
   } = parentSources;
-  // `published` is the address for clients that connect through a container's published port.
   const {
     port: _port,
     dataDir: _dataDir,

@@ -10,7 +10,6 @@ import { NodeClock } from '../../world/node/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 
-/** `worstCase` is the mode that delays the broker's steps, to expose races in clients. */
 export type ClockControlledBroker = Pick<
   RunningBroker,
   'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'

@@ -18,7 +18,6 @@ export interface WorstCaseSetup {
   create(): WorstCase;
 }
 
-/** `options` are the broker's start options. `olderRelease` is the Kafka release it imitates. */
 export function createWorstCaseSetup(
   options: BrokerSources,
   clock: Clock,

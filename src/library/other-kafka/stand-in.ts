@@ -61,7 +61,6 @@ export async function createExternalKafkaTarget(
   const urls = { controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl };
   return {
     addresses: { bootstrapServers, ca: undefined, caFile: undefined, ...urls },
-    // The node id and the cluster id.
     ids: fixture,
     faults: new UnsupportedFaults(),
     time: new UnsupportedClock(),
@@ -82,7 +81,6 @@ export async function createExternalKafkaTarget(
     },
     settle: () => requireCluster().waitUntilChangesVisible(),
     reset: () => requireCluster().reset(),
-    // Unlike `reset`, this keeps the topics, and deletes their records.
     clear: () => requireCluster().clear(),
     explain: (question) => requireCluster().explain(question),
     report: (reportOptions) =>

@@ -62,9 +62,7 @@ export async function openEmbeddedRegistry(
   const createTlsListener = async (): Promise<TlsListener> => {
     const getHost = await context.hostBrokerReady;
     return {
-      // The current TLS options, such as the certificate. They are read for each new connection.
       get terms() {
-        // `securities` has the TLS and SASL setup of each listener, by listener name.
         return getHost().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
       },
       failed: createHandshakeFailureLogger(context.log, 'schema-registry'),

@@ -47,13 +47,11 @@ export class PasswordLogin {
     const identity = await this.#login(header);
     if (identity === undefined) {
       // Slows down password guessing, as the broker's listeners do.
-      // `steady` is the clock that tests do not advance.
       if (header !== '') await sleep(this.#services.clock.steady, this.#sasl.failureDelayMs);
       return undefined;
     }
 
     if (this.#cachedLoginByHeader.size >= MAX_CACHED_LOGINS) this.#cachedLoginByHeader.clear();
-    // `endsAtMs` is when the SASL session expires.
     const { principal, endsAtMs = Infinity } = identity;
     this.#cachedLoginByHeader.set(header, {
       principal,

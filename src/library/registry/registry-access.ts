@@ -44,7 +44,6 @@ export function createRegistryAuthenticator(
   const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
     const broker = getHost();
-    // `securities` has the TLS and SASL setup of each listener.
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
     if (sasl === undefined) {
       return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;

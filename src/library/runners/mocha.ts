@@ -77,7 +77,6 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
   await fixture.start();
   if (fixture.skipError === undefined) return;
 
-  // `need` names the feature of Blumfeld that the external Kafka lacks.
   fixture.countTestsSkippedForLackOf(fixture.skipError.need, suite.total());
   context.skip();
 }

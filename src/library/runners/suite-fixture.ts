@@ -139,7 +139,6 @@ export class SuiteFixture {
     const sinceMs = this.#startMsByRunningTest.get(test);
     if (sinceMs === undefined) return '';
 
-    // `need` names the feature that the other Kafka lacks, such as `faults`.
     if (typeof outcome === 'object') this.countTestsSkippedForLackOf(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
 
@@ -238,7 +237,6 @@ export class SuiteFixture {
 
   async #buildReport(sinceMs: number, waitLines: readonly string[]): Promise<string> {
     this.#failureCount++;
-    // `explainMs` is the time budget for diagnosing groups and topics.
     const limit = this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
     return [...waitLines, report].join('\n').trim();

@@ -43,7 +43,6 @@ export class RecordBatchWorkerThread {
     records: Buffer,
     options: ValidationOptions,
   ): Promise<PrevalidationResult | undefined> {
-    // `recordCheck` validates records against their schemas.
     const { recordCheck, ...transferableOptions } = options;
     const reply = await this.#runInThread(
       {

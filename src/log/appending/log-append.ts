@@ -32,7 +32,6 @@ const buildValidationOptions = (log: LogState, options: AppendOptions): Validati
   topicPartition: partitionNameOf(log),
   firstOffset: log.writer.queuedEndOffset,
   partitionLeaderEpoch: options.leaderEpoch,
-  // An optional check beyond the protocol's rules, such as that of schema ids.
   recordCheck: options.recordCheck,
   // Validation that exceeds this budget moves to `batchThread`, a worker thread.
   eventLoopBudget: log.options.batchThread === undefined ? undefined : options.eventLoopBudget,

@@ -47,7 +47,6 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
     bytesWritten: 0,
     recordsRead: 0,
     recordsKept: 0,
-    // The number of records without a key.
     keyless: 0,
   };
 

@@ -326,7 +326,6 @@ export class LazyPartitionFolders implements Files {
     this.#ensureFolderAndGetFiles(path).remove(path);
   }
 
-  // Removes a file or a directory tree asynchronously.
   removeLater(path: string): Promise<void> {
     return this.#ensureFolderAndGetFiles(path).removeLater(path);
   }

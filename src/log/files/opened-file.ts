@@ -78,7 +78,6 @@ export async function copyFileRange(
     const chunk = Buffer.alloc(Math.min(COPY_CHUNK_BYTES, endPosition - startPosition));
     for (let position = startPosition; position < endPosition; position += chunk.length) {
       const bytes = chunk.subarray(0, endPosition - position);
-      // `readLater` is the asynchronous form of `read`.
       const bytesRead = await source.readLater(bytes, position);
       if (bytesRead < bytes.length) {
         throw new Error(

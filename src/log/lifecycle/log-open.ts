@@ -184,7 +184,6 @@ function assembleLogState(
     writeListeners: NO_WRITE_LISTENERS,
     failure: undefined,
     isClosed: false,
-    // Lets other work pause and resume the compaction of this log.
     compactionGate,
     removalTimers: NO_REMOVAL_TIMERS,
     pendingRemoval: undefined,

@@ -16,7 +16,6 @@ function loadIntoPageCache(
   size: number,
 ): Promise<unknown> | undefined {
   if (size <= 0 || file.isInMemory(position, size)) return undefined;
-  // `cacheLater` loads the bytes into the page cache asynchronously.
   return file.cacheLater(position, size);
 }
 

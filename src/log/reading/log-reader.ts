@@ -383,7 +383,6 @@ export class LogReader {
     const { segment, position } = location;
     return segment.handles.withFile(segment.path, async (file) => {
       await this.#readAhead?.waitForOverlappingLoads(location, size);
-      // `cacheLater` loads the range into the page cache asynchronously.
       return file.isInMemory(position, size) || file.cacheLater(position, size);
     });
   }

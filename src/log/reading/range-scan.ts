@@ -70,7 +70,6 @@ async function scanWithBuffer(
     const bytesToRead = Math.min(maxChunkBytes, unscannedBytes);
 
     const bytes = scanBuffer.subarray(0, bytesToRead);
-    // `readLater` is the asynchronous form of `read`.
     const bytesRead = shouldReadHeaderOnly
       ? file.read(bytes, position + scannedBytes)
       : await file.readLater(bytes, position + scannedBytes);

@@ -287,7 +287,6 @@ const isCached = ({ segment, position, size }: PrefetchChunk): boolean =>
 let discardBuffer: Buffer | undefined;
 
 async function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<void> {
-  // Both calls are asynchronous. `cacheLater` only fills the page cache; false if it cannot.
   if (await file.cacheLater(position, size)) return;
   discardBuffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
   await file.readLater(discardBuffer.subarray(0, size), position);

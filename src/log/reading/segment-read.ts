@@ -78,7 +78,6 @@ export function readSegmentAsync(
     let size = computeReadSize(request);
     for (;;) {
       const buffer = allocatePooledBuffer(size);
-      // `readLater` is the asynchronous form of `read`.
       const bytesRead = await file.readLater(buffer, position);
       const bytes = buffer.subarray(0, bytesRead);
       const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);

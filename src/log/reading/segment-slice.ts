@@ -88,7 +88,6 @@ export async function prefetchSliceHeaders(
 
   await handles.withFile(path, async (file) => {
     const bytes = Buffer.allocUnsafe(HEADER_PREFETCH_BYTES);
-    // `readLater` is the asynchronous form of `read`.
     await file.readLater(bytes.subarray(0, BATCH_OVERHEAD), position);
 
     const lastIndexedPosition = Math.max(position, indexes.findFloorPosition(limitPosition));

@@ -44,7 +44,6 @@ function computeMaxSegmentMs({ cleanupPolicy, maxCompactionLagMs, segmentMs }: L
 export function randomizeRollJitter({ segments, config, options }: LogState): void {
   const { segmentMs, segmentJitterMs } = config;
   if (segmentJitterMs > 0) {
-    // `below(n)` returns a random integer from 0 to n - 1.
     segments.active.rollJitterMs = options.random.below(Math.min(segmentJitterMs, segmentMs));
   }
 }

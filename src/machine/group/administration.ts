@@ -82,7 +82,6 @@ export function handleListGroups(
   requestId: number,
   request: Request<'listGroups'>,
 ): void {
-  // `durable` is the state that the log's records build; `volatile` exists only in memory.
   const { durable } = context;
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()));
   const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));

@@ -31,7 +31,6 @@ interface DeferredGroup {
   readonly records: Map<string, GroupRecord>;
 }
 
-/** An `EpochGroup` is a consumer, share or streams group. */
 export type StoredGroup = StoredClassicGroup | EpochGroup | DeferredGroup;
 
 /** Undefined while the code of this type of group is not loaded. */

@@ -25,7 +25,7 @@ export type CommittingMember = Pick<
 /** The part of a step that tracks the members' deadlines. */
 export interface SessionContext {
   readonly now: Instant;
-  /** State that is not stored in the log. An alarm is a pending deadline. */
+  /** State that is not stored in the log. */
   readonly volatile: {
     readonly alarms: Alarms<GroupAlarm>;
     /** Deadlines that are set before this time count from it. */

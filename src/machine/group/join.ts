@@ -73,7 +73,6 @@ export function handleJoinGroup(
 
   const classicGroup = existingGroup?.classicGroup;
   if (classicGroup !== undefined) {
-    // `volatile` is the state that is only in memory, and not in the log.
     context.volatile.groups.set(groupId, classicGroup);
     joinClassicGroup(context, requestId, input, classicGroup);
     return;
@@ -88,7 +87,6 @@ export function handleJoinGroup(
   const group = newClassicGroup(groupId, context.now.timeMs);
   context.volatile.groups.set(groupId, group);
   context.records.push(buildClassicGroupRecord(group));
-  // A follow-up is handled once the records of this step are committed, or have failed.
   context.followUps.push({ kind: 'newGroup', groupId });
   joinClassicGroup(context, requestId, input, group);
 }

@@ -141,7 +141,6 @@ function findGroupAwaitingAssignment(
   context: GroupStepContext,
   followUp: AssignmentFollowUp,
 ): ClassicGroup | undefined {
-  // Volatile state is kept in memory only.
   const group = context.volatile.groups.get(followUp.groupId);
   return group?.phase.state === 'CompletingRebalance' && group.generation === followUp.generation
     ? group
@@ -271,7 +270,6 @@ function removeLeavingMember(
   if (error !== ErrorCode.NONE || member === undefined) return error;
 
   if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true) {
-    // 'poll' is the reason of the eviction: the member has exceeded max.poll.interval.ms.
     context.effects.push(buildEvictionEffect(context, group, member, 'poll'));
   }
   removeMemberAndFailRequests(context, group, member);

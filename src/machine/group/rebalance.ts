@@ -86,7 +86,6 @@ function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: n
 }
 
 export function onJoinDeadline(context: GroupStepContext, groupId: string): void {
-  // An alarm is a deadline that has passed. `volatile` is the coordinator's in-memory state.
   const group = context.volatile.groups.get(groupId);
   if (group?.phase.state !== 'PreparingRebalance') return;
 

@@ -22,7 +22,6 @@ export function isTopicMetadataFresh(
   context: GroupStepContext,
   group: Pick<EpochGroup, 'groupId' | 'epoch'>,
 ): boolean {
-  // `volatile` is the state that is only in memory, and not in the log.
   const refreshEpoch = context.volatile.topics.metadataRefreshEpochByGroupId.get(group.groupId);
   return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }
@@ -90,6 +89,5 @@ export function precomputeTopicHashes(
     };
   }
 
-  // 'lookAhead' is the kind of input that asks for these hashes in advance.
   queueReply(context, requestId, { kind: 'lookAhead' });
 }

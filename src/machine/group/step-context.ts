@@ -58,7 +58,9 @@ export interface TopicMetadataCache {
 
 export interface GroupStepContext extends StepContext<GroupRecord, GroupReply, GroupFollowUp> {
   readonly config: GroupConfig;
+  /** Rebuilt from the log. The records of the current step are not applied yet. */
   readonly durable: GroupDurableState;
+  /** Only in memory: lost when the coordinator moves or restarts. */
   readonly volatile: GroupVolatileState;
   readonly topics: TopicLookup;
   /**
@@ -214,7 +216,6 @@ export function cancelMemberDeadlines(
   groupId: string,
   memberId: string,
 ): void {
-  // 'rejoin' and 'resync': a consumer group's classic member has to send JoinGroup or SyncGroup.
   for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) {
     cancelDeadline(context, kind, groupId, memberId);
   }

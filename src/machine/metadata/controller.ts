@@ -71,7 +71,6 @@ const OPERATIONS = {
   registerBroker,
   registerRemoteBroker,
   brokerHeartbeat: handleBrokerHeartbeat,
-  // Whether a broker epoch is that of the broker's latest registration.
   isCurrentBroker,
   fenceStaleBroker,
   unfenceBroker,

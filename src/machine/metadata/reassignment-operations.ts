@@ -92,7 +92,6 @@ function alterReassignment(
       : startReassignment(partition, target.replicas, canChangeReplicationFactor, context);
   if ('error' in assignment) return assignment;
 
-  // An `online` election keeps an eligible leader, or elects one from the ISR.
   const election = target.replicas === null ? undefined : 'online';
   const record = buildPartitionChangeRecord(context, topic, partition, {
     target: assignment,

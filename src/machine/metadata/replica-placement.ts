@@ -70,7 +70,6 @@ export function explainMissingBrokers({
   brokerConfigs: { whyAlone },
   image,
 }: ControllerContext): string {
-  // `whyAlone` says why a broker configured for ZooKeeper forms no cluster with others.
   return whyAlone === undefined || image.brokers.size > 1
     ? ''
     : ` ${whyAlone}. Its log names the settings that join them.`;

@@ -170,7 +170,6 @@ function* createTopic(
 
   namesByLowerCase?.set(name.toLowerCase(), name);
   const topicId = context.generateUuid();
-  // `imitatedBrokers` is set only if this node imitates another cluster, described by a profile.
   context.brokerConfigs.imitatedBrokers?.recordReplicationFactor?.(
     name,
     topicId,

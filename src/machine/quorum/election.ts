@@ -78,8 +78,8 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
   }
   if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
 
-  // The legacy leader is the voter that committed records alone in earlier releases. A candidate
-  // with a log shows that the cluster exists, so an empty voter must not bootstrap a new one.
+  // A candidate with a log shows that the cluster exists, so an empty voter must not bootstrap a
+  // new one.
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     stopAbstainingFromElections(quorum);

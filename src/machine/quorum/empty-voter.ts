@@ -70,7 +70,6 @@ export function recordVoterUnreachable(
 export function deferElectionIfVoterMayHaveLog(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;
   for (const { id, endpoints } of listOtherVoters(quorum)) {
-    // The map has an entry for each voter that has granted or refused its pre-vote.
     if (quorum.hasAgreedByVoterId.has(id)) continue;
 
     const channel = findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, endpoints));

@@ -91,7 +91,6 @@ function buildNextFetchRequest(
 /** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
 function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
   const loggedVoters = quorum.log.voters;
-  // `hasAgreedByVoterId` has an entry for each voter that has responded to this role's request.
   const isNeeded =
     loggedVoters === undefined
       ? !quorum.hasAgreedByVoterId.has(quorum.leaderId)
@@ -243,6 +242,5 @@ function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): voi
   if (highWatermark > 0 && quorum.highWatermark >= highWatermark) {
     stopAbstainingFromElections(quorum);
   }
-  // The legacy leader is the voter that committed records alone in earlier releases.
   clearLegacyLeaderIfElectionSeen(quorum);
 }

@@ -306,7 +306,6 @@ export function pollResigned(quorum: Quorum): void {
     epoch: quorum.epoch,
     endpoints: quorum.options.self.endpoints,
   };
-  // `hasAgreedByVoterId` has an entry for each voter that has responded to EndQuorumEpoch.
   const unacknowledgedVoters = listOtherVoters(quorum).filter(
     ({ id }) => !quorum.hasAgreedByVoterId.has(id),
   );

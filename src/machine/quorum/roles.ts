@@ -123,7 +123,6 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
 
 function assertNoLeaderConflict(quorum: Quorum, id: number, epoch: number): void {
   const localId = quorum.options.self.id;
-  // The legacy leader is the voter that may hold the metadata log of an earlier release.
   if (quorum.legacyLeaderId === localId) {
     throw new QuorumFailure(
       `node ${localId} has the metadata of a cluster in which it was the only controller, but node ${id} leads the quorum without it: ` +

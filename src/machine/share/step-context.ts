@@ -36,6 +36,7 @@ export interface ShareDurableState {
 
 export interface ShareStepContext extends StepContext<ShareRecord, ShareReply, never> {
   readonly config: ShareConfig;
+  /** Rebuilt from the log. */
   readonly durable: ShareDurableState;
   readonly alarms: Alarms<ShareAlarm>;
   readonly effects: ShareEffect[];
@@ -74,7 +75,6 @@ export function replyWithError(
 
 export function appendShareRecord(context: ShareStepContext, record: ShareRecord): void {
   context.records.push(record);
-  // 'prune' deletes redundant records, and 'snapshotCold' writes snapshots of idle partitions.
   schedulePeriodicAlarm(context, 'prune', context.config.pruneIntervalMs);
   schedulePeriodicAlarm(context, 'snapshotCold', context.config.coldSnapshotIntervalMs);
 }

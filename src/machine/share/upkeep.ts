@@ -10,7 +10,6 @@ import {
 } from './step-context.ts';
 
 export function removeStateOfDeletedTopics(context: ShareStepContext): void {
-  // `durable` is the state that is rebuilt from the coordinator's log.
   for (const { key } of context.durable.partitions.values()) {
     if (context.config.topics.getById(key.topicId) === undefined) {
       appendShareRecord(context, { kind: 'snapshot', key, state: null });

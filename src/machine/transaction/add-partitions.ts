@@ -29,7 +29,6 @@ export function addPartitions(
   input: AddInput,
 ): void {
   const { transactionalId, partitions, clientTransactionVersion } = input;
-  // `durable` is the state that is rebuilt from the coordinator's log.
   const transaction = context.durable.transactions.get(transactionalId);
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);

@@ -95,7 +95,6 @@ export function onMarkersWritten(
     if (remainingPartitions.size === 0) completeTransaction(context, transactionalId);
   }
 
-  // 'noted' is an acknowledgement without data.
   queueReply(context, requestId, { kind: 'noted' });
 }
 
@@ -135,7 +134,6 @@ function scheduleCompletion(
   transactionalId: string,
   delayMs: number,
 ): void {
-  // Alarms are the machine's timers. Like all volatile state, they exist only in memory.
   volatile.alarms.set(`complete ${transactionalId}`, now.monotonicMs + delayMs, {
     kind: 'complete',
     transactionalId,

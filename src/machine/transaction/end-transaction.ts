@@ -34,7 +34,6 @@ export function endTransaction(
   requestId: number,
   input: EndInput,
 ): void {
-  // `durable` is the state that is built from the records of the log.
   const transaction = context.durable.transactions.get(input.transactionalId);
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -67,7 +66,6 @@ function endWithoutEpochBump(
   if (transaction.state === 'Ongoing') {
     const preparedTransaction = transitionTransaction(transaction, toPrepareState(isCommit), {
       lastUpdateMs: context.now.timeMs,
-      // The transaction.version that the client uses.
       clientVersion: 0,
     });
     appendPrepareRecord(context, transactionalId, preparedTransaction);
@@ -230,7 +228,7 @@ export function appendPrepareRecord(
 ): void {
   const { producerId, producerEpoch } = preparedTransaction;
   appendTransactionRecord(context, transactionalId, preparedTransaction);
-  // A follow-up is handled once the record is committed. Only then may the markers be written.
+  // The markers may be written only once the record is committed.
   context.followUps.push({ kind: 'prepared', transactionalId, producerId, producerEpoch });
 }
 

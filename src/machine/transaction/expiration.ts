@@ -10,7 +10,6 @@ import { type TransactionStepContext, schedulePeriodicAlarm, queueReply } from '
 
 /** Aborts one transaction per step, and schedules the next step at once. */
 export function abortNextTimedOutTransaction(context: TransactionStepContext): void {
-  // `durable` state is rebuilt from the log; `volatile` state, such as timers (alarms), is not.
   for (const transactionalId of context.durable.ongoingTransactionalIds) {
     const transaction = context.durable.transactions.get(transactionalId);
     if (transaction === undefined || !isTimedOut(context, transaction)) continue;
@@ -40,7 +39,6 @@ export function abortTimedOutTxnWithNewProducerId(
   if (transaction?.state === 'Ongoing' && isTimedOut(context, transaction)) {
     abortAndFenceProducer(context, input.transactionalId, transaction, input.freshProducerId);
   }
-  // The reply `noted` is an acknowledgement without data.
   queueReply(context, requestId, { kind: 'noted' });
 }
 

@@ -47,6 +47,5 @@ export function resumeTransactionalId(
     }
   }
 
-  // The reply `noted` is an acknowledgement without data.
   queueReply(context, requestId, { kind: 'noted' });
 }

@@ -46,7 +46,6 @@ export async function readAllBrokerConfigs(
   );
 
   const configsPerBroker = results.filter((result) => typeof result !== 'string');
-  // `gaps` has a reason for each part of the cluster that the profile could not capture.
   for (const [index, result] of results.entries()) {
     if (typeof result === 'string') {
       gaps.set(configsPerBroker.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);

@@ -59,7 +59,6 @@ export async function detectKafkaRelease(
   const { release, uncertaintyReason, response } = matches[0] as (typeof matches)[number];
 
   const names = [...new Set(matches.map((candidate) => candidate.release.name))];
-  // `gaps` maps each part of the profile that is missing or uncertain to the reason.
   if (uncertaintyReason !== undefined) gaps.set('release', uncertaintyReason);
   if (names.length > 1) {
     const releaseList = formatListWithConjunction(names, MAX_LISTED_NAMES, ' and ');

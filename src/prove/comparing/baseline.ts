@@ -54,8 +54,6 @@ export function runApplicationOnce(
   baselineStats?: BaselineStats,
   plan?: StrikePlan,
 ): Promise<RunResult> {
-  // An event is a disturbance, such as a crash. A strike is one occurrence of it in a run.
-  // The worst case is a broker that delays its steps as long as Kafka may, to expose races.
   const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
   const runApplication = selectRunner(setup);
   const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;
@@ -86,7 +84,6 @@ export async function recordBaseline(
       records,
       setup.ignoredFields,
     );
-    // A `wrong` record has the expected key, but other content.
     const differenceCount =
       difference.lost.length + difference.wrong.length + difference.added.length;
     return firstRunRecords.length > 0 && differenceCount === 0;

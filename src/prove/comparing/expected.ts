@@ -31,7 +31,6 @@ import {
 } from './varying.ts';
 import { type CallResultKind, type CallsAndResults, compareCallResults } from './call-results.ts';
 
-// An event is an injected failure. Rows are results outside Kafka, which `--check` prints.
 /** The name of the rows in `--ignore`. */
 export const CHECK_ROWS_NAME_IN_IGNORE_FLAG = 'check';
 
@@ -269,7 +268,6 @@ function collectUncheckedKinds(
   markUnchecked(['lost', 'added'], [...difference.lost, ...difference.added]);
   markUnchecked(['lost', 'added', 'wrong'], wrongRecords);
   markUnchecked(['doubled'], difference.doubled);
-  // Misplaced records are out of order among those with their key.
   markUnchecked(['misplaced'], difference.misplaced);
 
   return uncheckedKindsByTopic;

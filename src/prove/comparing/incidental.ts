@@ -1,7 +1,7 @@
 /**
  * Finds fields that are equal in two runs without an event, but that an event changes in a right
  * application: serial ids, dates, offsets and numbers of attempts. They are ignored only where this
- * explains a difference. An event is an injected failure.
+ * explains a difference.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
@@ -51,7 +51,6 @@ function findPathsExplainingDifference(
   const deliveryPaths = [...collectValuesByPath(expected).keys()].filter((path) =>
     DELIVERY_FIELD_PATTERN.test(path),
   );
-  // This pseudo-topic has the rows that the user's `--check` command prints, as from a database.
   const generatedColumns =
     topic === CHECK_OUTPUT_PSEUDO_TOPIC
       ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)]

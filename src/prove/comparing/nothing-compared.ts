@@ -1,6 +1,5 @@
 /**
- * Says why the runs without an event (an injected failure) leave nothing to compare. Then no
- * verdict may be "survived".
+ * Says why the runs without an event leave nothing to compare. Then no verdict may be "survived".
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { listTopicsCheckedForLoss, type ExpectedResults, toTopicLabel } from './expected.ts';
@@ -67,7 +66,6 @@ export function explainNothingToCompare(
 }
 
 function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): string | undefined {
-  // The rows are what the `--check` command printed before and after the run.
   if (checkCommandRows === undefined || findChangedCheckCommandRows(checkCommandRows).length > 0) {
     return undefined;
   }

@@ -55,7 +55,6 @@ export function detectVaryingFields(
   // this.
   let remainingDifference = compareRuns();
   for (let round = 0; round < MAX_DETECTION_ROUNDS; round++) {
-    // `wrong` pairs records with the same key but other values; `lost` records have no partner.
     if (remainingDifference.wrong.length === 0) break;
 
     for (const { expected, found: actual } of remainingDifference.wrong) {

@@ -32,7 +32,6 @@ const ABORTED_RECORD_COUNT = 3;
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
 const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
-/** A strike is one injection of an event, such as a crash, into the application under test. */
 export interface StrikeContext {
   /** One run of the application, with a broker of its own. */
   readonly trial: ApplicationTrialRun;
@@ -61,6 +60,7 @@ interface EventOutage {
   run(context: StrikeContext): Promise<unknown>;
 }
 
+/** A kind of failure that a proof injects, such as a crash. A strike injects it once. */
 export interface ProofEvent {
   readonly name: string;
   /** What happens, for people. */
@@ -272,7 +272,6 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     verifyEventOccurred: verifyRequestHit,
     makesStoredWriteSeemFailed: true,
     defaultStrikeCount: 4,
-    // `after()`: the fault acts once the broker has processed the request.
     strikePoints: createWriteStrikePoints((point) => point.after().disconnect()),
     strikesEachTopic: true,
   },
@@ -378,7 +377,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     verifyEventOccurred: verifyRequestHit,
     defaultStrikeCount: 4,
     // With acks=all, the producer gets no acknowledgement and can retry. Otherwise, the leader
-    // acknowledges records that die with it: `pretend` confirms a write without storing it.
+    // acknowledges records that die with it.
     strikePoints: createWriteStrikePoints((point, isAckedByAll) =>
       isAckedByAll ? point.disconnect() : point.pretend(),
     ),
@@ -569,7 +568,6 @@ async function stopProcess(
   await exitPromise;
 
   // The broker may not have noticed yet that the connection is closed.
-  // `drop` closes the connections of the requests that a fault holds.
   for (const fault of trial.broker.faults.list()) fault.drop();
   for (const dependency of trial.dependencies) dependency.cutHeldConnections();
 }

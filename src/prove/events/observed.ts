@@ -13,7 +13,6 @@ export interface SecondInstanceState {
   outputTail?: string;
 }
 
-// A strike is one injection of the event. A race is a request that has met an injected delay.
 export interface RunObservations {
   /** The signals that processes have really got from strikes. */
   readonly signals: NodeJS.Signals[];

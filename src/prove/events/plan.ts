@@ -72,7 +72,6 @@ function buildShortStrikePlans(
   baselineStats: BaselineStats,
   { seed, strikeAtFraction, strikeCount, input }: ProofSetup,
 ): StrikePlan[] {
-  // A strike point is a kind of request at which the event can be injected.
   const strikePoints = listReachableStrikePoints(event, baselineStats);
   const hasFixedPosition =
     strikeAtFraction !== undefined ||
@@ -236,7 +235,6 @@ function installBrokerFault(
   baselineStats: BaselineStats,
   skippedFraction: number,
 ): Fault | undefined {
-  // A trial is one run of the application. `traffic` tracks the requests that it sends.
   const { broker, traffic } = trial;
   const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
   if (api === undefined) return undefined;

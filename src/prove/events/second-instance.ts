@@ -21,10 +21,6 @@ const JOIN_TIMEOUT_FACTOR = 2;
 /** Even a correct process may exit because of the rebalance. */
 const MAX_STARTS = 2;
 
-/**
- * A `ApplicationTrialRun` is one run of the application under test, with its broker and its
- * processes.
- */
 export async function startSecondInstance(
   trial: ApplicationTrialRun,
   releaseHeldRequest: () => void,

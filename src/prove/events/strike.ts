@@ -18,7 +18,7 @@ export interface DependencyCall {
   readonly target?: { readonly usage: DependencyUsage; readonly callNumber: number };
 }
 
-/** Where a failure scenario (an event) injects its fault, and what happens to the request. */
+/** Where an event injects its fault, and what happens to the request. */
 export interface StrikePoint {
   /**
    * The first of these APIs that the application uses. Empty for a moment between requests, while

@@ -46,7 +46,6 @@ function parseOutcomeLine(line: string): SerializedOutcome | undefined {
 /** `ended` stands for tests that fail without any difference in the records. */
 function listFailureKinds(outcome: SerializedOutcome): string[] {
   const kinds: string[] = FAILURE_KINDS.filter((kind) => outcome[kind].length > 0);
-  // `stuck` counts the input records that the application never committed.
   if (outcome.stuck !== undefined && outcome.stuck !== null) kinds.push('stuck');
   return kinds.length === 0 ? ['ended'] : kinds;
 }

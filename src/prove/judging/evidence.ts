@@ -1,6 +1,6 @@
 /**
  * Describes the recorded requests around an event: the write that was hit, and the writes and
- * commits near it. A strike is one injected failure, and its hit is the request that it affected.
+ * commits near it.
  */
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../../lab/faults/fault.ts';

@@ -1,6 +1,6 @@
 /**
- * Decides what an event (an injected failure) has cost, from the records that the application wrote
- * and the rows of `--check`.
+ * Decides what an event has cost, from the records that the application wrote and the rows of
+ * `--check`.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -97,7 +97,6 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     notes.push(`also ignored, because an event may change them: ${fieldNames}`);
   }
 
-  // A strike is one injection of the event.
   const strikeCount = run.strikeHits.length;
   // A write that fails for a whole outage is as final as a refused one.
   const hasFailedWrites = event.outage?.failsWrites === true && includesOutage(run.strikeHits);
@@ -126,7 +125,6 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     ...toReadableDefects(defects),
   };
 
-  // `isTest`: the command ends by itself, unlike a service, so its exit code counts.
   const exitJudgement =
     run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
@@ -324,7 +322,6 @@ function withoutPendingResults(
     remainingLag.size === 0 ? Infinity : sumLag({ lagByPartition: remainingLag });
   if (uncommittedCount === 0) return defects;
 
-  // The mode 'last' compares only the last value of each key.
   const wrongRecords = defects.wrong.filter(
     ({ found: actual }) =>
       !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',

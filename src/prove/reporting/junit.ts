@@ -5,7 +5,6 @@ import { describeOutcomeImpact, formatOutcomeDetails, type ProofResult } from '.
 const MS_PER_SECOND = 1000;
 
 type JunitReportInput = Pick<ProofResult, 'outcomes' | 'isKnownFailure'> & {
-  /** The baseline is the result of the runs without an injected event. */
   readonly baseline: Pick<ProofResult['baseline'], 'notes'>;
 };
 
@@ -15,7 +14,6 @@ export function formatJunitReport(
 ): string {
   const isFailure = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'failed' && !isKnownFailure(outcome);
-  // `missed`: the injected event cannot happen to this application.
   const isSkipped = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'missed' || (outcome.verdict === 'failed' && isKnownFailure(outcome));
   const totalDurationMs = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);
@@ -29,7 +27,6 @@ export function formatJunitReport(
   const failureCount = outcomes.filter(isFailure).length;
   const skippedCount = outcomes.filter(isSkipped).length;
   const countAttributes = `tests="${outcomes.length}" failures="${failureCount}" skipped="${skippedCount}"`;
-  // `not-judged`: there is no evidence whether the application survives the event.
   const errorCount = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
 
   return [

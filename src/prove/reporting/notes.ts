@@ -1,4 +1,4 @@
-/** Says what the comparison leaves out, and which injected failures (events) the input weakens. */
+/** Says what the comparison leaves out, and which events the input weakens. */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { BASE64_PREFIX } from '../comparing/outputs.ts';
 import {

@@ -22,7 +22,6 @@ import type { Judgement } from '../judging/verdict.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunResult): string {
-  // `halt` tells how a service has stopped before the end of its input.
   const {
     halt: haltReason,
     lost: lostRecords,
@@ -34,7 +33,6 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
 
-  // A strike is one injection of the event's fault, and `hit` identifies the affected request.
   const hitTopics = run.strikeHits.flatMap(
     ({ hit }) => findRequestHitByFault(run.requests, hit)?.topics ?? [],
   );
@@ -74,7 +72,6 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
   }
   if (lostRecords.length > 0) return adviseOnLostRecords(event, run);
 
-  // `order` lists where records came in the wrong order.
   if (duplicates.length === 0 || judgement.order.length > 0) {
     return (
       'Write the records of a key one after the other, and let only one request be in flight unless the producer is idempotent. ' +
@@ -186,7 +183,6 @@ const REASSIGNMENT_ADVICE =
 const SUBSCRIBE_ADVICE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
-/** A row is a result outside Kafka, such as in a database. Rows have a placeholder topic. */
 const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_OUTPUT_PSEUDO_TOPIC;
 
 function adviseOnHalt(event: ProofEvent, run: RunResult): string {

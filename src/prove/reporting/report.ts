@@ -22,7 +22,6 @@ const ROW_LABEL_WIDTH = 11;
 const MS_PER_SECOND = 1000;
 
 export interface ProofResult {
-  /** The result of the runs without an injected event. */
   readonly baseline: Baseline;
   readonly outcomes: readonly EventOutcome[];
   readonly totalMs: number;
@@ -33,6 +32,7 @@ export interface ProofResult {
   formatRerunCommand(event: string): string;
 }
 
+/** `unusable`: the application could not be judged. */
 export const PROVE_EXIT_CODES = { survived: 0, failed: 1, unusable: 2 } as const;
 
 export function getProofExitCode({
@@ -43,7 +43,6 @@ export function getProofExitCode({
     return PROVE_EXIT_CODES.failed;
   }
 
-  // `not-judged`: there is no evidence either way. `missed`: the event cannot happen here.
   const isInconclusive =
     outcomes.some(({ verdict }) => verdict === 'not-judged') ||
     outcomes.every(({ verdict }) => verdict === 'missed');
@@ -109,7 +108,6 @@ function formatVerdictRows(
 ): string[] {
   const survivedNames = formatEventNames(filterByVerdict(outcomes, 'survived'));
   const missedNames = formatEventNames(filterByVerdict(outcomes, 'missed'));
-  // `twice`: the application has only written some results more than once.
   const duplicateRows = filterByVerdict(outcomes, 'twice').flatMap((outcome) =>
     formatRow(
       'twice',
@@ -156,7 +154,7 @@ function formatRow(label: string, text: string, remark?: string): string[] {
   return [`  ${label.padEnd(ROW_LABEL_WIDTH)}${text}${remarkSuffix}`];
 }
 
-/** A strike is one injection of an event. Only those of events with a verdict count. */
+/** Only the strikes of events with a verdict count. */
 function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
   const judgedOutcomes = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
   const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);

@@ -7,7 +7,7 @@ import type { StrikePlan } from '../events/plan.ts';
 import type { RunResult } from './run.ts';
 import type { StrikePoint } from '../events/strike.ts';
 
-/** A strike injects a fault into a request. A 1 ms delay in its place keeps the input's timing. */
+/** A 1 ms delay in place of each strike keeps the input's timing. */
 const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   ...strikePoint,
   configureFault: (point) => point.delay(1),

@@ -49,7 +49,6 @@ export class ResultsMonitor {
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
 
     const outputs = await this.#trial.readOutputs();
-    // Rows are the lines that the command of `--check` prints, such as those of a database table.
     const rows = await this.#trial.tryReadRows();
     this.#lastPollMs = clock.monotonic();
 

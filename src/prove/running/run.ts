@@ -42,7 +42,7 @@ export interface CallerResult {
   readonly recovery: 'recovered' | 'stuck' | 'no-call-left';
 }
 
-/** What the runs without an event (an injected failure) have shown. */
+/** What the runs without an event have shown. */
 export interface BaselineStats {
   readonly kind: ApplicationKind;
   /** The number of requests by API. Commits only count if they advance. */
@@ -89,7 +89,7 @@ export interface RunResult {
   readonly subscriptions: readonly GroupSubscription[];
   readonly compactedTopics: ReadonlySet<string>;
   readonly inputChunks: ApplicationTrialRun['inputChunks'];
-  /** The strikes that took effect. A strike is one attempt to inject a failure. */
+  /** The strikes that took effect. */
   readonly strikeHits: readonly StrikeHit[];
   readonly observations: RunObservations;
   /** The number of strikes that were tried. */
@@ -113,10 +113,6 @@ export interface RunResult {
   readonly dependencies?: readonly Pick<Dependency, 'name' | 'callCount' | 'callCountPerRecord'>[];
 }
 
-/**
- * A `ApplicationTrialRun` is one run of the application under test, with its broker and its
- * processes.
- */
 export async function collectRunResult(
   trial: ApplicationTrialRun,
   durationMs: number,

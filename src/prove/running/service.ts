@@ -51,10 +51,7 @@ const FIRST_CHUNK_FRACTION = 0.53;
 /** The records whose calls to dependencies are counted one by one. */
 const COUNTED_RECORD_COUNT = 3;
 
-/**
- * An event is a kind of failure, such as a crash. A strike injects it once, at a strike point: a
- * request, or a moment between requests. Baseline runs have no `plan`, and so no strikes.
- */
+/** Baseline runs have no `plan`, and so no strikes. */
 export async function runService(
   setup: ProofSetup,
   runName: string,
@@ -67,8 +64,6 @@ export async function runService(
     record.key === null ? { ...record, partition: record.partition ?? index } : record,
   );
 
-  // A `ApplicationTrialRun` is one run of the application under test, with its broker and its
-  // processes.
   const trial = await ApplicationTrialRun.open(setup, runName);
   try {
     await allowAnyTimestamps((topic) => trial.isInputTopic(topic), trial.kafka);

@@ -39,12 +39,9 @@ export async function runTests(
   plan?: StrikePlan,
 ): Promise<RunResult> {
   const { clock } = setup;
-  // A trial is one run of the application, with a broker of its own. An event is a disturbance,
-  // such as a crash, and a strike is one injection of it.
   const trial = await ApplicationTrialRun.open(setup, runName);
 
   try {
-    // A `job` and a `relay` write without input. A job ends by itself, and a relay runs for ever.
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
     await trial.captureInitialState(baselineStats?.checkPrintsRowsBeforeInput);
     const strikeIfHit =

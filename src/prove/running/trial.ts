@@ -98,7 +98,7 @@ export class ApplicationTrialRun {
   readonly inputChunks: { readonly timeMs: number; readonly count: number }[] = [];
   /** The end offset after each batch of input. */
   readonly inputEnds: OffsetAtRequest[] = [];
-  /** A strike is one injected disturbance, such as a crash. These have taken place. */
+  /** The strikes that have taken place. */
   readonly strikeHits: StrikeHit[] = [];
   readonly observations = createEmptyObservations();
   /** The number of strikes that were tried. */
@@ -145,7 +145,6 @@ export class ApplicationTrialRun {
     const folder = await setup.prepareRun(runName);
     const broker = await setup.startBroker();
 
-    // The laboratory holds the broker's test tools, such as the recorder of `requests()`.
     const laboratory = await broker.laboratory;
     const traffic = new TrafficMonitor(
       await laboratory.requests(),
@@ -155,7 +154,6 @@ export class ApplicationTrialRun {
 
     // A cluster creates the topics of its coordinators only once in its life, so these races are no
     // ordinary timing.
-    // `timed` holds the running broker's parts, and `worstCase` the delays that provoke races.
     if (broker.timed.worstCase !== undefined) {
       for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE]) {
         await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: runName, keyType });

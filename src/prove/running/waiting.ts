@@ -29,7 +29,7 @@ const MS_PER_SECOND = 1000;
 
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
-/** Grows with the time that the application takes without an event (an injected failure). */
+/** Grows with the time that the application takes without an event. */
 export const computeNoProgressTimeoutMs = (
   { stuckTimeoutMs }: ProofSetup,
   baselineStats: BaselineStats | undefined,
@@ -59,8 +59,6 @@ async function* pollServiceStatus(
   shouldStop = (): boolean => false,
 ): AsyncGenerator<ServiceStatus> {
   const { clock } = setup;
-  // A `ApplicationTrialRun` is one run of the application under test, with its broker and its
-  // processes.
   const { traffic } = trial;
 
   let commitCount = traffic.commits.length;

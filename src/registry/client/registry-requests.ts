@@ -94,7 +94,6 @@ export class RegistryHttpClient {
     // A 403 with a message refuses one operation, and says nothing about the login.
     if (status === 401 || (status === 403 && message === undefined)) {
       throw new RejectedLogin(
-        // This kind stands for any operation that is not allowed at present.
         'conflict',
         `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
       );

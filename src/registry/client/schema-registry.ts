@@ -422,7 +422,6 @@ export class SchemaRegistry {
 
       seenNames.add(name);
       if (seenNames.size > MAX_REFERENCES) {
-        // 'conflict': the request is valid, but what the registry contains prevents a result.
         throw new RegistryRefusal(
           'conflict',
           `${resourceLabel} has more than ${MAX_REFERENCES} references, which is too many to show`,

@@ -272,7 +272,6 @@ function extractFeatures(options: readonly ProtoOption[]): Features {
       : [[featureName ?? '', value]];
   });
 
-  // `word` is the text of an unquoted value, such as an enum constant.
   return Object.fromEntries(
     entries.map(([name, value]) => [name, (value as { readonly word?: string }).word ?? '']),
   );

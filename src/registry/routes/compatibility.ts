@@ -32,7 +32,6 @@ async function collectIncompatibilityMessages(
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
 
   const parsedSchema = await parser.parse(state, subject, content, {
-    // Turns on the stricter checks for new schemas.
     isNew: shouldValidateNewSchemas(config),
   });
   const candidate = await buildCandidateSchema(

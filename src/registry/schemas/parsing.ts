@@ -75,7 +75,6 @@ export class SchemaParser {
       );
     }
 
-    // `isNew` turns on the stricter checks for a schema that is about to be registered.
     const references = content.references.map((reference) => {
       const { version } = resolveReference(state, subject, reference, options.isNew === true);
       return { ...reference, version };

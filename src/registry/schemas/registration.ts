@@ -121,7 +121,6 @@ export async function planRegistration(
     : completeContent(registration, liveVersions.at(-1), config, nextVersion);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
 
-  // `isNew` turns on stricter checks. `isRegistered` relaxes them for an imported schema.
   const isNew = registration.id === undefined && shouldValidateNewSchemas(config);
   const parsedSchema = await parser.parse(state, subject, content, {
     isNew,

@@ -51,7 +51,6 @@ export async function loadOrCreateCertificates(
 ): Promise<StoredCertificates> {
   files.makeDirectory(folder);
   const caFile = `${folder}/${CA_FILE}`;
-  // 'owner': only the file's owner may read it.
   const writePrivateFile = (name: string, text: string): Promise<void> =>
     files.replaceFile(`${folder}/${name}`, text, 'owner');
 

@@ -13,7 +13,6 @@ import type { TlsTerms } from '../../world/network.ts';
 export interface KeySetOptions {
   readonly url: string;
   readonly documentFetcher: DocumentFetcher;
-  // `TlsTerms` are TLS options, such as certificates and protocols.
   /** The trusted CAs for https. Default: the CAs that Node.js trusts. */
   readonly tls: TlsTerms | undefined;
   readonly clock: Clock;

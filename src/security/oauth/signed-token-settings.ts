@@ -111,7 +111,6 @@ function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
       { explicit: () => options },
       settings.listenerName,
     );
-    // The resulting `TlsTerms` are the certificates, protocols and ciphers.
     return loadTlsOptions(configReader, settings.files);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;

@@ -17,7 +17,6 @@ export function getListenerConfig(
   listenerName: string,
   name: string,
 ): string | undefined {
-  // `explicit()` has the configs that were set, without Kafka's defaults.
   const explicitConfigs = settings.explicit();
   return (
     explicitConfigs.get(toListenerPrefix(listenerName) + name) ??

@@ -66,7 +66,6 @@ function readPrivateKey(
 ): KeyObject {
   const isEncrypted = label.startsWith('ENCRYPTED') || headers.includes('ENCRYPTED');
   if (isEncrypted && password === undefined) {
-    // 'key': the missing password is that of the key, not that of the store.
     throw new StoreProblem('has an encrypted private key', 'key');
   }
 

@@ -62,7 +62,6 @@ export function decodeOrFailConversion<T>(error: ErrorCode, decode: () => T): T 
   try {
     return decode();
   } catch (cause) {
-    // ExpansionError: the decompressed records exceed the size limit.
     if (cause instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
     if (cause instanceof DecodeError) throw new Refused(error);
     throw cause;

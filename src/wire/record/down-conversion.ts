@@ -59,7 +59,6 @@ export function downConvertRecords(
       parseBatches(trimIncompleteBatch(records)),
     );
     if (batches.length === 0) return NO_RECORDS;
-    // `keepsSize`: the result is cut or padded to the original size, as from Kafka 2.0 on.
     if (!rules.keepsSize) return convert(batches);
 
     let batchIndex = 0;

@@ -45,7 +45,6 @@ export function describeCurrentProcess(): Pick<
   return {
     pid: process.pid,
     startedAt: isLinux ? readProcessStartTime('self') : null,
-    // Identifies the operating system, and on Linux also its current boot.
     boot: isLinux
       ? tryReadText(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'))
       : `${process.platform} ${hostname()}`,

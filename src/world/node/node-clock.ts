@@ -65,7 +65,6 @@ export class NodeClock implements Clock {
   #skippedMs = 0;
   #steadyClock: Clock | undefined;
 
-  // A clock that tests do not move, for timeouts between nodes.
   get steady(): Clock {
     this.#steadyClock ??= new NodeClock();
     return this.#steadyClock;

@@ -20,7 +20,6 @@ export class NodeDocumentFetcher implements DocumentFetcher {
    * redirect.
    */
   async read(url: string, tls?: TlsTerms, headers: Headers = {}): Promise<string> {
-    // `TlsTerms` are the TLS options, such as the trusted CAs.
     const parsedUrl = new URL(url);
     return parsedUrl.protocol === 'file:'
       ? readFile(fileURLToPath(parsedUrl), 'utf8')

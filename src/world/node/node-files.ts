@@ -243,7 +243,6 @@ export class NodeFile implements OpenFile, SuspendableFile {
     });
   }
 
-  // Like `read`, but asynchronous.
   async readLater(target: Buffer, position: number): Promise<number> {
     let totalBytes = 0;
     while (totalBytes < target.length) {
@@ -280,7 +279,6 @@ export class NodeFile implements OpenFile, SuspendableFile {
     return isLoaded;
   }
 
-  // Loads the bytes into the page cache in another thread. False if that is not possible.
   async cacheLater(position: number, size: number): Promise<boolean> {
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
@@ -622,7 +620,6 @@ export class NodeFiles implements Files {
     });
   }
 
-  // Removes a file or a directory tree asynchronously.
   async removeLater(path: string): Promise<void> {
     assertDirectoryLockStillHeld('remove', path);
     for (const file of findOpenFiles(path)) file.pin();

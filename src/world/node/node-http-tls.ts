@@ -28,7 +28,6 @@ export class HttpTls {
     };
     const tlsSocket = new TLSSocket(socket, {
       isServer: true,
-      // `weak` reports a certificate below OpenSSL's security level, which is used nevertheless.
       secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
       requestCert: tlsSettings.clientAuth !== 'none',
       rejectUnauthorized: tlsSettings.clientAuth === 'required',
@@ -40,7 +39,6 @@ export class HttpTls {
     };
 
     const fail = (reason: string | undefined): void => {
-      // `failed` reports the failed handshake to the listener.
       if (finishHandshake()) this.#listener.failed(client, reason);
       socket.destroy();
     };

@@ -241,7 +241,6 @@ export async function tryLockFile(
       const claimant = {
         ...lockFunctions.describeCurrentProcess(),
         hasSystemLock: systemLock === 'acquired',
-        // Whether the disk is known to be used by this machine alone.
         hasOwnDisk: lockFunctions.isLocalDisk(path),
       };
 

@@ -62,7 +62,6 @@ export interface NodeNetworkOptions {
 }
 
 export class NodeNetwork implements Network {
-  /** Texts with which a starting node tells clients why its port is not open yet. */
   readonly udpStartupNotices: PortNotices = {
     post: async (...notice) => (await import('./node-notices.ts')).serveClosedPortReason(...notice),
     read: async (...address) =>

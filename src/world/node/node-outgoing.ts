@@ -380,7 +380,6 @@ export class SocketSendQueue {
    */
   #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;
-    // `hold` keeps the range's open file, a `GivenFile`, from being closed until `giveBack`.
     const heldFile = transfer.pinnedFile ?? transfer.range.hold();
     const { file } = heldFile;
 
@@ -390,7 +389,6 @@ export class SocketSendQueue {
       file instanceof NodeFile &&
       getSystemCalls() !== null;
     const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
-    // `cacheLater` and `readLater` work asynchronously, in another thread.
     const pendingRead = shouldOnlyCache
       ? file.cacheLater(position, size).then(() => undefined)
       : readFileChunk(file, position, size);

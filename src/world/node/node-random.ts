@@ -50,7 +50,6 @@ export class NodeRandom implements Random {
     return bytes;
   }
 
-  /** Returns an integer from 0 to `bound` - 1. */
   below(bound: number): number {
     return this.bytes(RANDOM_INTEGER_BYTES).readUIntBE(0, RANDOM_INTEGER_BYTES) % bound;
   }

@@ -40,7 +40,6 @@ export function getParentPort(): Port {
   return {
     post: (message, transferList = []) => parent.postMessage(message, transferList),
     onMessage: (listener) => void parent.on('message', listener),
-    // The memory that this thread uses, including its garbage.
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
       // Node.js 26 does not count the memory of WebAssembly.

@@ -40,7 +40,6 @@ function performHandshake(
   addresses: ConnectionAddresses,
   signal?: AbortSignal,
 ): Promise<Connection> {
-  // A `TlsCaller` configures the connecting side. Its `failed` callback reports failures.
   const { terms: tlsSettings, checksHost } = clientConfig;
   return new Promise((resolve, reject) => {
     const socket = connect({
@@ -119,7 +118,6 @@ function explainClosedHandshake({ isClient }: TlsCaller): string {
 
 function explainTlsError(error: TlsError, clientConfig: TlsCaller): string {
   const { code = '', reason = error.message } = error;
-  // `isClient` is false if a node of the cluster connects. `identities` are its own certificates.
   const { isClient = false, terms: tlsSettings } = clientConfig;
 
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {

@@ -54,7 +54,6 @@ function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void 
   const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
   const getReadBuffer = (): Buffer => {
     if (hasBufferedRecords()) return getSharedReadBuffer();
-    // `target` returns the receiver's memory for the next read.
     return events.target?.() ?? getSharedReadBuffer();
   };
 

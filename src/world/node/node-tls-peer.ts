@@ -32,7 +32,6 @@ interface TlsSocketInternals {
  */
 export function findClientCertificateProblem(
   socket: TLSSocket,
-  // `TlsServerTerms` are a listener's TLS options. This one is `ssl.client.auth`.
   clientAuth: TlsServerTerms['clientAuth'],
 ) {
   if (clientAuth === 'none') return undefined;

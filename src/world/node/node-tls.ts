@@ -123,7 +123,6 @@ function createContext(
 export function createTlsAcceptor(
   listener: TlsListener,
 ): (socket: Socket, addresses: ConnectionAddresses) => Connection {
-  // `terms` are the listener's TLS settings; `weak` reports a weak certificate.
   getSecureContext(listener.terms, (reason) => listener.weak?.(reason));
   return (socket, addresses) => new TlsConnection(socket, addresses, listener);
 }
@@ -289,7 +288,6 @@ class TlsConnection implements Connection {
     this.#establishedConnection?.resume();
   }
 
-  /** Calls `run` once the peer has sent nothing for a moment, or after a time limit. */
   whenQuiet(run: () => void): void {
     if (this.#establishedConnection === undefined) runWhenSocketIdle(this.#socket, run);
     else this.#establishedConnection.whenQuiet(run);

@@ -213,7 +213,6 @@ function joinClassicMember(
   );
   if (isGroupRequestError(member)) return member;
 
-  // 'rejoin' is the deadline for the member's JoinGroup, and 'resync' that for its SyncGroup.
   cancelDeadline(context, 'rejoin', groupId, memberId);
   renewSession(context, groupId, memberId, sessionTimeoutMs);
   scheduleDeadline(context, rebalanceTimeoutMs, { kind: 'resync', groupId, memberId });
@@ -330,7 +329,6 @@ export function handleClassicMemberHeartbeat(
  * free now.
  */
 function canAdvanceReconciliation(group: ConsumerGroup, member: ConsumerMember): boolean {
-  // UNREVOKED: it has partitions to give up. UNRELEASED: it waits for those of other members.
   if (member.state === MemberState.UNREVOKED) return true;
   if (member.state !== MemberState.UNRELEASED) return false;
 

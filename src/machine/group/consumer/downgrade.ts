@@ -126,7 +126,7 @@ export function downgradeToClassicGroup(
   // A follow-up comes back to the state machine once the append has succeeded or failed.
   context.followUps.push({ kind: 'downgrade', groupId });
 
-  // Volatile state is kept in memory only, and changes without waiting for the records.
+  // This change does not wait for the records.
   context.volatile.groups.set(groupId, classicGroup);
   for (const { memberId, sessionTimeoutMs } of classicGroup.members.values()) {
     renewSession(context, groupId, memberId, sessionTimeoutMs);

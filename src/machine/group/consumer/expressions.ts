@@ -80,7 +80,6 @@ function maybeRequestRegexResolution(
   client: GroupClient,
 ): void {
   const { groupId, resolvedRegexes } = group;
-  // `volatile` is the state that exists only in memory, and is not stored in the log.
   const { topics } = context.volatile;
   if (topics.groupsResolvingRegexes.has(groupId)) return;
 

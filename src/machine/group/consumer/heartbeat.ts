@@ -133,7 +133,6 @@ function processHeartbeat(
   );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
 
-  // 'resolved': the regex has changed, and its matching topics are already known.
   const bumpsEpoch =
     subscriptionChange.haveTopicNamesChanged ||
     subscriptionChange.regexChange === 'resolved' ||

@@ -8,7 +8,6 @@ import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';
 import { CONSUMER_RECORD_CODEC } from './records.ts';
 
-/** An epoch group is one whose assignment the coordinator computes: any but a classic group. */
 export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
   create: CONSUMER_RECORD_CODEC.create,
   apply: CONSUMER_RECORD_CODEC.apply,

@@ -92,7 +92,6 @@ export function updateSubscriptionMetadata(
     epoch++;
     context.records.push(buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }));
   }
-  // `volatile` is the coordinator's state that is not stored in the log.
   context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, epoch);
   if (group.hasLegacyPartitionMetadataRecord) {
     context.records.push(buildPartitionMetadataTombstone(groupId));

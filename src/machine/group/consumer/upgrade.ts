@@ -46,7 +46,6 @@ export function upgradeToConsumerGroup(
   // If the records cannot be stored, this follow-up leads to `revertUpgrade`.
   context.followUps.push({ kind: 'upgrade', group: classicGroup });
 
-  // `volatile` is the state that exists only in memory, and not in the log.
   context.volatile.groups.delete(groupId);
   cancelDeadline(context, 'join', groupId);
   cancelDeadline(context, 'sync', groupId);

@@ -106,7 +106,6 @@ export function collectTimedOutMembers<
 ): ReadonlyMap<Group, ReadonlySet<Member>> {
   const timedOutMembersByGroup = new Map<Group, Set<Member>>();
   for (const alarm of alarms) {
-    // An alarm is a deadline that has passed. `durable` is the state stored in the log.
     const group = context.durable.groups.get(alarm.groupId) as Group | undefined;
     const member = group?.members.get(alarm.memberId);
     if (group === undefined || member === undefined) continue;

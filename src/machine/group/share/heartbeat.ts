@@ -197,7 +197,6 @@ function updateSubscriptionMetadata(
     context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
   }
 
-  // `volatile` is the state that is only in memory, and not in the log.
   context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, nextEpoch);
   return { epoch: nextEpoch, subscriptions, bumpsEpoch };
 }

@@ -69,7 +69,6 @@ function findUninitializedPartitions(
   subscriptions: Subscriptions,
   { initializeRetryIntervalMs }: ShareGroupConfig,
 ): PartitionsByTopicId {
-  // `volatile` is the coordinator's state that is kept only in memory.
   const requestedAtMs = volatile.shareStateWriteTimesMs.get(groupId);
   const isInitializationPending =
     requestedAtMs !== undefined && now.monotonicMs - requestedAtMs < initializeRetryIntervalMs;

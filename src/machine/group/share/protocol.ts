@@ -94,7 +94,6 @@ function removeDeletedTopics(context: GroupStepContext, { deletedTopics }: Topic
   if (deletedTopics.length === 0) return;
 
   const topicIds = new Set(deletedTopics.map(({ id }) => id));
-  // `durable` is the state that is stored in the coordinator's log.
   for (const groupId of context.durable.groups.keys()) {
     const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.partitionStates;
     const states = previousStates && withoutTopics(previousStates, topicIds);

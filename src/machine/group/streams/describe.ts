@@ -41,7 +41,6 @@ function describeStreamsGroup(
   group: StreamsGroup,
 ): StreamsGroupDescription {
   const { groupId, topology, targetAssignments } = group;
-  // The volatile, or live, state exists only in memory, and is not stored in the log.
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const configuredTopology = liveState?.configuredTopology;
   const readySubtopologies =

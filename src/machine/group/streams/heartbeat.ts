@@ -94,7 +94,6 @@ function rollBackAndBuildErrorResult(
   { error, message }: GroupRequestError,
 ): HeartbeatResult {
   context.records.length = 0;
-  // Follow-ups are the actions to run once the records are committed.
   context.followUps.length = 0;
 
   return {
@@ -252,8 +251,8 @@ function processHeartbeat(
           ),
         };
 
-  // A new group starts to count endpoint epochs with the next heartbeat.
-  // `durable` is the state that the log's records build, without those of this step.
+  // A new group starts to count endpoint epochs with the next heartbeat. The records of this step
+  // are not applied yet.
   const endpointInformationEpoch = context.durable.groups.has(groupId)
     ? liveState.endpointEpoch
     : 0;

@@ -68,7 +68,6 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
         ...reassignedTopics,
       ].map(({ name }) => name);
 
-      // `volatile` is the state that is only in memory. A live state is one group's part of it.
       for (const [groupId, liveState] of getStreamsLiveStates(context.volatile)) {
         const topology = findGroupOfType<StreamsGroup>(context, 'streams', groupId)?.topology;
         const requiredTopicNames = topology && collectRequiredTopics(topology);

@@ -86,7 +86,6 @@ export function getOrComputeStreamsTargetAssignment(
 /** Computes the first assignment after the initial delay, in which more members may have joined. */
 export function computeFirstAssignment(context: StreamsStepContext, group: StreamsGroup): void {
   const { groupId, epoch, members, targetAssignments } = group;
-  // `volatile` is the coordinator's state that exists only in memory.
   const topology = getStreamsLiveStates(context.volatile).get(groupId)?.configuredTopology;
   if (members.size === 0 || epoch <= group.assignmentEpoch || topology === undefined) return;
 

@@ -39,7 +39,6 @@ export function refreshTopology(
 
   const { epoch } = topology;
   const cachedTopology = group.topology === undefined ? undefined : liveState.configuredTopology;
-  // The refresh epoch is the group epoch at which the group last checked its topics.
   const isFresh =
     liveState.metadataRefreshEpoch !== undefined && group.epoch >= liveState.metadataRefreshEpoch;
   if (cachedTopology !== undefined && isFresh) {

@@ -62,7 +62,6 @@ function findIncompatibilities(
     const differences = findAvroDifferences(readerType, writerType, hasWorkLimit);
     return differences.map((difference) => formatDifference(difference, roleLabels));
   } catch (error) {
-    // `ComparisonWorkLimitExceeded`: the comparison has exceeded its work limit.
     if (error instanceof ComparisonWorkLimitExceeded) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }

@@ -141,7 +141,6 @@ class Comparison {
 
   #spendSteps(steps: number): void {
     this.#budget.remainingSteps -= steps;
-    // LongComparison tells the caller that the comparison needs more than the work limit.
     if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit) {
       throw new ComparisonWorkLimitExceeded();
     }
@@ -202,7 +201,6 @@ class Comparison {
       ];
     }
 
-    // The kind 'any' accepts every value, and 'none' accepts no value.
     if (reader.kind === writer.kind || reader.kind === 'any' || writer.kind === 'none') return [];
     // Decimals of Kafka Connect may be written as strings or numbers.
     if (reader.connectType === 'bytes' && writer.connectType === 'bytes') return [];

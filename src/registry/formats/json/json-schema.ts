@@ -60,7 +60,6 @@ function findIncompatibilities(
     );
     return schemaDifferences.map((difference) => describeDifference(difference, options));
   } catch (error) {
-    // LongComparison: the comparison has exceeded its work limit.
     if (error instanceof ComparisonWorkLimitExceeded) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }

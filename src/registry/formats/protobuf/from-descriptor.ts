@@ -45,7 +45,6 @@ class DecodedDescriptor {
     const value = this.#entries.get(name);
     if (value === undefined) return '';
     if (typeof value === 'string') return value;
-    // A `word` is an unquoted literal: a number, a boolean or an enum constant.
     return 'word' in value ? value.word : '';
   }
 

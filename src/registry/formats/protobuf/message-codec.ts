@@ -99,7 +99,6 @@ function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeSco
   }
 
   const type = resolveMessageType(scopedField, types);
-  // A `word` is an unquoted literal: a number, a boolean or the name of an enum constant.
   if (!('word' in value)) {
     if (type?.message === undefined || Array.isArray(value)) return [];
     const bytes = encodeMessage(value as MessageFields, type, types);

@@ -85,7 +85,6 @@ function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeS
     const [firstItem] = items;
     return firstItem !== undefined && items.length === 1 ? firstItem : items;
   }
-  // A `word` is an unquoted literal: a number, a boolean or the name of an enum constant.
   if (!isMap(value)) return { word: normalizeLiteral(value.word) };
 
   const entries = [...value]

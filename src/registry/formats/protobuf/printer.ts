@@ -204,7 +204,6 @@ const separateWithCommas = (items: readonly Lines[]): string[] =>
 
 export function printValueLines(value: ProtoValue): string[] {
   if (typeof value === 'string') return [quote(value)];
-  // A word is an unquoted value, such as a number or an enum constant.
   if ('word' in value) return [value.word];
   if (Array.isArray(value)) {
     const items = (value as readonly ProtoValue[]).map(printValueLines);

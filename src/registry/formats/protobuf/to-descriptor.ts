@@ -43,7 +43,6 @@ function toMessageFields(content: DescriptorFields): MessageFields {
     }
 
     const isLiteral = typeof value === 'number' || value === true;
-    // A `word` is a value without quotes: a number, a boolean or an enum constant.
     return [[name, isLiteral ? { word: String(value) } : value]];
   });
   return new Map(entries);

@@ -24,7 +24,7 @@ export type NumberFormatName = (typeof NUMBER_FORMAT_NAMES)[number];
 export type WrapperFormatName = (typeof WRAPPER_NAMES)[number];
 
 export interface DataFormat {
-  /** From the outside to the inside. */
+  /** The encodings around the data, from the outside to the inside. */
   readonly wrappers: readonly WrapperFormatName[];
   /** The format within all wrappers. */
   readonly name: (typeof SCHEMALESS_FORMAT_NAMES)[number] | 'protobuf' | 'avro';

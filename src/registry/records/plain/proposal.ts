@@ -21,7 +21,6 @@ export function guessDataFormat(
 ): DataFormat | undefined {
   const samples = allSamples.filter((sample) => sample.length > 0);
   if (samples.every(isText)) return undefined;
-  // `wrappers` are the encodings around the data, and `name` is the format inside them.
   if (samples.every(isGzip)) return { wrappers: ['gzip'], name: 'text' };
 
   const windowedFormat = part === 'key' ? guessWindowedFormat(samples) : undefined;
