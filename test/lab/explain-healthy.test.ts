@@ -219,6 +219,18 @@ describe('explain, for healthy pipelines', () => {
       expect(text).to.include('blumfeld topic clear').and.include('retention.ms=604800000').and.not.include('retention.bytes');
     });
 
+    it("does not take the late fetch of one of Blumfeld's own commands for a consumer's", async () => {
+      await explainClearedTopic('repartition');
+      const topics = [{ topic: 'repartition', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }];
+      const explainAfterFetch = async (clientId: string): Promise<string> => {
+        await plain.call('fetch', { maxWaitMs: 0, minBytes: 1, topics }, 12, clientId);
+        return (await broker.explain({ topic: 'repartition' })).text;
+      };
+
+      expect(await explainAfterFetch('blumfeld')).not.to.include('OFFSET_OUT_OF_RANGE');
+      expect(await explainAfterFetch('sink')).to.include('OFFSET_OUT_OF_RANGE');
+    });
+
     it('sees no problem in a topic without retention', async () => {
       expect((await explainClearedTopic('repartition')).text).to.match(
         /^A client has deleted all records of repartition[^.]*\.$/,

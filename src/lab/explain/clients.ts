@@ -6,7 +6,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
+import { isBlumfeldClient } from '../review/own-clients.ts';
 import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
 import { DiagnosisContext } from '../../inspect/explain/diagnosis-context.ts';
 import { listMembersDepartedSince } from '../../inspect/explain/membership.ts';
@@ -139,16 +139,14 @@ type Relevance = 'known' | 'possible' | undefined;
 
 const UNCERTAIN_CLIENT_MESSAGE = 'The broker cannot tell whether this is the client in question';
 
-const isBlumfeldClient = ({ software }: ClientDescription): boolean =>
-  software === CLIENT_SOFTWARE.clientSoftwareName;
-
 /**
  * Blumfeld's commands ask for things that need not exist, and print the errors that matter
  * themselves.
  */
 const isBlumfeldLookup = (error: ClientError): boolean =>
-  isBlumfeldClient(error) &&
+  isBlumfeldClient(error.clientId, error.software) &&
   (LOOKUP_APIS.has(error.api) ||
+    error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ||
     (READ_APIS.has(error.api) && [SCHEMAS_TOPIC, ...INTERNAL_TOPICS].includes(error.topic ?? '')));
 
 /**
@@ -189,7 +187,8 @@ export async function findClientErrorCauses(
   const currentCauses = selectCauses('known').filter(({ basis }) => basis === 'told');
 
   const isRelevantClient = (client: ClientDescription): boolean =>
-    !isBlumfeldClient(client) && rateClientRelevance(client) !== undefined;
+    !isBlumfeldClient(client.clientId, client.software) &&
+    rateClientRelevance(client) !== undefined;
   // A client that got an error has a better reason to request only metadata.
   const unreachableAddressCauses =
     currentCauses.length > 0
