@@ -31,6 +31,7 @@ describe('blumfeld consume --until', function () {
       expect(stderr).to.include('add --follow');
     }
     expect((await run('consume letters --from 2 --until 1')).stderr).to.include('lies before --from');
+    expect((await run('consume letters --from 1h --until 2h')).stderr).to.include('lies before --from');
     expect((await run('consume letters --follow --until 15m')).stderr).to.include('not in the future');
     expect((await run('consume letters --group g --until 1', '', 2)).stderr).to.include('leave out --group');
   });

@@ -14,8 +14,9 @@ describe('blumfeld produce --tombstone', function () {
     await getBroker().produce('spread', 'v', { key: 'b', partition: 1 });
     await runQuietly('produce spread --tombstone', 'a\nb\n');
     expect(await listTombstones('spread')).to.have.members(['a@0', 'a@3', 'b@1']);
-    expect((await run('produce spread --tombstone a typo')).stderr).to.match(/no value for 1 of the keys.*: "typo";/);
-    expect((await run('produce spread --tombstone typo')).stderr).to.include('"typo"');
+    expect((await run('produce spread --tombstone a typo')).stderr).to.match(/no value for 1 of the keys.*: typo;/);
+    expect((await run('produce spread --tombstone typo')).stderr).to.include('typo');
+    expect((await listTombstones('spread')).join()).not.to.include('typo');
   });
 
   it('encodes the key', async () => {

@@ -38,18 +38,16 @@ export async function assignTombstonesToPartitions(
   const searches = [...searchByKey.values()];
   const missingKeys = searches
     .filter(({ partitions }) => partitions.size === 0)
-    .map(({ tombstone }) => `"${escapeBytesForTerminal(tombstone.key)}"`);
+    .map(({ tombstone }) => escapeBytesForTerminal(tombstone.key));
   if (missingKeys.length > 0) {
     const shownKeys = truncateText(missingKeys.join(', '), MAX_SHOWN_KEYS_LENGTH);
     warn(
-      `Topic ${topic} has no value for ${missingKeys.length} of the keys, so their tombstones go to Java's partitions and delete nothing there: ${shownKeys}; blumfeld consume ${topic} --json shows the exact keys`,
+      `Topic ${topic} has no value for ${missingKeys.length} of the keys, so they get no tombstone: ${shownKeys}; blumfeld consume ${topic} --json shows the exact keys, and ${SKIP_SEARCH_ADVICE}`,
     );
   }
 
   return searches.flatMap(({ tombstone, partitions }) =>
-    partitions.size === 0
-      ? [tombstone]
-      : [...partitions].map((partition) => ({ ...tombstone, partition })),
+    [...partitions].map((partition) => ({ ...tombstone, partition })),
   );
 }
 

@@ -29,6 +29,10 @@ export interface TopicRange {
 type OffsetByPartition = ReadonlyMap<number, number>;
 type RecordChunks = AsyncGenerator<readonly ConsumerRecord[], void>;
 
+/** Returns 0 if the position is not a time. */
+const getTimeMs = (position: StartPosition | undefined): number =>
+  typeof position === 'object' && 'timeMs' in position ? position.timeMs : 0;
+
 export async function* readTopicRange(
   client: KafkaClient,
   topic: Topic,
@@ -36,8 +40,7 @@ export async function* readTopicRange(
 ): RecordChunks {
   const { startPosition, endPosition, isFollowing, isolationLevel } = range;
   const nowMs = client.clock.now();
-  const endTimeMs =
-    typeof endPosition === 'object' && 'timeMs' in endPosition ? endPosition.timeMs : 0;
+  const endTimeMs = getTimeMs(endPosition);
   const waitsForEndTime = isFollowing && endTimeMs > nowMs;
 
   // Only the last records depend on the isolation level: `end` lies behind open transactions.
@@ -58,7 +61,9 @@ export async function* readTopicRange(
   const lengths = [...startOffsets].map(
     ([partition, offset]) => (endOffsets?.get(partition) ?? Infinity) - offset,
   );
-  if (endPosition !== undefined && Math.max(...lengths) <= 0 && Math.min(...lengths) < 0) {
+  const areOffsetsSwapped =
+    endPosition !== undefined && Math.max(...lengths) <= 0 && Math.min(...lengths) < 0;
+  if (areOffsetsSwapped || (endTimeMs > 0 && endTimeMs < getTimeMs(startPosition))) {
     warn('--until lies before --from, so there is nothing to read');
   }
 
