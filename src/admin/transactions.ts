@@ -63,10 +63,14 @@ export async function findPartitionsWithOpenTransaction(
   partitions: readonly TopicPartition[],
   kafka: Kafka,
 ): Promise<readonly BlockedPartition[]> {
-  const [lastStableOffsets, endOffsets] = await Promise.all([
-    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP, 'read_committed'),
-    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
-  ]);
+  // In the other order, any write between the two requests would look like an open transaction.
+  const endOffsets = await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP);
+  const lastStableOffsets = await listOffsetsAtTimestamp(
+    kafka,
+    partitions,
+    LATEST_TIMESTAMP,
+    'read_committed',
+  );
 
   return partitions.flatMap(({ topic, partition }) => {
     const key = toPartitionKey({ topic, partition });

@@ -2,6 +2,8 @@
 import { expect } from 'chai';
 import { type Explanation, hasNoCauseBeyondSummary } from '../../src/inspect/explain/cause.ts';
 import { Broker } from '../../src/library/broker.ts';
+import { buildBatch } from '../../src/wire/record-batch-builder.ts';
+import { runClient } from '../support/client-command.ts';
 import { explainRemotely } from '../support/explain-remotely.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
@@ -202,6 +204,50 @@ describe('explain, for healthy pipelines', () => {
     await expectProblem(/changelog-0/);
   });
 
+  it('names each partition of a stall', async () => {
+    await join('orders', 'invoices');
+    for (const topic of ['orders', 'invoices']) {
+      await write(topic, ['a', 'b']);
+      await commit(0, topic);
+    }
+    fetchOffsets = { orders: 2, invoices: 2 };
+    await pass('76s');
+    await expectProblem(/get past offset 0 of (\w+)-0.*also stands still at offset 0 of (?!\1)/);
+  });
+
+  it('does not take a write between two of its requests for an open transaction', async () => {
+    const { kafka } = await broker.laboratory;
+    let previousRequest: Promise<unknown> = Promise.resolve();
+    const sendToBroker: typeof kafka.sendToBroker = (...args) => {
+      const response = previousRequest.then(() => write('orders', ['a'])).then(() => kafka.sendToBroker(...args));
+      previousRequest = response;
+      return response;
+    };
+    expect((await explainRemotely(broker, { topic: 'orders' }, undefined, { sendToBroker })).causes).to.deep.equal([]);
+  });
+
+  it('takes an equal batch for a retry only if its records differ', async () => {
+    async function explainEqualBatches(name: string, values: string[]): Promise<string> {
+      const timestamp = Date.now();
+      const records = values.map((value) => ({ key: null, value: Buffer.from(value), timestamp }));
+      const partitionData = [{ index: 0, records: buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }) }];
+      const request = { transactionalId: null, acks: 1, timeoutMs: 3e4, topicData: [{ name, partitionData }] };
+      for (let count = 0; count < 2; count++) await plain.call('produce', request, 9, 'source');
+      return (await broker.explain({ topic: name })).text;
+    }
+
+    expect(await explainEqualBatches('orders', ['the'])).not.to.include('twice');
+    expect(await explainEqualBatches('invoices', ['the', 'fox'])).to.include('twice');
+  });
+
+  it("does not blame a group for a reset that Blumfeld's own command was refused", async () => {
+    await join('orders');
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }] }];
+    await plain.call('offsetCommit', { groupId: 'billing', topics }, 9, 'blumfeld');
+    await fetchOnce();
+    await expectNoProblem();
+  });
+
   describe('after DeleteRecords', () => {
     async function explainClearedTopic(name: string): Promise<Explanation> {
       await write(name, ['a']);
@@ -229,6 +275,12 @@ describe('explain, for healthy pipelines', () => {
 
       expect(await explainAfterFetch('blumfeld')).not.to.include('OFFSET_OUT_OF_RANGE');
       expect(await explainAfterFetch('sink')).to.include('OFFSET_OUT_OF_RANGE');
+    });
+
+    it('does not blame retention in a compacted topic', async () => {
+      await write('changelog', ['a']);
+      await runClient(broker.bootstrapServers, ['topic', 'clear', 'changelog']);
+      expect((await broker.explain({ topic: 'changelog' })).text).to.match(/^A client has deleted all records/);
     });
 
     it('sees no problem in a topic without retention', async () => {

@@ -225,10 +225,18 @@ export function explainStalledPartitions(
       ? ''
       : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`;
 
+  const otherOffsets = stalledPartitions
+    .filter((other) => other !== partition)
+    .map((other) => `${getNextUnreadOffset(other)} of ${toPartitionKey(other)}`);
+  const otherStallsText =
+    otherOffsets.length === 0
+      ? ''
+      : `. The group also stands still at offset ${formatNameList(otherOffsets)}`;
+
   const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset)} or one soon after it`;
   const baseCause = {
     basis: 'seen',
-    evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}`,
+    evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}${otherStallsText}`,
     remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
 

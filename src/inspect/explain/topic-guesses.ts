@@ -102,7 +102,11 @@ export function guessDuplicateBatches(
 
   const spansSeveralBatches = (records: readonly RecordEntry[]): boolean =>
     new Set(records.map(({ batch }) => batch.baseOffset)).size > 1;
-  const duplicatedRecords = [...recordsByBatchCrc.values()].find(spansSeveralBatches) ?? [];
+  // A healthy producer may well send the same value twice within a millisecond.
+  const hasDifferentValues = (records: readonly RecordEntry[]): boolean =>
+    new Set(records.map(({ record }) => record.value?.toString('latin1'))).size > 1;
+  const duplicatedRecords =
+    [...recordsByBatchCrc.values()].filter(spansSeveralBatches).find(hasDifferentValues) ?? [];
 
   return duplicatedRecords.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',

@@ -244,11 +244,11 @@ function explainDeletedRecords(name: string, offsetCount: number, configs: Confi
 
   // Any other limit of the size leaves the newest records.
   const limitName = configs.get('retention.bytes') === '0' ? 'retention.bytes' : 'retention.ms';
-  if (configs.get(limitName) === '-1') {
+  if (configs.get(limitName) === '-1' || configs.get('cleanup.policy') === 'compact') {
     return {
       basis: 'seen',
       cause: formatDeletionByClient(name),
-      evidence: `${evidence}, and retention.ms=-1 keeps records forever`,
+      evidence: `${evidence}, and no retention applies to the topic`,
       remedy: 'If you need the records, write them again',
     };
   }

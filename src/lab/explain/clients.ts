@@ -140,13 +140,14 @@ type Relevance = 'known' | 'possible' | undefined;
 const UNCERTAIN_CLIENT_MESSAGE = 'The broker cannot tell whether this is the client in question';
 
 /**
- * Blumfeld's commands ask for things that need not exist, and print the errors that matter
- * themselves.
+ * Blumfeld's commands ask for things that need not exist, and try steps that may be refused. They
+ * print the errors that matter themselves.
  */
-const isBlumfeldLookup = (error: ClientError): boolean =>
+const isHandledByOwnCommand = (error: ClientError): boolean =>
   isBlumfeldClient(error.clientId, error.software) &&
   (LOOKUP_APIS.has(error.api) ||
-    error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ||
+    error.api === 'deleteRecords' ||
+    RECOVERABLE_ERRORS.has(error.errorCode ?? ErrorCode.NONE) ||
     (READ_APIS.has(error.api) && [SCHEMAS_TOPIC, ...INTERNAL_TOPICS].includes(error.topic ?? '')));
 
 /**
@@ -168,7 +169,7 @@ export async function findClientErrorCauses(
       ...error,
       topic: error.topic ?? image.topicsById.get(error.topicId ?? '')?.name,
     }))
-    .filter((error) => !isBlumfeldLookup(error))
+    .filter((error) => !isHandledByOwnCommand(error))
     .sort((a, b) => getSeverityRank(a) - getSeverityRank(b));
 
   const rateClientRelevance = createClientRelevanceRater(subject, errors, runningBroker);
