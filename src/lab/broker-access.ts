@@ -73,7 +73,7 @@ export interface ClientConnection extends MutableConnection {
   readonly isFetching: boolean;
   /** The client id of the latest request. */
   readonly clientId: string;
-  /** The latest request. */
+  /** The API of the latest request; undefined before the first. */
   readonly api: ApiName | undefined;
   /** By the monotonic clock. */
   readonly openedAtMs: number;

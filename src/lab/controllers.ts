@@ -54,7 +54,6 @@ export async function waitForActiveController(
     if (activeController !== undefined) return activeController;
 
     if (!isMajorityRunning(controllers)) {
-      // 'conflict': the current state of the cluster does not allow the operation.
       throw new Refusal('conflict', explainMissingMajority(controllers));
     }
     if (clock.monotonic() > deadline) {

@@ -85,7 +85,6 @@ export async function explainErrorsSentToClients(
 ): Promise<Explanation> {
   const kafka = createInProcessClient(runningBroker);
   const causes = await findClientErrorCauses(question, runningBroker, kafka);
-  // 'told': the evidence is an error that a client has received.
   const errorCauses = causes.filter(({ basis }) => basis === 'told');
   return withObservedHarm(buildExplanation(errorCauses), question, runningBroker);
 }
@@ -132,7 +131,6 @@ function createBrokerDiagnostics(
       );
     },
     getClearedOffsetSum: (topic) => sumClearedOffsets(runningBroker, topic),
-    // The size of the real cluster whose profile this broker imitates, if any.
     imitatedBrokerCount: runningBroker.services.settings.imitatedBrokers?.count,
     existedBeforeReset: (topic) => reset?.formerTopics.has(topic) === true,
     explainDeletedTopic: (topic) => explainTopicDeletedByReset(topic, runningBroker),

@@ -59,10 +59,8 @@ export class Faults {
     const name = parseApiName(api);
     validateFaultScope(name, scope);
 
-    // `isAfter`: the fault hits after the broker has processed the request.
     const createFaultPoint = (isAfter: boolean): FaultPoint => {
       const createFrequencySelector = (effect: FaultEffect): FaultFrequency => {
-        // `pretend` confirms a request without storing anything.
         if (effect.kind === 'pretend') validateFakeSuccessFault(name, isAfter);
 
         const addFault = (firstCall: number, lastCall: number, probability = 1, seed = 1): Fault =>
@@ -152,7 +150,6 @@ export class Faults {
       listeners,
       callCount: 0,
       sharedCounter,
-      // A fault is over when it can hit no further request.
       get isOver() {
         return (
           this.callCount >= lastCall ||

@@ -67,7 +67,6 @@ export class Laboratory {
     this.#broker = broker;
     this.faults = broker.faults;
     this.administered = broker.startupAdminRecords;
-    // `worstCase` injects the delays of `--worst-case`. `machineClock` is the real time.
     this.pendingWorkWaiter = new PendingWorkWaiter(
       () => this.services,
       broker.machineClock,
@@ -209,7 +208,6 @@ export class Laboratory {
 
   stopNode(): Promise<never> {
     const alternatives = 'restart it with a pause, or end its process';
-    // 'conflict': the request is valid, but not possible for this broker.
     throw new Refusal(
       'conflict',
       `a single broker stops together with its control interface; ${alternatives}`,
@@ -289,7 +287,6 @@ export class Laboratory {
   async close(): Promise<void> {
     this.#shutdownController.abort();
 
-    // `release` lets requests continue that a snapshot or restore holds, and drops unused copies.
     const nodeSnapshots = await this.#nodeSnapshots;
     await nodeSnapshots?.release();
 

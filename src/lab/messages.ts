@@ -68,7 +68,6 @@ export async function readTopicMessages(
   options: MessagesOptions = {},
 ): Promise<readonly Message[]> {
   validateMessagesOptions(options);
-  // `refusal` is the error that says why the requested partition cannot be read.
   const { partitions, refusal } = await getReadableTopicOrThrow(source, topic, options.partition);
   if (refusal !== undefined) throw refusal;
   return readPartitionMessages(partitions, source, topic, options);

@@ -76,7 +76,6 @@ export const isApiVersionServedLocally: Kafka['supportsApi'] = async (name, vers
 
 const createRedirectError = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
   new Refusal('unavailable', `${reason}; send the request to it`, error, {
-    // Names the broker to which the caller should send the request instead.
     referral: { brokerId, reason },
   });
 
@@ -220,7 +219,6 @@ export function createRequestSender(
 /** Fetch responses contain file ranges for large amounts of records. */
 export async function readChunkBytes(chunk: Chunk): Promise<Buffer> {
   if (Buffer.isBuffer(chunk)) return chunk;
-  // `hold` keeps the segment file open. `readLater` is an asynchronous read.
   const { file, giveBack: releaseFile } = chunk.hold();
   try {
     const bytes = Buffer.allocUnsafe(chunk.length);

@@ -55,7 +55,6 @@ export async function buildBrokersReport(
   options: ReportOptions = {},
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
-  // A gap is a note on something that the report could not find out.
   if (laboratories.length === 0) {
     return mergeReportParts([toIncompleteReportReason('no broker is running')]);
   }
@@ -119,7 +118,6 @@ async function collectReportParts(
   clusterFaults: readonly Fault[],
   settleWarningPromise: Promise<string | undefined> | undefined,
 ): Promise<readonly Partial<ReportParts>[]> {
-  // A laboratory holds the test tools of one broker: faults, recorded requests, explanations.
   const laboratory = await laboratoryPromise;
   const { running: runningBroker, services } = laboratory;
   const { explainMs } = options;
@@ -228,7 +226,6 @@ async function summarizeRecordedRequests(
   ]);
   const faults = [...injectedFaults].flatMap((fault) => {
     const hits = fault.hits.filter((hit) => hit.nodeId === nodeId && isDuringTest(hit)).length;
-    // A fault is over when it can hit no further request.
     return fault.isOver && hits === 0 ? [] : { text: formatFault(fault), hits };
   });
 

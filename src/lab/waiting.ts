@@ -67,7 +67,6 @@ export async function waitFor<C extends Condition>(
 
       const isLastCheck = hasTimedOut;
       const result = await check(isLastCheck);
-      // `Met<C>` is the type of result for this kind of condition.
       if ('value' in result) return result.value as Met<C>;
 
       if (isLastCheck || result === STILL_RUNNING) {
@@ -79,7 +78,6 @@ export async function waitFor<C extends Condition>(
         const timeoutMessage = `waited ${waitedMs} ms for ${watcher.description}; ${result.actualState}`;
         const resetText = await describeResetEffects(source.getBrokers());
         const message = formatTimeoutError(resetText, timeoutMessage, openTransactionsText);
-        // `sawNothing`: no request of the awaited API has arrived at all.
         throw new Refusal('timeout', message, undefined, {
           sawNothing: result.sawNothing,
           awaited: escapeMultilineText(watcher.description),

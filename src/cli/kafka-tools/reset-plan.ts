@@ -21,7 +21,6 @@ export function readResetPlan(
   path: string,
   groups: readonly string[],
 ): ReadonlyMap<string, readonly Committed[]> {
-  // A `Committed` is a partition with the offset to commit for it.
   const plan = new Map<string, Committed[]>();
   const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
 

@@ -47,7 +47,6 @@ export class ToolOptions {
         throw new UsageError(`Option ${name} requires an argument`);
       }
 
-      // `value` may not be repeated, and `values` takes several.
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'lastValueWins') values.splice(0, values.length - 1);
       if (kind === 'values') {

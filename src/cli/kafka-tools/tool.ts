@@ -90,7 +90,6 @@ export async function runTool(
       return exitCode;
     } catch (caughtError) {
       const error = toCommandFailure(caughtError);
-      // ReaderGone: the program that reads the output, such as `head`, has closed the pipe.
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
 
       const cause =

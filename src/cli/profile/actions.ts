@@ -87,7 +87,6 @@ export async function printProfile(
   if (profile.topics.size === 0) {
     warn(`no topic matches ${selection.topicPattern} with its whole name`);
   }
-  // Gaps are the parts of the cluster that the profile could not capture.
   for (const line of summarizeProfileGaps(profile)) {
     warn(`unknown: ${line}`);
   }
@@ -121,7 +120,6 @@ export async function checkProfile(
     }
   } catch (error) {
     // The exit code has to report the comparison, even if its result cannot be printed.
-    // ReaderGone: the program that reads the output, such as `head`, has closed the pipe.
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
   for (const line of formatMissingProfileParts(skipReasonBySubject)) warn(`not compared: ${line}`);

@@ -15,7 +15,6 @@ function parseTopicPattern(text: string, flag: string): string {
   );
 }
 
-/** A profile describes a cluster's release, settings and topics. `--like` imitates it locally. */
 export const PROFILE_COMMAND = defineClientCommand({
   usage: '',
   description: 'prints the profile of any Kafka cluster, for `--like FILE`',

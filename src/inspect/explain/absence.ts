@@ -74,7 +74,6 @@ export async function explainUnknownGroup(
   );
 
   return {
-    // The cluster's state shows this cause: it is neither a guess nor taken from a client's error.
     basis: 'seen',
     cause: SYMPTOM_MESSAGES.noMembers(groupId),
     evidence:

@@ -79,7 +79,6 @@ export async function explainUnavailablePartitions(
   if (lostReplicas !== undefined) {
     const countText = formatCountWithNoun(partitionsAwaitingElection.size, 'partition');
     const cause = `${countText} of ${name} cannot be read or written until a leader is elected`;
-    // `basis`: `seen` if the cluster shows the cause, `guess` if it only fits the evidence.
     causes.push({
       basis: 'seen',
       cause,

@@ -41,7 +41,6 @@ export async function explainDeliveryLimitDrops(
   progress: readonly Progress[],
   context: DiagnosisContext,
 ): Promise<readonly Cause[] | undefined> {
-  // `progress` has the offsets of the group in each of its partitions.
   const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
   if (type !== 'share' || startedPartitions.length === 0) return [];
 
@@ -79,7 +78,6 @@ export async function explainDeliveryLimitDrops(
 
   return [
     {
-      // The basis `seen` means that the state of the cluster shows the cause.
       basis: 'seen',
       cause: `The broker drops records of ${partitionList} after ${limit} deliveries, because no member accepts them`,
       evidence: `It archived at least ${countText} at the delivery limit, last ${lastDropText}${deadLetterText}`,

@@ -67,7 +67,6 @@ export async function* readRecentCoordinatorRecords(
 ) {
   const [partition] = await openReadablePartitions(topic, [partitionIndex], kafka);
   if (partition === undefined) {
-    // 'conflict': the request is valid, but the cluster's present state prevents it.
     throw new Refusal(
       'conflict',
       `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`,
@@ -78,7 +77,6 @@ export async function* readRecentCoordinatorRecords(
   const entries = readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka);
   for await (const { record, transaction } of entries) {
     const { key, value, timestamp: timeMs } = record;
-    // `transaction` is set only if the record's transaction is open or aborted.
     if (transaction === undefined && key?.includes(groupOrTransactionalId) === true) {
       yield { key, value, timeMs };
     }

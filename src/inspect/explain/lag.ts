@@ -41,10 +41,8 @@ export function explainOutOfRangeOffsets({
 
   return [
     {
-      // The basis `seen` means that the state of the cluster shows the cause.
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
-      // The consumer does not continue where it was.
       isConsumerPositionLost: true,
       cause: `The group has committed an offset of ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,

@@ -51,7 +51,6 @@ export function explainUnconsumedPartitions(
     ([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`,
   );
   const evidence = formatNameList(subscriptionTexts);
-  // `basis` is 'seen' if the cluster's state shows a cause, and 'guess' if it only fits.
   const buildCauses = (cause: string, remedy: string): readonly Cause[] => [
     { basis: 'seen', cause, evidence, remedy },
   ];
@@ -75,7 +74,6 @@ export function explainUnconsumedPartitions(
   );
 }
 
-/** `standby`: the partitions of standby tasks, in a streams group. */
 const hasPartitions = ({ assignment, standby = [] }: GroupMemberDescription): boolean =>
   [...assignment, ...standby].some(({ partitions }) => partitions.length > 0);
 
@@ -177,7 +175,6 @@ export function explainRebalance({
   const awaitedMemberGuess = `An earlier member (${formatClientIds(earlierMembers)}) ${killedText}${busyText}`;
   const mayAwaitMember = earlierMembers.length > 0 && state === 'PreparingRebalance';
 
-  // `possibilities` are guessed reasons for what was seen.
   return {
     basis: 'seen',
     cause: SYMPTOM_MESSAGES.rebalancing(groupId),

@@ -27,7 +27,6 @@ export const buildOffsetResetCommand = (
     '--execute',
   );
 
-/** An `Action` is an HTTP request that users can send as a remedy; `effect` describes it. */
 export function buildOffsetResetAction(
   group: Pick<GroupDescription, 'groupId'>,
   topic: string,

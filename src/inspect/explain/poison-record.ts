@@ -70,7 +70,6 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
       batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
   );
 
-  // The `basis` 'guess' marks a cause that fits the evidence, but was not observed.
   const valueFormatGuesses = unusualRecords.slice(0, 1).map(
     (entry): Cause => ({
       basis: 'guess',

@@ -185,7 +185,6 @@ function formatRecordRate(perSecond: number): string {
 
 const describeLag = (progress: readonly Progress[]): Summary => ({
   text: formatCountWithNoun(sumKnownLag(progress), 'unread record'),
-  // The same text without the lag and the rates, for a page that shows newer ones.
   withoutFigures: 'a lag',
 });
 
@@ -290,7 +289,6 @@ export function describeHealthyGroup(
     progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);
   if (examplePartition === undefined) {
     const evidence = `There are no records in ${formatPartitionList(progress) || 'its partitions'}`;
-    // The basis 'seen' means that the cluster's state shows the cause, so it is no guess.
     return { basis: 'seen', cause, evidence, remedy: 'If you expect records, explain the topic' };
   }
 

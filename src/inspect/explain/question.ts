@@ -68,7 +68,6 @@ function withReason(reportedError: Cause, causes: readonly Cause[]): Cause {
     error === reportedError.error ||
     (FENCING_ERRORS.has(error) && FENCING_ERRORS.has(reportedError.error));
   const reason = reportedError.error === undefined ? undefined : causes.find(isSameError);
-  // The basis 'told' means that a client received the error.
   return reason === undefined
     ? reportedError
     : { ...reason, basis: 'told', evidence: `${reason.evidence}. ${reportedError.evidence}` };

@@ -154,7 +154,6 @@ export async function guessMissingReadAcls(
         : `, although ${formatNameList([...topicReaders])} may read topics`;
     return [
       {
-        // How certain the cause is: a guess only fits the evidence.
         basis: 'guess',
         cause: `No user may read the group ${groupId}, so no consumer can join it`,
         evidence: `No ACL allows READ on the group${topicReadersNote}. ${ACL_EXEMPTIONS_NOTE}`,

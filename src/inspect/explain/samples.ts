@@ -20,7 +20,6 @@ export async function openReadablePartitions(
   partitionIndexes: readonly number[] | undefined,
   kafka: Kafka,
 ) {
-  // `readRate` is the client's limiter for the bytes of records that it reads.
   const options = { signal: new AbortController().signal, rateLimiter: kafka.readRate };
   const { partitions } = await openRemotePartitions(kafka, topic, partitionIndexes, options);
   return partitions;

@@ -22,7 +22,6 @@ export function explainAbortedRecords(
   const lastRecordPerPartition = [...recordsByPartition.values()].map((records) => records.at(-1));
   if (!lastRecordPerPartition.some(isAborted) || abortedCount < latestRecords.length / 2) return [];
 
-  // `basis`: `seen` if the cluster shows the cause, `guess` if it only fits the evidence.
   return [
     {
       basis: 'seen',

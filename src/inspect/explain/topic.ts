@@ -228,7 +228,6 @@ export async function diagnoseConsumedTopics(
       names.length === 1
         ? explainEmptyTopic(name, partitions, topics, new Map(), context)
         : undefined;
-    // `possibilities` has the guessed reasons, here the misspelling.
     if (emptyTopicCause?.possibilities !== undefined) causes.push(emptyTopicCause);
   }
 

@@ -68,7 +68,6 @@ async function explainOpenTransaction(
 
   const blockedOffsetsText = formatCountWithNoun(countBlockedOffsets(blockedPartitions), 'offset');
   return {
-    // The basis `seen` means that the state of the cluster shows the cause.
     basis: 'seen',
     cause: `An open transaction holds back ${formatNameList(blockedPartitions.map(toPartitionKey))}`,
     evidence: `${producerLabel} began it at offset ${formatNameList(startOffsetTexts)}${openDurationText}, and it holds back ${blockedOffsetsText} from there on`,

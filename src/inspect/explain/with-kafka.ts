@@ -17,7 +17,6 @@ export async function explainViaKafkaProtocol(
   const unreachableCauses = await explainUnreachableBrokers(kafka);
   if (unreachableCauses.length > 0) return buildExplanation(unreachableCauses);
 
-  // `resetHistory` tells what resets between tests have removed from the cluster.
   const context = new DiagnosisContext(kafka, undefined, resetHistory);
   context.completedChecks.add('the advertised addresses of this listener, from this machine');
   try {
@@ -43,7 +42,6 @@ function explainAuthorizationFailure(error: unknown): Cause | undefined {
   }
 
   return {
-    // Observed in the cluster, not guessed. `subject` is the resource, such as `topic orders`.
     basis: 'seen',
     cause: `The user of this connection has no right to see the ${error.error?.subject}`,
     evidence: 'The broker refuses to describe it, and a client with the same login cannot use it',

@@ -43,7 +43,6 @@ export async function collectEndOffsets(
     for (const { index, leader } of topicPartitions.values()) {
       const needsLeader = name === OFFSETS_TOPIC || !name.startsWith('__');
       if (needsLeader && !brokerIds.includes(leader)) {
-        // 'conflict': the current state of the cluster does not allow the operation.
         throw new Refusal(
           'conflict',
           `${formatPartitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
@@ -142,7 +141,6 @@ async function deleteRecords(
   // become the leader and serve the deleted records again.
   partition.log.advanceLogStartOffset(offset);
   if (partition.followers !== undefined) partition.wakeWaitingFetches();
-  // `onTrimmed` calls back once the log start offset of all live replicas has reached `offset`.
   await waitForReplication(broker, partition, (done) => partition.onTrimmed(offset, done));
 }
 

@@ -174,7 +174,6 @@ class LaggingConsumers {
    */
   #isRecovering(key: string, { clientId, connection }: OutOfRangeFetch): boolean {
     const { clock } = this.#runningBroker.services;
-    // `steady` is a clock that tests cannot advance.
     const nowMs = clock.steady.monotonic();
     const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
       (outOfRangeFetch) =>

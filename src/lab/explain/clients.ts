@@ -184,7 +184,6 @@ export async function findClientErrorCauses(
     relevantErrors
       .filter(({ relevance }) => relevance === requiredRelevance)
       .map(({ cause }) => cause);
-  // `basis`: a client got an error (`told`), the cluster shows it (`seen`), or it is a `guess`.
   const currentCauses = selectCauses('known').filter(({ basis }) => basis === 'told');
 
   const isRelevantClient = (client: ClientDescription): boolean =>

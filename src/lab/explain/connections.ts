@@ -81,7 +81,6 @@ export function findUnreachableAddressCauses(
   sinceMs: number,
   isRelevantClient: (client: ClientDescription) => boolean,
 ): readonly Cause[] {
-  // `api` is undefined until the connection has sent a request.
   const connectedClients = [...listConnections()]
     .filter(({ api }) => api !== undefined)
     .map((connection) => ({
@@ -119,7 +118,6 @@ export function findUnreachableAddressCauses(
 
     const address = formatHostAndPort({ host: unmapIpv4Address(localHost), port: localPort });
     return {
-      // How certain the cause is: it only fits the evidence.
       basis: 'guess',
       cause: `A client has not connected to the advertised address ${formatHostAndPort(endpoint)}`,
       evidence: `${clientId || 'A client'} at ${host} reached the listener ${listenerName} at ${address}, and has requested only metadata`,

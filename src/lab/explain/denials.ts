@@ -181,7 +181,6 @@ function* generateDenialHints(
   if (hosts.length > 0) {
     yield `They allow it only from ${formatNameList([...new Set(hosts)])}, and the client is at ${requester.host}`;
   }
-  // `explicit()` has the settings that were set, as opposed to defaults.
   if (acls.length === 0 && !settings.explicit().has(ALLOW_IF_NO_ACL_SETTING)) {
     yield `No ACL covers it, and ${ALLOW_IF_NO_ACL_SETTING} is not set`;
   }

@@ -171,7 +171,6 @@ function diagnoseReplicationFactor(
   replicationFactor = configs.int(setting),
 ): ErrorDiagnosis | undefined {
   const brokerCount = [...image.brokers.values()].filter(({ fenced }) => !fenced).length;
-  // `imitatedBrokers` are those of the real cluster whose profile this broker imitates.
   if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) {
     return undefined;
   }

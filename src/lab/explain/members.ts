@@ -242,7 +242,6 @@ function explainDisconnectedMembers(
   const partitionNames = formatNameList(disconnectedMembers.flatMap(listAssignedPartitionKeys));
   return [
     {
-      // How the cause is known: it was observed in the cluster, not guessed.
       basis: 'seen',
       cause: `${clientNames} disappeared without leaving the group, and no member reads ${partitionNames}`,
       evidence: 'Its connection has ended, and it keeps its partitions until its session expires',

@@ -169,7 +169,6 @@ function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
   if (topics.length === 0) return [];
 
   const cause: Cause = {
-    // The basis `seen` means that the state of the cluster shows the cause.
     basis: 'seen',
     cause: `The reset deleted the records of ${formatNameList(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
     evidence: `${formatConnectedBeforeReset([client])}, and Kafka Streams does not recover from this`,

@@ -101,7 +101,6 @@ export function parseFaultError(
   }
 
   const { name: api } = SERVER_APIS[name];
-  // LATER_ERRORS has the errors that APIs return only from a certain version on.
   const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } =
     LATER_ERRORS.get(code) ?? {};
   if (minVersionByApi[name] === undefined && !isReturnedByOtherApis) {

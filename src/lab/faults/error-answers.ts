@@ -92,7 +92,6 @@ export async function respondWithFakeSuccess(
     encodedResponse === undefined
       ? buildErrorResponseBody(header, request, ErrorCode.NONE)
       : await decodeResponseBody(header, encodedResponse);
-  // `PLACES` lists, for each API, the fields (`Place`) that hold resource names and error codes.
   const response = matchedResources.reduce((updatedResponse, resource) => {
     const successResponse =
       withResourceError(

@@ -74,7 +74,6 @@ export class FaultyDispatch {
 
     const forward: ForwardRequest = (forwardedHeader) =>
       this.#applyFaults(remainingFaults, forwardedHeader, connection, next);
-    // A fault is over when it can hit no further request.
     if (fault.isOver || !matchesClientAndVersion(fault, header)) return forward(header);
 
     const request = decodeRequestBody(header);
@@ -114,7 +113,6 @@ export class FaultyDispatch {
 
     const resources: MessageResource[] = [];
     const messageContext = { version: header.apiVersion, topicLookup: this.#services.image };
-    // `PLACES` lists, for each API, the fields that name a topic, a partition or a group.
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
       const isMatch =
         isResourceInFaultScope(scope, resource) ||
@@ -160,7 +158,6 @@ export class FaultyDispatch {
     call: InterceptedCall,
     connection: MutableConnection,
   ): ResponseChunks | Promise<ResponseChunks> {
-    // `isAfter`: the broker processes the request before the fault acts.
     const { isAfter, effect } = fault;
     const { header } = call;
     const forward = (): ResponseChunks | Promise<ResponseChunks> => call.forward(header);

@@ -50,7 +50,6 @@ export function filterMessageResources(
   shouldKeep: (resource: MessageResource) => boolean,
   parentResource: MessageResource = {},
 ): Struct | undefined {
-  // A `Place` describes a field of a message. Its `role` says what it holds, such as a topic.
   const fieldsInVersion = fieldDescriptors.filter(
     ({ from: minVersion, to: maxVersion }) =>
       messageContext.version >= minVersion && messageContext.version <= maxVersion,
@@ -148,7 +147,6 @@ export function withResourceError(
 
     const entries = (response[name] ?? []) as readonly Struct[];
     const index = entries.findIndex((entry) => isEntryOfResource(entry, fieldsInVersion, resource));
-    // `blank` is the value that a field has in a new entry.
     const defaultFields: Struct = Object.fromEntries(
       fieldsInVersion.flatMap((field) => ('blank' in field ? [[field.name, field.blank]] : [])),
     );

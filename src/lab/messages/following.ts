@@ -121,7 +121,6 @@ export async function* tailRecords(
   let cursor: Cursor = {
     topic: initialTopic,
     initialTopic,
-    // Rises each time a test resets the broker or restores a snapshot.
     resetNumber: initialTopic.resetNumber ?? 0,
     positionsByPartition: new Map(startPositions),
   };

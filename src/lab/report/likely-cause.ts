@@ -97,7 +97,6 @@ async function searchBestCause(
 
 function rankCause({ basis }: Cause, explanation: Explanation, isTopicUsed: boolean): number {
   const isHealthy = hasNoCauseBeyondSummary(explanation);
-  // 'seen': the cluster's state shows the cause. `doubt` is set if no cause is certain.
   if (basis !== 'seen' || (explanation.doubt === undefined && !isHealthy)) {
     return CAUSE_RANKS[basis];
   }

@@ -47,9 +47,8 @@ export interface TestFailureReport extends ReportParts {
 }
 
 /**
- * The lowest rank of each kind of cause. `told`, `seen` and `guess` are the values of a cause's
- * `basis`. An `unexplainedSymptom` has no certain reason. `symptomInUnusedTopic`: no request has
- * named its topic.
+ * The lowest rank of each kind of cause. An `unexplainedSymptom` has no certain reason.
+ * `symptomInUnusedTopic`: no request has named its topic.
  */
 export const CAUSE_RANKS = {
   told: 0,

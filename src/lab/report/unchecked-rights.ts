@@ -9,7 +9,6 @@ export function getUncheckedAclWarnings(
   { acls, rights, unknown: unknownSections }: Profile,
   hasAuthorizer: boolean,
 ): readonly string[] {
-  // A profile describes a real cluster that the broker imitates.
   if (acls === undefined && rights !== undefined && hasAuthorizer) return [UNCHECKED_RIGHTS_NOTE];
 
   const hasRules = acls !== undefined || rights !== undefined;

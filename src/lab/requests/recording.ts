@@ -55,7 +55,6 @@ function extractTopics(
   const fullRequest =
     servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
 
-  // `PLACES` lists, for each API, the fields that name topics and other resources.
   filterMessageResources(
     fullRequest,
     PLACES[servedApi.name].request,

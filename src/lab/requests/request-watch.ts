@@ -122,7 +122,6 @@ export class RequestSampler {
 
     const startedMs = services.clock.monotonic();
     return tapResponse(next(header, connection, isDuringShutdown), (response) => {
-      // `answered` stores the response and its duration in the recorded request.
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.add(request);

@@ -34,7 +34,6 @@ export function extractRequestedResources(
       : decodeRequestBody(header);
 
   const resources: RequestedResource[] = [];
-  // `PLACES` tells which fields of each API's messages name topics, partitions and groups.
   filterMessageResources(
     request,
     PLACES[api].request,

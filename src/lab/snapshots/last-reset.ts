@@ -114,7 +114,6 @@ export function beginRecordingReset(
     // Forgets which requests have met the deliberate delays of the worst-case mode.
     runningBroker.worstCase?.races.clear();
 
-    // `api` is that of the connection's latest request; undefined before the first.
     const clients = connections
       .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
       .map((connection) => ({

@@ -260,7 +260,6 @@ export class NodeSnapshots implements SnapshotNode {
       );
     }
 
-    // `machineClock` is the real time, which tests cannot advance.
     const recoverClients = willReplaceTopics
       ? prepareClientRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
       : undefined;

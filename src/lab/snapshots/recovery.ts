@@ -51,7 +51,6 @@ export function prepareClientRecovery(
     const clientsByKey = new Map<string, ClientSurvivingReset>();
     for (const connection of runningBroker.listConnections()) {
       const { clientId, id, requester } = connection;
-      // `api` is the API of the latest request, so this connection has sent none.
       if (connection.api === undefined) continue;
 
       const previousSurvivor = findClientSurvivingReset(recovery.survivors, clientId, connection);

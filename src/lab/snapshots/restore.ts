@@ -58,7 +58,6 @@ export async function copyLogFromSnapshot(
   const sourceFolder = `${folders[folderIndex]}/${formatPartitionDirectoryName(topic, index)}`;
   const storedTopicId = readPartitionMetadata(files, sourceFolder) ?? topicId;
   if (storedTopicId !== topicId) {
-    // A Refusal is an error for users. 'conflict': the current state prevents the operation.
     throw new Refusal(
       'conflict',
       `${sourceFolder} belongs to topic id ${storedTopicId}, not ${topicId}; take the snapshot again`,
@@ -94,7 +93,6 @@ export async function replaceTopics(
   // Logs of the snapshot may have higher leader epochs than the current metadata.
   for (const image of [controller.image, snapshotImage]) raiseInitialLeaderEpoch(controller, image);
 
-  // `decide` runs a function on the controller's state, and commits the records that it returns.
   await Promise.all([
     controller.submitInternalChange(({ image }) => ({
       records: buildResetRecords(image, keptTopics, collectConfigAndAccessRecords(snapshotImage)),

@@ -73,7 +73,6 @@ export async function removeUnfinishedSnapshot(
   for (const folder of folders.toReversed()) {
     await files.removeLater(toUnfinishedSnapshotFolder(folder));
   }
-  // `removeLater` is an asynchronous `rm -rf`.
   for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
 
@@ -179,7 +178,6 @@ function readContentsFile(files: Files, folder: string) {
     readonly format: number;
   };
   if (storedContents.format !== FORMAT_VERSION) {
-    // 'conflict': the request is valid, but the stored state does not allow it.
     throw new Refusal(
       'conflict',
       `${path} was written by another release of Blumfeld; take the snapshot again`,

@@ -112,7 +112,6 @@ export async function copyLogs(
   // These copies have failed, or their logs have changed or gone. Their files must not stay in the
   // snapshot.
   await forEachConcurrently([...outdatedFolders], context.clock, (folder) =>
-    // `removeLater` is the asynchronous form of `remove`.
     context.files.removeLater(folder),
   );
 

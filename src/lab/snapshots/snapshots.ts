@@ -86,14 +86,12 @@ export class Snapshots implements SnapshotStore {
       const startState = await this.#findEarliestStartState(nodes);
 
       await runAndReleaseBrokers(nodes, async () => {
-        // `empty` restores the topics, configs, quotas, ACLs and users that existed at startup.
         await replaceClusterState(
           nodes,
           (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions),
           true,
         );
 
-        // `undo` removes the faults and recorded requests of a test, and sets the clock back.
         await runOnAllNodes(nodes.brokers, (broker) => broker.undo());
       });
     });
@@ -123,7 +121,6 @@ export class Snapshots implements SnapshotStore {
       const brokerIds = brokers.map(({ id }) => id);
       await runOnAllNodes(brokers, (broker) => broker.undo());
 
-      // `ends` lists the end offsets of led partitions; `clear` deletes the records below them.
       const endOffsets = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
       await runOnAllNodes(brokers, (broker) => broker.clear(endOffsets.flat()));
       // Only now do all followers have the start offsets of their leaders.
@@ -153,7 +150,7 @@ export class Snapshots implements SnapshotStore {
               : undefined;
           await singleBroker?.copyEarly?.(folders);
 
-          // `hold` pauses client requests until `release`. `false`: no topics will be replaced.
+          // `false`: no topics will be replaced.
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
           // A broker that lags may still have the logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
@@ -161,7 +158,6 @@ export class Snapshots implements SnapshotStore {
           for (const part of COPY_ORDER) {
             await runOnAllNodes(nodes.brokers, (broker) => broker.copy(folders, part));
           }
-          // `finish` completes the snapshot from the brokers' copies and the metadata.
           await Promise.all([nodes.controller.finish(folders), singleBroker?.release()]);
         });
       } catch (error) {
@@ -196,7 +192,6 @@ export class Snapshots implements SnapshotStore {
 
         const directoryIds: DirectoryIdsByReplica = {};
         await runOnAllNodes(nodes.brokers, async (broker) => {
-          // `receive` copies the snapshot's logs of the partitions that this broker will host.
           Object.assign(directoryIds, await broker.receive(folders));
         });
 
@@ -272,7 +267,6 @@ async function replaceClusterState(
 ): Promise<void> {
   // `true`: the topics will be replaced during this hold.
   await runOnAllNodes(nodes.brokers, (broker) => broker.hold(true));
-  // `former` returns the groups, producers and schemas that exist before the replacement.
   const clientStates = await Promise.all(nodes.brokers.map((broker) => broker.former()));
   const clientState = {
     groups: clientStates.flatMap(({ groups }) => groups),
@@ -291,14 +285,12 @@ async function replaceClusterState(
   const writesBefore = await collectOpenWrites();
 
   await syncNewPartitionLeaderEpoch(nodes);
-  // `unused`: the partitions of a cluster profile that no test has used, which may be kept.
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
   await syncNewPartitionLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);
 
   const writesAfter = await collectOpenWrites();
   const producers = markInterruptedTransactions(clientState.producers, writesBefore, writesAfter);
-  // `resume` lets clients continue with the producer ids and schema ids that they had.
   await runOnAllNodes(nodes.brokers, (broker) =>
     broker.resume({ ...clientState, producers, isReset }),
   );
@@ -329,7 +321,6 @@ async function waitForMetadataSync({ controller, brokers }: SnapshotClusterNodes
   const nodes = [...new Set([controller, ...brokers])];
   const metadataOffsets = await Promise.all(nodes.map((node) => node.metadataOffset()));
   const metadataOffset = Math.max(...metadataOffsets);
-  // `settle` waits until the node has applied the metadata below this offset.
   await runOnAllNodes(nodes, (node) => node.settle(metadataOffset));
 }
 

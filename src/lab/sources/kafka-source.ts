@@ -40,7 +40,6 @@ export function createKafkaClientInspectionSource(
         });
         if (topic === undefined) return undefined;
 
-        // `readRate` is the client's limiter for the bytes of records that it reads.
         const readOptions = { signal, rateLimiter: kafka.readRate };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,

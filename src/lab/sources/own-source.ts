@@ -138,7 +138,6 @@ function findReadableTopic(
     partitionCount: topic.partitions.size,
     partitions,
     refusal,
-    // Rises each time a test resets the brokers or restores a snapshot.
     resetNumber: Math.max(...brokerServices.map(getResetNumber)),
     getEndOffsetAtReset: (index) => {
       const replicaStates = brokerServices.map((services) =>
@@ -153,7 +152,6 @@ function findReadableTopic(
 }
 
 function createNotLeaderError(partitionName: string, leaderId: number, nodeId: number): Refusal {
-  // 'conflict': the cluster's state prevents the read. `referral` names the broker to ask.
   if (leaderId < 0 || leaderId === nodeId) {
     return new Refusal('conflict', `${partitionName} has no leader; check that all brokers run`);
   }

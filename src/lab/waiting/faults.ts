@@ -4,7 +4,6 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { FaultCondition, ConditionWatcher } from './condition.ts';
 
 export function createFaultWatcher({ fault, hits = 1 }: FaultCondition): ConditionWatcher {
-  // A fault is an injected failure, and a hit is a request that it has affected.
   if (typeof fault?.onHit !== 'function') {
     throw new Refusal(
       'invalid',

@@ -31,10 +31,8 @@ export function createMessagesWatcher(
   return {
     description: `${formatCountWithNoun(expectedCount, 'message')} in ${topic}${partitionSuffix}`,
     check: async (isLastCheck) => {
-      // `refusal` is the error that says why the requested partition cannot be read.
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };
-      // The error has a `referral` if it names another broker that can serve the read.
       if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
 
       const readMessages = (options: MessagesOptions) =>

@@ -13,7 +13,6 @@ import type { RequestBufferedWhileLoading, TakeBufferedRequests } from './early-
 export function createRequestWatcher(
   brokers: readonly RunningBroker[],
   condition: RequestCondition,
-  // Returns the requests that arrived after the wait began, while this module was loading.
   takeEarlyRequests?: TakeBufferedRequests,
 ): ConditionWatcher {
   const { request, ...scope } = condition;

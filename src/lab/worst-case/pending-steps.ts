@@ -71,7 +71,6 @@ export class PendingSteps {
     if (this.#suspensionCount > 0 || !this.isSelected(delay)) return undefined;
 
     const clock = this.#clock;
-    // A subject is the key of what the delay applies to, such as a topic or a partition.
     const timing = getDelayTiming(delay, event, this.#hasOtherBrokers());
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;

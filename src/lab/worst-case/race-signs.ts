@@ -106,7 +106,6 @@ export function describeDelayTrigger(
   // This delay begins when that of the change has ended.
   if (delay === 'leader') return 'the partition appeared in the metadata';
 
-  // The subject is the key that matches requests to delays: here a topic, or a kind of change.
   const subject = DELAYS[delay].getSubject(requestedResource);
   const change = event.find((candidate) => isChangeRelevant(candidate, subject, requestedResource));
   return change && describeChange(change, requestedResource);

@@ -82,7 +82,7 @@ export class RaceDetector {
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): ResponseChunks | Promise<ResponseChunks> {
     const { header, resources } = request;
-    // FORWARDABLE has the keys of the APIs that go to the controller, which has all changes.
+    // These APIs go to the controller, which has all changes.
     if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
     const arrivedAtMs = this.#clock.monotonic();

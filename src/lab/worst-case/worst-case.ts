@@ -211,7 +211,6 @@ export class WorstCase {
         await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
 
-      // FORWARDABLE has the keys of the APIs that brokers forward to the controller.
       const mayChangeMetadata =
         (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) ||
         name === 'findCoordinator';
