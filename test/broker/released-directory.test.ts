@@ -16,7 +16,14 @@ import { Kafka, logLevel } from 'kafkajs';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 
-const ARCHIVES_WITH_SCHEMAS = ['released-98233ab', 'released-95400d4', 'released-1.0.0', 'released-1.1.0', 'released-1.2.0'];
+const ARCHIVES_WITH_SCHEMAS = [
+  'released-98233ab',
+  'released-95400d4',
+  'released-1.0.0',
+  'released-1.1.0',
+  'released-1.2.0',
+  'released-1.3.0',
+];
 
 describe('A data directory of an earlier release', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-released-'));
@@ -61,6 +68,7 @@ describe('A data directory of an earlier release', () => {
     ['released-1.0.0', 'data'],
     ['released-1.1.0', 'data'],
     ['released-1.2.0', 'data'],
+    ['released-1.3.0', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);

@@ -257,13 +257,14 @@ describe("a profile from an application's login", function () {
     ]);
   });
 
-  it('enforces its rights if release 1.2.0 wrote it, and shows no change', async () => {
-    const like = 'test/fixtures/profiles/released-1.2.0-application.json';
-    await using copy = await Broker.start({ port: 0, like, log });
+  for (const version of ['1.2.0', '1.3.0'])
+    it(`enforces its rights if release ${version} wrote it, and shows no change`, async () => {
+      const like = `test/fixtures/profiles/released-${version}-application.json`;
+      await using copy = await Broker.start({ port: 0, like, log });
 
-    expect(await listWritableTopics(copy)).to.deep.equal(['billing.invoices']);
-    expect(await listChanges(parseProfile(readFileSync(like), like).profile)).to.deep.equal([]);
-  });
+      expect(await listWritableTopics(copy)).to.deep.equal(['billing.invoices']);
+      expect(await listChanges(parseProfile(readFileSync(like), like).profile)).to.deep.equal([]);
+    });
 
   it('checks no rights if release 1.1.0 wrote it, and differs only by a lost topic', async () => {
     await using copy = await Broker.start({ port: 0, like: RELEASED_FILE, log });
