@@ -10,6 +10,13 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'compare the whole ready line',
+    wrongResult: 'The line advised a flag that the help does not list.',
+    tests: [
+      'test/cli/start.test.ts: blumfeld start prints one line with its address, data directory, startup time and development defaults',
+    ],
+  },
+  {
     ifYou: 'expect `explain` to name a stall at once',
     wrongResult: 'A healthy consumer was called stuck between two of its commits.',
     tests: [],
