@@ -20,8 +20,8 @@ describe('the publication of a release', function () {
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-publish-'));
-    mkdirSync(join(folder, 'build/release/maven/io'), { recursive: true });
-    for (const name of ['blumfeld-1.2.3.tgz', 'maven/io/a.jar']) writeFileSync(join(folder, 'build/release', name), '');
+    mkdirSync(join(folder, 'build/release/maven/com'), { recursive: true });
+    for (const name of ['blumfeld-1.2.3.tgz', 'maven/com/a.jar']) writeFileSync(join(folder, 'build/release', name), '');
     for (const name of ['gh', 'npm', 'gpg', 'zip', 'curl', 'skopeo']) writeFileSync(join(folder, name), FAKE, { mode: 0o755 });
   });
   after(() => rmSync(folder, { recursive: true }));
