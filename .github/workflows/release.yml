@@ -14,6 +14,8 @@ jobs:
       - run: make test test-system
       - name: Check that the tag is the version
         run: test "$(node build/bin/main.cjs --version)" = "blumfeld ${GITHUB_REF_NAME#v}"
+      # Ubuntu's mirror has no packages for arm64, so the image takes Debian's.
+      - run: sudo apt-get install --yes --no-install-recommends debian-archive-keyring mmdebstrap
       - run: make release
       - uses: actions/upload-artifact@v7
         with: { name: release, path: build/release, overwrite: true, if-no-files-found: error }

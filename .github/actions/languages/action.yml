@@ -1,5 +1,5 @@
 name: languages
-description: Installs the languages that compat/ needs.
+description: Installs the languages and programs that compat/ needs.
 runs:
   using: composite
   steps:
@@ -17,5 +17,11 @@ runs:
       with:
         go-version: '1.26'
         cache: false
-    - run: sudo apt-get update && sudo apt-get install --yes kcat llvm
+    # `.ci/run` and `make release` do not run as root, so compat/get cannot install these.
+    - run: |
+        sudo apt-get update
+        sudo apt-get install --yes --no-install-recommends kcat libzstd-dev llvm nftables procps python3-venv zlib1g-dev
+      shell: bash
+    # Ubuntu restricts user namespaces, without which the tests of network faults are left out.
+    - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
