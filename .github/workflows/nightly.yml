@@ -8,14 +8,22 @@ permissions:
 jobs:
   folders:
     runs-on: ubuntu-24.04
+    permissions:
+      actions: read
+      contents: read
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v6
       - id: list
-        run: echo "names=$(compat/run declared | cut -d ' ' -f 1 | uniq | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+        run: |
+          names=$(.github/nightly-folders)
+          echo "names=$names" >> "$GITHUB_OUTPUT"
+        env:
+          GH_TOKEN: ${{ github.token }}
   compat:
     needs: folders
+    if: needs.folders.outputs.names != '[]'
     strategy:
       fail-fast: false
       matrix:
@@ -29,6 +37,11 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/languages
       - run: make build
+      # In a user namespace, root has no special rights to the files of other users.
+      - run: chmod o+rx "$HOME" && sudo chown --recursive root:root .
+      # This suite uses podman-compose, which does not see Docker's images. Without Docker's engine, the suite starts Podman.
+      - if: matrix.folder == 'containers'
+        run: sudo systemctl stop docker.socket docker.service
       # Only root can install Debian's packages and create network namespaces.
       - run: sudo --preserve-env env "PATH=$PATH" compat/run "$FOLDER"
         env:
