@@ -22,7 +22,8 @@ describe('the publication of a release', function () {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-publish-'));
     mkdirSync(join(folder, 'build/release/maven/com'), { recursive: true });
     for (const name of ['blumfeld-1.2.3.tgz', 'maven/com/a.jar']) writeFileSync(join(folder, 'build/release', name), '');
-    for (const name of ['gh', 'npm', 'gpg', 'zip', 'curl', 'skopeo']) writeFileSync(join(folder, name), FAKE, { mode: 0o755 });
+    for (const name of ['gh', 'npm', 'gpg', 'zip', 'curl', 'tar', 'skopeo'])
+      writeFileSync(join(folder, name), FAKE, { mode: 0o755 });
   });
   after(() => rmSync(folder, { recursive: true }));
 
@@ -60,9 +61,11 @@ describe('the publication of a release', function () {
   });
 
   it('copies the image, and fails without its secret', () => {
+    const unpack = 'tar -xf blumfeld-1.2.3-image.tar -C ../published-image';
     expect(publish('image', { IMAGE: 'name', IMAGE_CREDENTIALS: 'a:b' })).to.deep.equal([
-      'skopeo copy --all --dest-creds a:b oci-archive:blumfeld-1.2.3-image.tar docker://name:1.2.3',
+      unpack,
+      'skopeo copy --all --dest-creds a:b oci:../published-image docker://name:1.2.3',
     ]);
-    expect(publish('image', { IMAGE: 'name', IMAGE_CREDENTIALS: '' })).to.deep.equal(['failed']);
+    expect(publish('image', { IMAGE: 'name', IMAGE_CREDENTIALS: '' })).to.deep.equal([unpack, 'failed']);
   });
 });
