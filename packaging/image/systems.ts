@@ -1,6 +1,6 @@
 /** Chooses the mirror for the system files of each architecture. Ubuntu's mirrors have either amd64 or arm64, and Debian's both. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AptError, type AptSettings, type Architecture, debianFiles } from './debian.ts';
 import type { Entry } from './layer.ts';
@@ -61,9 +61,11 @@ function writeDebianSources(root: string, keyring: string): AptSettings {
   if (error !== undefined) throw new Error(`mmdebstrap does not start (${error.message}); ${advice}`);
   if (status !== 0) throw new Error(`mmdebstrap could not list the mirrors of Debian ${DEBIAN_RELEASE}:\n${stderr}`);
 
+  const keys = join(root, 'etc/apt/trusted.gpg.d');
+  cpSync(keyring, join(keys, 'debian.gpg'), { dereference: true });
   return {
     'Dir::Etc::SourceList': join(root, 'etc/apt/sources.list'),
     'Dir::Etc::SourceParts': join(root, 'etc/apt/sources.list.d'),
-    'Dir::Etc::Trusted': keyring,
+    'Dir::Etc::TrustedParts': keys,
   };
 }
