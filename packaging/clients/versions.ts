@@ -6,7 +6,7 @@ const LIBRARIES = ['clients/java/pom.xml', 'clients/python/src/blumfeld/__init__
 const BEFORE_VERSION = [
   String.raw`<artifactId>blumfeld(?:-executable)?</artifactId>\s*<version>`,
   '__version__ = "',
-  String.raw`io\.blumfeld:[\w-]+:`,
+  ':blumfeld(?:-executable)?:',
   String.raw`blumfeld(?:-|==|\.git[#@]v)`,
 ];
 const VERSION = new RegExp(String.raw`(?<=${BEFORE_VERSION.join('|')})\d+\.\d+\.\d+`, 'g');
