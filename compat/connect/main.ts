@@ -1,7 +1,7 @@
 /**
  * Kafka Connect copies the lines of a file to a topic, and from there to another file. The source connector writes exactly once.
  * Meanwhile, the worker and the broker are killed. Then Connect reads a masked copy of its own JSON.
- * `node build/compat/connect/main.js FOLDER-OF-JARS CLASS-PATH-OF-ENVELOPES`
+ * `node build/compat/connect/main.js CLASS-PATH`
  * The last line is `N passed, N failed`.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,6 +15,7 @@ import { Worker } from './worker.ts';
 import { until } from '../until.ts';
 
 const LINES_PER_STEP = 2000;
+const classPath = process.argv[2] ?? '';
 const TOPIC = 'lines';
 
 interface Flow {
@@ -150,7 +151,7 @@ const STEPS: readonly (readonly [name: string, run: (flow: Flow) => Promise<bool
   ],
   [
     'JsonConverter reads a masked copy of what it wrote: all values fit their types, and none is left',
-    (flow) => copyEnvelopesWithMasks(process.argv[3] ?? '', join(folder, 'unmasked'), flow.broker.address),
+    (flow) => copyEnvelopesWithMasks(classPath, join(folder, 'unmasked'), flow.broker.address),
   ],
   [
     'a sink writes every record of the masked copy',
@@ -189,7 +190,7 @@ interface SinkOffset {
 
 const folder = temporaryFolder('connect');
 const broker = await startedIn(folder);
-const worker = new Worker(process.argv[2] ?? '', folder, broker.address, await freePort());
+const worker = new Worker(classPath, folder, broker.address, await freePort());
 const flow: Flow = { broker, worker, from: join(folder, 'from.txt'), to: join(folder, 'to.txt'), written: 0 };
 let passed = 0;
 let failed = 0;

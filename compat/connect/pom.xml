@@ -1,4 +1,4 @@
-<!-- Kafka Connect's worker and its file connectors, of the newest release that both are published of, and Debezium's types. -->
+<!-- Kafka Connect's worker and its file connectors, and Debezium's types. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>blumfeld.compat</groupId>
@@ -6,11 +6,12 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
   </properties>
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>${kafka.version}</version></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${kafka.version}</version></dependency>
+    <!-- Not every release publishes the file connectors. -->
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>4.3.1</version></dependency>
     <dependency><groupId>io.debezium</groupId><artifactId>debezium-core</artifactId><version>3.2.0.Final</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>

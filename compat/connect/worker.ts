@@ -10,13 +10,13 @@ import { until } from '../until.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 export class Worker {
-  private readonly jars: string;
+  private readonly classPath: string;
   private readonly properties: string;
   private readonly rest: string;
   private process: ChildProcess | undefined;
 
-  constructor(jars: string, folder: string, bootstrap: string, port: number) {
-    this.jars = jars;
+  constructor(classPath: string, folder: string, bootstrap: string, port: number) {
+    this.classPath = classPath;
     this.rest = `http://127.0.0.1:${port}`;
     this.properties = join(folder, 'worker.properties');
     const lines = [
@@ -47,7 +47,7 @@ export class Worker {
     const shown = process.env['SHOW'] === undefined ? 'ignore' : 'inherit';
     const flags = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'];
     const main = 'org.apache.kafka.connect.cli.ConnectDistributed';
-    const args = [...flags, '-cp', `${this.jars}/*`, main, this.properties];
+    const args = [...flags, '-cp', this.classPath, main, this.properties];
     this.process = endsWithThis(spawn('java', args, { stdio: ['ignore', shown, shown] }));
     await until('the worker answers', () => this.ask('GET', '/connectors'));
   }
