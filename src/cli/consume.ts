@@ -20,7 +20,7 @@ import {
   IGNORED_CONSUMER_CONFIGS,
   parseFetchLimits,
 } from './client/java-configs.ts';
-import { type CommandOutput } from './client/output.ts';
+import type { CommandOutput } from './client/output.ts';
 import { warn } from './warn.ts';
 import { compileRecordFormat, type TopicRecord } from './client/record-format.ts';
 import { formatRecordAsJson } from './client/record-json.ts';
