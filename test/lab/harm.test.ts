@@ -120,6 +120,18 @@ describe('The harm that a broker sees', function () {
     expect(await kafka.report({ explainMs: 0 })).to.include("waitFor({ group: 'billing', ready: true })");
   });
 
+  it('does not count the records to which the consumer seeks back', async () => {
+    await start();
+    const { client } = await join('billing');
+    for (const value of ['a', 'b']) await produce(batchOf([value]));
+    await startAtEnd(client);
+
+    await fetchFrom(client, 1);
+    expect(listCauses()).to.deep.equal(['app of the group billing skipped 1 record of orders-0']);
+    await fetchFrom(client, 0);
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
   for (const [title, fetchOffset] of [
     ['asks for its lag', 0],
     ['seeks', 1],

@@ -40,6 +40,8 @@ interface LastFetch {
 interface ConnectionState {
   readonly fetchingConnection: FetchingConnection;
   readonly lastFetchByPartition: Map<string, LastFetch>;
+  /** For the partitions in which the connection began at the end. */
+  readonly skippedByPartition: Map<string, { batches: readonly StoredBatch[] }>;
   /** In a session, a request also reads the partitions that it does not name. */
   lastSessionFetch?: FetchTimes;
 }
@@ -169,6 +171,7 @@ export class FetchTracker {
       (): ConnectionState => ({
         fetchingConnection: { clientId, topics: [], lastAtMs: monotonicMs },
         lastFetchByPartition: new Map(),
+        skippedByPartition: new Map(),
       }),
     );
     state.fetchingConnection.lastAtMs = monotonicMs;
@@ -198,14 +201,20 @@ export class FetchTracker {
         if (fetchingConnection.topics.at(-1)?.topic !== topic) {
           fetchingConnection.topics.push({ topic, firstAtMs: request.monotonicMs });
         }
-        this.#recordFirstFetch(request, position);
+        this.#recordFirstFetch(request, position, state);
       } else if (offset > lastFetch.offset) {
         this.#recordRepeatedFetch(request, position, lastFetch, lastSessionFetch);
+      } else if (offset < lastFetch.offset) {
+        recordSeekBack(state, position);
       }
     }
   }
 
-  #recordFirstFetch(request: ObservedRequest, position: FetchPosition): void {
+  #recordFirstFetch(
+    request: ObservedRequest,
+    position: FetchPosition,
+    state: ConnectionState,
+  ): void {
     const lookups = this.#lookups.get(buildLookupKey(request, position.partitionName)) ?? [];
     const lookup = findEndLookup(lookups, request, position.offset);
     if (lookup !== undefined) lookups.splice(lookups.indexOf(lookup), 1);
@@ -215,6 +224,7 @@ export class FetchTracker {
       batches: this.#selectReadableBatches(request, position, lookup),
     };
     this.#firstFetches.push({ ...this.#describeFetch(request, position), endLookup });
+    if (endLookup !== undefined) state.skippedByPartition.set(position.partitionName, endLookup);
   }
 
   /** Keeps the lookup, which may be that of a new consumer with the same client id. */
@@ -293,6 +303,12 @@ export class FetchTracker {
       firstFetches: this.#firstFetches,
     };
   }
+}
+
+function recordSeekBack(state: ConnectionState, { partitionName, offset }: FetchPosition): void {
+  const skipped = state.skippedByPartition.get(partitionName);
+  if (skipped === undefined) return;
+  skipped.batches = skipped.batches.filter(({ firstOffset }) => firstOffset < offset);
 }
 
 const buildLookupKey = ({ clientId }: ObservedRequest, partitionName: string): string =>
