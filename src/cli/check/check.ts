@@ -31,10 +31,12 @@ const DEFAULT_DELAYS = '-coordinators';
 const CHECK_FLAGS = {
   'test-only': repeatableFlag(
     'PATTERN',
-    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text',
+    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text, and `orders:WRITE` for one right',
     { parse: (text) => splitCommaList(text) },
   ),
-  strict: booleanFlag("takes nothing for the tests' own that `--test-only` does not name"),
+  strict: booleanFlag(
+    'does not guess which actions come from the tests: each missing right fails, unless `--test-only` names it',
+  ),
   principal: valueFlag(
     'NAME',
     "the application's principal in the ACLs of the profile, such as `User:billing`",
@@ -49,10 +51,19 @@ const CHECK_FLAGS = {
 export const CHECK_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
   description:
-    'runs tests as `run --worst-case=-coordinators` does, and then lists the topics and rights that they used and the cluster of `--like` lacks',
+    'runs tests with the delays of a real cluster, and then lists the topics and rights that they used and the cluster of `--like` lacks',
   note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if nothing was checked.',
   flags: CHECK_FLAGS,
-  commonFlags: ['like', 'test-only', 'principal', 'testcontainers', 'port', 'env', 'report'],
+  commonFlags: [
+    'like',
+    'test-only',
+    'strict',
+    'principal',
+    'testcontainers',
+    'port',
+    'env',
+    'report',
+  ],
   splitArgs: splitAtCommand,
   describeError: (error) => ({
     line: `blumfeld: ${getErrorMessage(error)}`,

@@ -108,6 +108,9 @@ function conclude(
   return { result: 'passed', summary: `${testsText}, ${comparisonText}` };
 }
 
+const ASSUMPTION_NOTE =
+  "Production would refuse what is taken for the tests' own. If the application itself does any of that, add --strict.";
+
 function collectFindings(
   run: CheckedRun,
   comparison: Comparison,
@@ -129,6 +132,7 @@ function collectFindings(
     notes: [
       ...listTopicNotes(run, comparison, production),
       ...listPrincipalNotes(comparison, production),
+      ...(comparison.rightsOfTests.length === 0 ? [] : [ASSUMPTION_NOTE]),
     ],
     checked: [...listChecked(comparison, production)],
     notChecked: [...listUnchecked(comparison, usage, production)],

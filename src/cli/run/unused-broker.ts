@@ -45,7 +45,9 @@ function listUsualCauses(
   return [
     'If the tests start Kafka with Testcontainers, add --testcontainers.',
     `If the tests do not read ${addressVariables.join(' or ')}, name their variable with --env.`,
-    'If they use a fixed port, stop any other broker there, and name the port with --port.',
+    givenFlagNames.includes('port')
+      ? 'If the tests start Kafka themselves with Docker Compose, turn that step off.'
+      : 'If they use a fixed port, stop any other broker there, and name the port with --port.',
     cacheCause,
   ];
 }
