@@ -76,9 +76,9 @@ async function startProgram(
   return (topic) => lines.filter((line) => line.startsWith(`${topic} `)).map((line) => line.slice(topic.length + 1));
 }
 
-async function startConnect([jars = '']: readonly string[], servers: string, folder: string): Promise<ListProcessedValues> {
+async function startConnect([classPath = '']: readonly string[], servers: string, folder: string): Promise<ListProcessedValues> {
   const port = await freePort();
-  const worker = new Worker(jars, folder, servers, port);
+  const worker = new Worker(classPath, folder, servers, port);
   // These replace the file that `Worker` has written, whose intervals are far shorter than the defaults.
   const settings = [
     `bootstrap.servers=${servers}`,
