@@ -132,6 +132,7 @@ describe('blumfeld check', function () {
   it('takes the principal from a login, and checks no rights without one', async () => {
     const anonymous = await check(ADMINISTRATOR, "await write('invoices')", []);
     expect(anonymous.code).to.equal(0);
+    expect(anonymous.summary).to.include('--principal');
     expect(anonymous.notChecked.join()).to.include('--principal');
 
     const stranger = await check(ADMINISTRATOR, "await write('invoices')", ['--user', 'payroll:secret']);
@@ -168,6 +169,12 @@ describe('blumfeld check', function () {
     const flags = [...AS_BILLING, ...splitShellWords(testOnlyFlag ?? '')];
     expect((await check(ADMINISTRATOR, script, flags)).code).to.equal(0);
     expect((await check({ ...ADMINISTRATOR, acls: [] }, "await write('invoices')", flags)).code).to.equal(1);
+  });
+
+  it('suggests a pattern for a right on a random topic that the application may create', async () => {
+    const acls = [{ ...allow('CREATE', 'TOPIC', 'test-'), patternType: 'PREFIXED' }];
+    const script = "const topic = 'test-' + Date.now(); await create(topic); await write(topic)";
+    expect((await check({ ...ADMINISTRATOR, acls }, script)).testOnlyFlag).to.include('test-*:WRITE');
   });
 
   it("suggests patterns that hide none of production's names", () => {

@@ -52,7 +52,7 @@ export const CHECK_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
   description:
     'runs tests with the delays of a real cluster, and then lists the topics and rights that they used and the cluster of `--like` lacks',
-  note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if nothing was checked.',
+  note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if there is no verdict, for example because no client came.',
   flags: CHECK_FLAGS,
   commonFlags: [
     'like',

@@ -69,6 +69,15 @@ export function listLacks(comparison: Comparison, usage: Usage, production: Prod
   return [...topicLacks, ...rightLacks].sort((a, b) => isRandom(a) - isRandom(b));
 }
 
+/** A topic that the tests create may have another name in the next run. */
+function suggestRightPattern(
+  { resourceType, resourceName }: Right,
+  { profile }: Production,
+): string {
+  const isNewTopic = resourceType === 'TOPIC' && !profile.topics.has(resourceName);
+  return isNewTopic ? suggestPattern(resourceName, [...profile.topics.keys()]) : resourceName;
+}
+
 function describeRight(right: Right, production: Production, productionNames: readonly string[]) {
   const { resourceType, resourceName: name, operation } = right;
   const isInProduction = resourceType === 'CLUSTER' || productionNames.includes(name);
@@ -88,6 +97,8 @@ function describeRight(right: Right, production: Production, productionNames: re
     text: `${operation} on ${formatResource(right)}${denialText}`,
     command,
     // The application's own rights on this name have to stay checked.
-    testOnly: isInProduction ? `${name}:${operation}` : suggestPattern(name, productionNames),
+    testOnly: isInProduction
+      ? `${suggestRightPattern(right, production)}:${operation}`
+      : suggestPattern(name, productionNames),
   };
 }

@@ -105,7 +105,12 @@ function conclude(
     comparison.presentTopics.length === 0
       ? "but they used none of production's topics, so they say little about it"
       : 'and production lacks nothing that was checked';
-  return { result: 'passed', summary: `${testsText}, ${comparisonText}` };
+  const lacksPrincipal =
+    production?.profile.acls !== undefined && comparison.unknownRights.length > 0;
+  const principalText = lacksPrincipal
+    ? '; the rights of clients without a login were NOT checked, so add --principal User:NAME'
+    : '';
+  return { result: 'passed', summary: `${testsText}, ${comparisonText}${principalText}` };
 }
 
 const ASSUMPTION_NOTE =

@@ -85,7 +85,9 @@ export async function printProfile(
 
   await output.write(text);
   if (profile.topics.size === 0) {
-    warn(`no topic matches ${selection.topicPattern} with its whole name`);
+    warn(
+      `no topic matches ${selection.topicPattern} with its whole name, among those that the login may describe`,
+    );
   }
   for (const line of summarizeProfileGaps(profile)) {
     warn(`unknown: ${line}`);

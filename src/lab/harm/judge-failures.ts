@@ -98,7 +98,7 @@ function chooseWriteRemedy({
     return getErrorRemedy(error);
   }
   if (isUnacknowledged) return 'Set acks=all, so that the producer can retry';
-  return 'Leave retries on, and wait for the result of each send or call flush()';
+  return 'Leave retries on, and wait for the result of each send or call flush(). If the producer does both, allow it more retries';
 }
 
 export function findAbandonedRequests(
