@@ -27,8 +27,8 @@ tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%
 costly := cli/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
 	broker/churn control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
-costly += broker/cluster-node/quorum-watch broker/cluster-node/replication-throttles control/cluster-state control/document \
-	lab/explain% lab/former-schemas lab/report lab/waiting library/thread/own-thread-fixture
+costly += broker/cluster-node/replication-throttles control/cluster-state control/document \
+	lab/explain% lab/former-schemas lab/harm lab/members lab/report lab/settling lab/waiting library/thread/own-thread-fixture
 kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
 system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
