@@ -91,6 +91,27 @@ export interface MemberOptions extends Partial<ConsumerConfig> {
   readonly onMessage?: (payload: EachMessagePayload) => void | Promise<void>;
 }
 
+/** A consumer that has crashed, or waits for a rebalance, does not fetch. */
+const MAX_FETCH_WAIT_MS = 2000;
+
+/**
+ * kafkajs replaces its fetchers when a broker comes or goes. If it is stopped meanwhile, the new ones loop forever, and block the
+ * event loop. At the start of a fetch, no replacement is under way.
+ */
+function disconnectAtNextFetch(consumer: Consumer): Promise<void> {
+  return new Promise((resolve) => {
+    // The other fetchers may start in the same call as this one.
+    const removeListener = consumer.on(consumer.events.FETCH_START, () => queueMicrotask(disconnect));
+    const timer = setTimeout(disconnect, MAX_FETCH_WAIT_MS);
+
+    function disconnect(): void {
+      removeListener();
+      clearTimeout(timer);
+      resolve(consumer.disconnect());
+    }
+  });
+}
+
 /** Joins the group. Resolves after the first assignment. */
 export async function join(kafka: kafkajs.Kafka, groupId: string, options: MemberOptions): Promise<Member> {
   const { topics, fromBeginning = true, autoCommit = true, onMessage, ...config } = options;
@@ -110,6 +131,8 @@ export async function join(kafka: kafkajs.Kafka, groupId: string, options: Membe
     joined.fail(crash);
     changed();
   });
+  const fetchedNodeIds = new Set<number>();
+  consumer.on(consumer.events.FETCH_START, ({ payload }) => void fetchedNodeIds.add(payload.nodeId));
   await consumer.connect();
   await consumer.subscribe({ topics: [...topics], fromBeginning });
   await consumer.run({
@@ -137,7 +160,7 @@ export async function join(kafka: kafkajs.Kafka, groupId: string, options: Membe
       check();
       return met.promise;
     },
-    stop: () => consumer.disconnect(),
+    stop: () => (fetchedNodeIds.size > 1 ? disconnectAtNextFetch(consumer) : consumer.disconnect()),
   };
 }
 
