@@ -45,7 +45,6 @@ export async function explainUndecodableRecords(
       const { offset, problem, evidence } = undecodableRecord;
       return [
         {
-          // The cluster's state shows this cause, so it is not a guess.
           basis: 'seen',
           cause: `Consumers cannot decode the ${part} at offset ${offset} of ${toPartitionKey(recordWindow)}: ${problem}`,
           evidence: `${groupId} continues at offset ${recordWindow.nextOffset}, and ${evidence}`,

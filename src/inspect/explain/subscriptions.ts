@@ -60,7 +60,6 @@ export async function explainMissingTopics(
   if (causes.length > 0) return causes;
 
   return missingNames.slice(0, 1).map((name) => ({
-    // The cluster's state shows this cause, so it is no guess.
     basis: 'seen',
     cause: `Kafka Streams has not created its internal topic ${name}`,
     evidence: 'The topic is in the subscription, and all source topics exist now',

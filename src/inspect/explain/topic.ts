@@ -57,7 +57,6 @@ function listOtherTopicNames(topic: string, topics: readonly TopicListing[]): re
 export function explainMissingTopic(topic: string, topics: readonly TopicListing[]): Cause {
   const otherNames = listOtherTopicNames(topic, topics);
   return {
-    // The cluster's state shows this cause, so it is not a guess.
     basis: 'seen',
     cause: SYMPTOM_MESSAGES.missingTopic(topic),
     evidence:

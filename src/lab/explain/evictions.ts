@@ -48,7 +48,6 @@ export function explainEvictions(
 
     return [
       {
-        // The cluster itself shows this cause, so it is no guess.
         basis: 'seen',
         cause,
         evidence: `${summary} ${formatOccurrenceCount(recentEvictions.length)}${timeoutText}, ${lastTimeText}`,

@@ -67,7 +67,6 @@ export async function explainConsumersStartedAtEnd(
   const skippedCount = countSkippedRecords(firstPosition);
   return [
     {
-      // The cluster shows this cause, so it is not a guess.
       basis: 'seen',
       isConsumerPositionLost: true,
       cause: CONSUMER_START_AT_LOG_END_ADVICE.formatCause(formatNameList(partitionNames)),
