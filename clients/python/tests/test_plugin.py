@@ -163,6 +163,7 @@ def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
             global consumer  # It is still there when the test has failed.
             consumer = Consumer({**blumfeld.client_settings(), "group.id": "billing", "client.id": "app"})
             consumer.subscribe(["orders", "payments"])
+            blumfeld.wait_for(lambda: (consumer.poll(0.1), consumer.assignment())[1])
             assert [one.value() for one in consumer.consume(2, 1.5) if one.error() is None] == [b"one"]
 
         @pytest.mark.blumfeld(topics="orders")
@@ -171,6 +172,7 @@ def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
             blumfeld.produce("orders", "one")
             late = Consumer({**blumfeld.client_settings(), "group.id": "shipping"})
             late.subscribe(["orders"])
+            blumfeld.wait_for(lambda: (late.poll(0.1), late.assignment())[1])
             late.poll(1.5)
             late.close()
             assert False
