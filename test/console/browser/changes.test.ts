@@ -121,6 +121,7 @@ for (const isAnyKafka of [false, true]) {
       await chooseInMenu(page, 'Change the topic', 'Send dead letters back');
       await page.getByText('This topic has no dead letters. The application retries 2 records of this topic itself.').waitFor();
       await page.context().close();
+      await control.ask('DELETE', 'topics/renamed.again');
     });
 
     it('restores the headers that a share group has not copied, but only from the same record', async () => {
@@ -139,6 +140,7 @@ for (const isAnyKafka of [false, true]) {
         await page.context().close();
         await control.ask('DELETE', 'topics/copied');
       }
+      await control.ask('DELETE', 'topics/dlq.copied');
     });
 
     it('continues to send dead letters back after a cancelled dialog', async () => {
