@@ -1,4 +1,4 @@
-/** Chooses the mirror for the system files of each architecture. Ubuntu's mirrors have either amd64 or arm64, and Debian's both. */
+/** Chooses the mirror for the system files of each architecture. A mirror of Ubuntu has only one of amd64 and arm64. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
