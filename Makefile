@@ -27,8 +27,11 @@ tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%
 costly := cli/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
 	broker/churn control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
-costly += broker/cluster-node/replication-throttles control/cluster-state control/document \
-	lab/explain% lab/former-schemas lab/harm lab/members lab/report lab/settling lab/waiting library/thread/own-thread-fixture
+costly += broker/cluster-node/missing-voters broker/cluster-node/replication-throttles compat/% \
+	control/cluster-state control/document control/messages \
+	lab/clear lab/cluster-snapshots lab/explain% lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/review/% \
+	lab/settling lab/tail-restart lab/waiting lab/worst-case% \
+	library/restart library/runners/suite-fixture library/thread/own-thread-fixture
 kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
 system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
@@ -51,13 +54,13 @@ run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on loc
 	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
 test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs against a broker
-	@echo 'Left out: commands, explain, prove, hostile input, simulations, memory, more end-to-end tests, packaging and examples' \
-		'(make test-system); the browser and other clients (make compat).'
+	@echo 'Left out: commands, parts of the laboratory, prove, hostile input, simulations, memory, more end-to-end tests,' \
+		'packaging and examples (make test-system); the browser and other clients (make compat).'
 
 test-rooms: $(built)
 	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
 
-test-system: $(built) ## runs the costly tests: commands, explain, prove, hostile input, simulations, memory, end-to-end tests, packaging, examples
+test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, hostile input, simulations, memory, end-to-end tests, packaging, examples
 	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
