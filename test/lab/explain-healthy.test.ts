@@ -23,18 +23,22 @@ describe('explain, for healthy pipelines', () => {
   /** The member fetches only these topics. */
   let fetchOffsets: Record<string, number>;
 
-  beforeEach(async () => {
+  beforeEach(startBroker);
+  afterEach(stopBroker);
+
+  async function startBroker(): Promise<void> {
     broker = await Broker.start({ port: 0, topics: TOPICS });
     plain = new PlainClient(address(broker.bootstrapServers));
     memberEpoch = -1;
     fetchOffsets = {};
     await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'sink');
     Object.assign(await broker.laboratory, { pause: fetchOnce });
-  });
-  afterEach(() => {
+  }
+
+  async function stopBroker(): Promise<void> {
     plain.close();
-    return broker.stop();
-  });
+    await broker.stop();
+  }
 
   async function fetchOnce(): Promise<void> {
     const topics = Object.entries(fetchOffsets).map(([topic, fetchOffset]) => ({
@@ -60,6 +64,11 @@ describe('explain, for healthy pipelines', () => {
     await broker.waitFor(
       async () => (await plain.call('offsetCommit', request, 9, 'sink')).topics[0]?.partitions[0]?.errorCode === 0,
     );
+  }
+
+  async function deleteRecords(name: string): Promise<void> {
+    const topics = [{ name, partitions: [{ partitionIndex: 0, offset: -1 }] }];
+    await plain.call('deleteRecords', { topics, timeoutMs: 3e4 }, 2, 'sink');
   }
 
   const leave = () => plain.call('consumerGroupHeartbeat', { ...MEMBER, memberEpoch: -1 }, 1, 'sink');
@@ -113,6 +122,43 @@ describe('explain, for healthy pipelines', () => {
     fetchOffsets = { orders: 3 };
     await expectProblem(/does not get past offset 0/);
   });
+
+  /** Resolves with undefined if the explanation needs fewer ListOffsets requests. */
+  async function explainWithPurgeBefore(requestIndex: number): Promise<Explanation | undefined> {
+    const { kafka } = await broker.laboratory;
+    let requestCount = 0;
+    const sendToBroker: typeof kafka.sendToBroker = async (nodeId, name, ...rest) => {
+      if (name === 'listOffsets' && requestCount++ === requestIndex) {
+        await commit(1, 'repartition');
+        await deleteRecords('repartition');
+      }
+      return kafka.sendToBroker(nodeId, name, ...rest);
+    };
+
+    const explanation = await explainRemotely(broker, GROUP, undefined, { sendToBroker });
+    return requestCount > requestIndex ? explanation : undefined;
+  }
+
+  for (const commitKind of ['first', 'second']) {
+    it(`finds no problem at whichever moment a member makes its ${commitKind} commit and deletes its records`, async () => {
+      let requestIndex = 0;
+      for (; ; requestIndex++) {
+        await join('repartition');
+        if (commitKind === 'second') await commit(0, 'repartition');
+        await pass('2m');
+        await write('repartition', ['a']);
+
+        const explanation = await explainWithPurgeBefore(requestIndex);
+        if (explanation === undefined) break;
+        expect(hasNoCauseBeyondSummary(explanation), `request ${requestIndex}: ${explanation.text}`).to.equal(true);
+
+        await stopBroker();
+        await startBroker();
+      }
+
+      expect(requestIndex).to.be.above(0);
+    });
+  }
 
   it('counts the wait from the start of a member that finds old records', async () => {
     await write('orders', ['a', 'b']);
@@ -251,12 +297,7 @@ describe('explain, for healthy pipelines', () => {
   describe('after DeleteRecords', () => {
     async function explainClearedTopic(name: string): Promise<Explanation> {
       await write(name, ['a']);
-      await plain.call(
-        'deleteRecords',
-        { topics: [{ name, partitions: [{ partitionIndex: 0, offset: -1 }] }], timeoutMs: 3e4 },
-        2,
-        'sink',
-      );
+      await deleteRecords(name);
       return broker.explain({ topic: name });
     }
 

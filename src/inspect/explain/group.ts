@@ -26,6 +26,7 @@ import {
   describeAwaitedCommit,
   findChangelogTopics,
   findPartitionsAwaitingCommit,
+  hasCommittedAndPurgedSince,
 } from './healthy-lag.ts';
 import {
   type GroupHistory,
@@ -117,6 +118,19 @@ export async function diagnoseGroup(
   if (isInconclusive(observation)) {
     observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
   }
+
+  let findings = await diagnoseObservedGroup(observation, context);
+  if (await hasCommittedAndPurgedSince(observation, context.kafka)) {
+    observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
+    findings = await diagnoseObservedGroup(observation, context);
+  }
+  return findings;
+}
+
+async function diagnoseObservedGroup(
+  observation: ObservationWithTransactions,
+  context: DiagnosisContext,
+): Promise<DiagnosisFindings> {
   if (observation.observedMs >= COMMIT_OBSERVATION_MS) {
     context.completedChecks.add(`how they changed in ${formatSeconds(observation.observedMs)}`);
   }

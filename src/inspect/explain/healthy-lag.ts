@@ -1,4 +1,5 @@
-/** The healthy reasons for a lag that does not shrink: a commit timer, and a changelog. */
+/** The healthy reasons for a lag that does not shrink: a commit timer, a changelog and a purge. */
+import { fetchGroupProgress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { pluralize } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -7,6 +8,7 @@ import { buildSummary, formatNameList, formatSeconds, type Summary } from './cau
 import { fetchTopicConfigs } from './cluster.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
 import { getRecentWindowStartMs } from './history.ts';
+import { isOffsetOutOfRange } from './lag.ts';
 import { listMembersDepartedSince } from './membership.ts';
 import {
   formatPartitionList,
@@ -143,6 +145,29 @@ export async function findPartitionsAwaitingCommit(
         (recentPartitions.has(partition) && !misdatedPartitions.has(partition)),
     ),
   );
+}
+
+/**
+ * Kafka Streams deletes the records of a repartition topic right after it has committed them. If
+ * that happens between two requests of a diagnosis, the records look lost, skipped or overdue.
+ */
+export async function hasCommittedAndPurgedSince(
+  { group, progress }: GroupObservation,
+  kafka: Kafka,
+): Promise<boolean> {
+  const formerOffsetByPartition = new Map(
+    progress
+      .filter((partition) => hasLag(partition) || isOffsetOutOfRange(partition))
+      .map((partition) => [toPartitionKey(partition), Math.max(partition.committedOffset, 0)]),
+  );
+  if (group.members.length === 0 || formerOffsetByPartition.size === 0) return false;
+
+  const currentProgress = await fetchGroupProgress(group, kafka);
+  return currentProgress.some((partition) => {
+    const formerOffset = formerOffsetByPartition.get(toPartitionKey(partition)) ?? Infinity;
+    const startOffset = partition.startOffset ?? 0;
+    return formerOffset < startOffset && startOffset <= partition.committedOffset;
+  });
 }
 
 /** Says only what was seen, because a stuck consumer looks the same so far. */
