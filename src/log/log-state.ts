@@ -27,6 +27,8 @@ export interface LogState {
   directory: string;
   startOffset: number;
   highWatermark: number;
+  /** Replaces the last stable offset while a truncation rebuilds the producer state. */
+  heldLastStableOffset: number | undefined;
   /**
    * Where a power failure may have left a gap in the records. A follower fetches again from here.
    */
@@ -54,9 +56,10 @@ export function setHighWatermark(log: LogState, offset: number): void {
 export function computeLastStableOffset({
   producerState,
   highWatermark,
+  heldLastStableOffset,
   startOffset,
 }: LogState): number {
-  const firstUnstableOffset = producerState.firstUnstableOffset;
+  const firstUnstableOffset = heldLastStableOffset ?? producerState.firstUnstableOffset;
   if (firstUnstableOffset === undefined || firstUnstableOffset >= highWatermark) {
     return highWatermark;
   }

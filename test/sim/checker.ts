@@ -9,6 +9,8 @@ import type { SimulatedNode } from './simulated-node.ts';
 export interface Checker {
   /** Runs after every step, so it has to be quick. */
   afterStep?(): void;
+  /** Simulated logs are small, so most reads do not pause. With a large log, requests would see the state of this moment. */
+  beforeLogRead?(): void;
   /** Runs at intervals, and at the end. */
   thoroughly?(): void;
   /** Runs when a node serves requests after its start. */

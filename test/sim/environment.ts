@@ -117,6 +117,8 @@ export class Environment {
     return this.plan.settings?.['log.flush.interval.messages'] === '1';
   }
 
+  beforeLogRead?(): void;
+
   fail(error: unknown): void {
     this.failure ??= error;
   }

@@ -120,6 +120,7 @@ export class SimulatedNode {
       pause: () => clock.pause(this.diskDelayMs() + random.below(random.oneIn(8) ? 60 : 4), 'disk'),
       beforeOperation: (operation, path) => {
         if (world.isChecking) return;
+        if (operation === 'read' && path.endsWith('.log')) world.beforeLogRead?.();
         this.beforeOperation?.(operation, path);
         const isInUse = scheduler.nowMs < this.deletedInUseUntilMs && (isDeletedFileName(path) || path.endsWith('-delete'));
         if (isInUse && operation === 'remove') throw new StorageFailure(operation, path, 'EBUSY');

@@ -60,6 +60,19 @@ export class TransactionChecker implements Checker {
     this.transactions = transactions;
   }
 
+  beforeLogRead(): void {
+    for (const { partition } of this.world.replicas()) {
+      const { log, name, truncating } = partition;
+      const offsetBefore = this.seen.get(partition)?.lastStableOffset;
+      if (truncating === undefined || offsetBefore === undefined) continue;
+
+      demand(
+        log.lastStableOffset <= offsetBefore,
+        () => `${name}: the last stable offset rises from ${offsetBefore} to ${log.lastStableOffset} during a truncation`,
+      );
+    }
+  }
+
   afterStep(): void {
     const newBatches: NewBatch[] = [];
     for (const { partition: replica } of this.world.replicas()) {

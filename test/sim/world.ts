@@ -106,6 +106,15 @@ export class SimulatedWorld extends Environment {
     }
   }
 
+  override beforeLogRead(): void {
+    try {
+      this.check((checker) => checker.beforeLogRead?.());
+    } catch (error) {
+      // The broker would take it for a failure of its read.
+      this.fail(error);
+    }
+  }
+
   /** Starts all nodes, and runs the scenario. Rejects with a Violation that contains the seed and the end of the trace. */
   async run(scenario: () => Promise<void>): Promise<this> {
     const { scheduler, plan } = this;

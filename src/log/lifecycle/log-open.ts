@@ -180,6 +180,7 @@ function assembleLogState(
     startOffset: logStartOffset,
     highWatermark: logStartOffset,
     // Where a power failure may have left a gap in the records.
+    heldLastStableOffset: undefined,
     gapOffset: recoveredLog.gapOffset,
     writeListeners: NO_WRITE_LISTENERS,
     failure: undefined,

@@ -3,7 +3,7 @@
  * been appended at or after the offset. Source: Apache Kafka's UnifiedLog.truncateTo and
  * truncateFullyAndStartAt.
  */
-import { type LogState, setHighWatermark } from '../log-state.ts';
+import { computeLastStableOffset, type LogState, setHighWatermark } from '../log-state.ts';
 import { rebuildProducerState } from './recovery.ts';
 import { discardSegments, resetSegments } from '../segments/segment-lifecycle.ts';
 
@@ -40,6 +40,13 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
 
   log.startOffset = Math.min(log.startOffset, offset);
   resetLogEnd(log, offset);
+
+  // Consumers may read from a follower while its producer state lacks the open transactions. A cut
+  // below the high watermark may also remove the marker of any earlier transaction.
+  log.heldLastStableOffset =
+    offset < log.highWatermark ? log.startOffset : computeLastStableOffset(log);
+  log.highWatermark = Math.min(log.highWatermark, offset);
+
   // Otherwise the retry of a removed batch would be acknowledged as a duplicate.
   await rebuildProducerState(log.producerState, segments, {
     logStartOffset: log.startOffset,
@@ -48,8 +55,9 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   });
 
   log.producerState.takeSnapshot();
-  // Lowers the high watermark if it is now beyond the log end.
+  // The replay counts every marker as unreplicated.
   setHighWatermark(log, log.highWatermark);
+  log.heldLastStableOffset = undefined;
 }
 
 export function truncateFullyAndStartAt(log: LogState, offset: number): void {

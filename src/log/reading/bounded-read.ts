@@ -32,8 +32,16 @@ export function readLog(
     );
   }
 
+  return readVisibleRecords(log, offset, options);
+}
+
+function readVisibleRecords(
+  log: LogState,
+  offset: number,
+  options: LogReadOptions,
+): LogReadResult | Promise<LogReadResult> {
   const { readBound } = options;
-  const visibleEndOffset = resolveReadBound(log, readBound, endOffset);
+  const visibleEndOffset = resolveReadBound(log, readBound, log.writer.queuedEndOffset);
   const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
   if (offset >= upperBoundOffset) {
     return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
@@ -100,8 +108,9 @@ function readFiles(
 
     return runDiskOperation(log, () => {
       // The segments have changed meanwhile. Their transaction indexes may no longer list aborted
-      // batches that were read, which a consumer would then take for committed.
-      if (isStale) return readFiles(log, offset, options, upperBoundOffset);
+      // batches that were read, which a consumer would then take for committed. A truncation may
+      // also have lowered the bound.
+      if (isStale) return readVisibleRecords(log, offset, options);
       return 'segment' in completedRead
         ? toFileRangeRead(log, offset, options.readBound, completedRead)
         : toLogRead(log, offset, options.readBound, completedRead);

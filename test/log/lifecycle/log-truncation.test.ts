@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { contentOf } from '../../support/chunks.ts';
-import { batch, BATCH_BYTES, batchesAt, openLog, put, turn } from '../log-fixture.ts';
+import { batch, BATCH_BYTES, batchesAt, marker, openLog, put, turn } from '../log-fixture.ts';
 
 describe('The truncation of a log', () => {
   for (const [offset, segments, endOffset, epochs] of [
@@ -23,6 +23,30 @@ describe('The truncation of a log', () => {
       expect(log).to.include({ logStartOffset: segments[0], highWatermark: endOffset, logEndOffset: endOffset });
       expect(log.leaderEpochs.entries().map(({ epoch }) => epoch)).to.deep.equal(epochs);
       expect(log.producerState.get(1)?.lastBatch?.lastOffset).to.equal(endOffset > 10 ? endOffset - 1 : undefined);
+    });
+  }
+
+  for (const [what, highWatermark, stableOffset] of [
+    ['that is not replicated', 3, 1],
+    ['below the high watermark', 4, 0],
+  ] as const) {
+    it(`at a marker ${what} shows its transaction to no read_committed consumer meanwhile`, async () => {
+      const { log } = await openLog({}, { verifiesTransactions: false });
+      put(log, batch());
+      put(log, batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }));
+      put(log, batch());
+      log.append(marker(1, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
+      await turn();
+      log.setHighWatermark(highWatermark);
+
+      const truncation = log.truncateTo(3);
+      while (log.logEndOffset > 3) await Promise.resolve();
+      expect(log).to.include({ lastStableOffset: stableOffset, highWatermark: 3 });
+      const read = await log.read(0, { maxBytes: 1000, minOneBatch: true, readBound: 'lastStable' });
+      expect(read.nextOffset).to.equal(stableOffset);
+
+      await truncation;
+      expect(log.lastStableOffset).to.equal(1);
     });
   }
 

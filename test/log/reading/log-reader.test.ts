@@ -295,6 +295,17 @@ describe('A read that waits for the disk', () => {
     });
   }
 
+  it('returns no uncommitted records that replace truncated ones meanwhile', async () => {
+    let waits = 0;
+    const { log } = await coldLog(async (waiting) => {
+      if (waits++ > 0) return;
+      await waiting.truncateTo(1);
+      put(waiting, batch({ timestamp: 2 }));
+      await turn();
+    });
+    expect(await log.read(0, RANGE)).to.include({ nextOffset: 1, sizeInBytes: BATCH_BYTES });
+  });
+
   it('finds nothing if all its records are truncated meanwhile', async () => {
     const { log } = await coldLog((waiting) => waiting.truncateTo(1));
     expect(await log.read(2, ALL)).to.include({ nextOffset: 2, sizeInBytes: 0 });
