@@ -24,11 +24,12 @@ const NEVER = '9000000000000';
 /** Earlier than all other timestamps, so that the time of the run does not affect compaction. */
 const FIRST_TIMESTAMP = Date.now() - 600_000;
 
-const configsOf = (topic: string): Readonly<Record<string, string>> => ({
+const configsOf = (topic: (typeof TOPICS)[number]): Readonly<Record<string, string>> => ({
   'cleanup.policy': 'compact',
   'retention.ms': '-1',
   'internal.segment.bytes': topic === 'packed' ? '2000' : '4000',
-  'index.interval.bytes': '300',
+  // The compressors give different sizes, so a longer interval could end at another batch.
+  'index.interval.bytes': CODEC_OF[topic].some((codec) => codec !== 0) ? '1' : '300',
   'min.compaction.lag.ms': NEVER,
   'min.cleanable.dirty.ratio': '0.01',
   'delete.retention.ms': '1000',
