@@ -71,7 +71,8 @@ async function smallCluster(checks: Checks, jars: string, folder: string): Promi
     await toControllers(nodes, controller.dataDirs[0] ?? '', folder);
     await nodes.startAll();
     await records.go('its brokers with a controller of Apache Kafka');
-    // The broker that stops last has all records.
+    // The broker that stops last can lead alone, but only if it has rejoined the ISR since its start.
+    await records.waitUntilInSync();
     await nodes.stop(2);
     await nodes.stopAll();
     await exportQuorum([dataOf(nodes, 101), '--alone', dataOf(nodes, 1)]);
@@ -143,6 +144,10 @@ class Records {
 
   create(replicas: readonly number[]): Promise<void> {
     return this.#admin.create(ORDERS.topic, [replicas]);
+  }
+
+  waitUntilInSync(): Promise<void> {
+    return this.#admin.allInSync();
   }
 
   /** Reads all existing records, and writes new ones. */
