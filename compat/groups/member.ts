@@ -106,10 +106,11 @@ export class Member {
    */
   sleep(): void {
     this.#process.kill('SIGSTOP');
-    this.#isLate = true;
   }
 
   wake(): void {
+    // Lines that the member printed before its sleep count, although they may arrive during it.
+    this.#isLate = true;
     this.#process.kill('SIGCONT');
   }
 
