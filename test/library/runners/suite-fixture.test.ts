@@ -11,10 +11,17 @@ import { errorOf, fixtureOn, startServer } from '../../support/other-kafka.ts';
 
 describe('the fixture of a suite', () => {
   let fixture: SuiteFixture;
-  const { useBroker, useCluster } = createFixtures((created) => (fixture = created));
+  // A declared fixture is global until it stops, so `getBroker` would find it in a later file.
+  const declaredFixtures: SuiteFixture[] = [];
+  const { useBroker, useCluster } = createFixtures((created) => {
+    fixture = created;
+    declaredFixtures.push(created);
+  });
   const first = {};
   const second = {};
-  afterEach(() => fixture.stop());
+  afterEach(async () => {
+    for (const usedFixture of new Set([fixture, ...declaredFixtures.splice(0)])) await usedFixture.stop();
+  });
 
   async function offsetsAfterSend(broker: Broker): Promise<readonly number[]> {
     await controlOf(() => broker).ask('POST', 'topics/orders/messages', { value: 'one' });
