@@ -67,6 +67,7 @@ export class TransactionModel {
   private readonly lateRequestMs: number;
   private readonly openPlaces = new Map<string, Set<Attempt>>();
   private readonly given = new Set<string>();
+  private readonly endsWithoutBump = new Set<string>();
   private readonly owners = new Map<number, TransactionalId>();
   private nextOffset = 1;
   private readonly offsetAttempts = new Map<number, Attempt>();
@@ -163,6 +164,19 @@ export class TransactionModel {
 
   isNewest({ id, identity }: Attempt): boolean {
     return id.newest === undefined || !isLater(id.newest, identity);
+  }
+
+  /** Called before an EndTxn request of the older protocol, which keeps the epoch. */
+  willEndWithoutBump({ identity }: Attempt, ending: Ending): void {
+    this.endsWithoutBump.add(`${identity.producerId} ${identity.producerEpoch} ${ending}`);
+  }
+
+  /**
+   * Returns whether an older client has fenced the producer with the next epoch, and has requested the same outcome. That leaves
+   * the state that the producer's own EndTxn would have left, so Apache Kafka answers version 5 as a retry, without any effect.
+   */
+  resemblesRetry({ identity }: Attempt, ending: Ending): boolean {
+    return this.endsWithoutBump.has(`${identity.producerId} ${identity.producerEpoch + 1} ${ending}`);
   }
 
   recordsAcknowledged(attempt: Attempt, model: PartitionModel, values: readonly string[], firstOffset: number): void {

@@ -248,7 +248,7 @@ export class TransactionalProducer {
       const { newest } = id;
       if (ending === 'Commit') attempt.commits++;
       this.mayLoseConnection();
-      const { outcome, identity } = await askToEnd(client, protocol, attempt, ending);
+      const { outcome, identity } = await this.requestEnd(attempt, ending);
       if (outcome === 'done') {
         demand(wasNewest, () => `${client.name}: transaction ${attempt.number} is ended by a producer that is fenced`);
         transactions.acknowledgeEnd(attempt, ending);
@@ -275,6 +275,19 @@ export class TransactionalProducer {
     }
   }
 
+  /** A request that the coordinator mistakes for a retry counts as refused, so the model checks that it has no effect. */
+  private async requestEnd(attempt: Attempt, ending: Ending): ReturnType<typeof askToEnd> {
+    const { protocol, transactions } = this.plan;
+    if (protocol === 'explicit') transactions.willEndWithoutBump(attempt, ending);
+
+    const { outcome, identity } = await askToEnd(this.client, protocol, attempt, ending);
+    const isMistakenForRetry =
+      outcome === 'done' &&
+      identity.producerEpoch === attempt.identity.producerEpoch + 1 &&
+      transactions.resemblesRetry(attempt, ending);
+    return { outcome: isMistakenForRetry ? 'refused' : outcome, identity };
+  }
+
   /** Sends requests after the producer was fenced. They must have no effect. */
   private async tryWhenFenced(attempt: Attempt): Promise<void> {
     const { client, plan } = this;
@@ -283,7 +296,7 @@ export class TransactionalProducer {
     if (plan.transactions.isNewest(attempt) || random.oneIn(2)) return;
     attempt.isEnding = true;
     let outcome: Outcome;
-    if (random.oneIn(2)) outcome = (await askToEnd(client, plan.protocol, attempt, 'Abort')).outcome;
+    if (random.oneIn(2)) outcome = (await this.requestEnd(attempt, 'Abort')).outcome;
     else {
       const batch = this.draft(attempt, random.pick(plan.targets));
       modelOf(batch.target).refuse(batch.records);
