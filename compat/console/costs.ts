@@ -38,16 +38,23 @@ export async function costOf(path: string, { recordsPerRequest, read = watched, 
   }
 }
 
+interface Sampling {
+  readonly pairs?: number;
+  readonly windowMs?: number;
+  /** Asks for another pair after the first `pairs`. */
+  readonly needsMore?: (parts: readonly number[]) => boolean;
+}
+
 /** Returns how much more of a core the broker uses while `read` runs `work`, as the median of several pairs of measurements. */
 export async function addedPart(
   name: string,
   broker: Pick<WatchedBroker, 'cpuSeconds'>,
   read: <T>(work: () => Promise<T>) => Promise<T>,
-  { pairs = PAIRS, windowMs = WINDOW_MS } = {},
+  { pairs = PAIRS, windowMs = WINDOW_MS, needsMore = () => false }: Sampling = {},
 ): Promise<number> {
   const parts: number[] = [];
   const alone = (): Promise<number> => partOfCore(broker, windowMs);
-  for (let pair = 0; pair < pairs; pair++) {
+  for (let pair = 0; pair < pairs || needsMore(parts); pair++) {
     // Alternates the order of the two measurements, so that other processes on the machine affect both equally.
     const [first, second] = pair % 2 === 0 ? [await alone(), await read(alone)] : [await read(alone), await alone()];
     parts.push(pair % 2 === 0 ? second - first : first - second);

@@ -28,6 +28,7 @@ const MOST_MB = 120;
 const MOST_COST = 0.05;
 /** Long enough for several requests of a page. */
 const WINDOW = { pairs: 3, windowMs: 25_000 };
+const MAJORITY_OF_SEVEN = 4;
 
 const topicName = (i: number): string => `topic-${String(i).padStart(4, '0')}`;
 
@@ -57,7 +58,14 @@ async function readyMs(browser: Browser, servers: string): Promise<number> {
 }
 
 const below = (value: number, most: number, unit: string): string | undefined =>
-  value <= most ? undefined : `${value.toFixed(0)} ${unit}, and not at most ${most} ${unit}`;
+  value <= most ? undefined : `${value.toFixed(1)} ${unit}, and not at most ${most} ${unit}`;
+
+/** Apache Kafka's own CPU time varies by more than the limit. If the first pairs disagree, the median of seven decides. */
+function isUndecided(parts: readonly number[]): boolean {
+  const costly = parts.filter((part) => part > MOST_COST).length;
+  const cheap = parts.length - costly;
+  return Math.min(costly, cheap) > 0 && Math.max(costly, cheap) < MAJORITY_OF_SEVEN;
+}
 
 async function measure(browser: Browser, jars: string | undefined, folder: string, checks: Checks): Promise<void> {
   const directory = await newDirectory(folder, FEW_INTERNAL_PARTITIONS);
@@ -100,7 +108,7 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
           await page.goto('about:blank');
           return result;
         },
-        WINDOW,
+        { ...WINDOW, needsMore: isUndecided },
       );
       checks.check(`/${path} is cheap for the broker`, below(cost * 100, MOST_COST * 100, '% of a core'));
     }
