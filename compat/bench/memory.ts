@@ -12,7 +12,7 @@ import type { Installed } from './clients.ts';
 
 /** Runs `load`, which writes for about `seconds`. The reserved memory is at most a quarter of the free memory. */
 export async function withMemoryAtHand<T>(
-  installed: Installed,
+  installed: Pick<Installed, 'franzGo'>,
   seconds: number,
   load: () => Promise<T>,
   mostMb: number,

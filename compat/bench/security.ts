@@ -1,7 +1,7 @@
 /**
  * Measures what TLS, SASL and ACLs cost, in comparison with Apache Kafka and with a minimal TLS server of Node.js. Prints the
  * results as they arrive, and writes a table to compat/bench/SECURITY.md.
- * `node build/compat/bench/security.js BROKER-JARS`
+ * `node build/compat/bench/security.js BROKER-JARS FRANZ-GO`
  * ROUNDS=1 runs one round instead of three. KINDS=text selects servers by name, and writes no file.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -18,6 +18,7 @@ import { PLAIN_USERS, securedDirectory } from '../security/properties.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { authorizationUs, RULES } from './authorizations.ts';
 import { cpuSecondsOf, machineCpuSeconds, ownCpuSeconds } from './brokers.ts';
+import { withMemoryAtHand } from './memory.ts';
 import { number } from './report.ts';
 import { median } from './samples.ts';
 import { BARE, READING, type SecurityFigure, securityReport, WRITING } from './security-report.ts';
@@ -27,6 +28,8 @@ const RESULTS = 'compat/bench/SECURITY.md';
 const KINDS = ['Apache Kafka', 'Blumfeld', BARE] as const;
 /** The number of batches. Each has a size of one megabyte. */
 const BATCHES = 200;
+const WRITE_SECONDS = 0.5;
+const RESERVED_MB = 5 * BATCHES;
 const LOGINS = 100;
 /** The JVM's TLS is Java code, which is slow until it is compiled. */
 const WARM_LOGINS = 1500;
@@ -83,7 +86,7 @@ async function measured({ pid }: Server, run: () => Promise<void>): Promise<{ re
 }
 
 async function main(): Promise<void> {
-  const [jars = ''] = process.argv.slice(2);
+  const [jars = '', franzGo = ''] = process.argv.slice(2);
   const rounds = Number(process.env['ROUNDS'] ?? 3);
   const kinds = KINDS.filter((name) => name.includes(process.env['KINDS'] ?? ''));
   const begun = new Date();
@@ -118,6 +121,8 @@ async function main(): Promise<void> {
       note(server.name, `${what} | MB a second`, bytes / 1e6 / took);
       note(server.name, `${what} | CPU a GB, s`, (cpu * 1e9) / bytes);
     };
+    const measureWrites = (server: Server, what: string, target: Target): Promise<void> =>
+      withMemoryAtHand({ franzGo }, WRITE_SECONDS, () => moved(server, what, () => writeBatches(target, BATCHES)), RESERVED_MB);
     // Sends a first load that is not measured, because both virtual machines compile code at first.
     for (const { tls, plain, sasl } of servers) {
       if (sasl !== undefined) await logIn(sasl, 'alice', PLAIN_USERS.alice, WARM_LOGINS);
@@ -132,10 +137,10 @@ async function main(): Promise<void> {
       const atFirst = ofServers();
       for (const server of round % 2 === 0 ? servers : servers.toReversed()) {
         const { tls, plain, sasl } = server;
-        await moved(server, WRITING.tls, () => writeBatches(tls, BATCHES));
+        await measureWrites(server, WRITING.tls, tls);
         await moved(server, READING.tls, () => readBatches(tls, BATCHES, BATCHES));
         if (plain !== undefined) {
-          await moved(server, WRITING.plain, () => writeBatches(plain, BATCHES));
+          await measureWrites(server, WRITING.plain, plain);
           await moved(server, READING.plain, () => readBatches(plain, BATCHES, BATCHES));
         }
         if (sasl === undefined) continue;
