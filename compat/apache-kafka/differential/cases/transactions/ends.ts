@@ -58,6 +58,18 @@ export const ENDS: readonly Case[] = [COMMIT, ABORT].flatMap((committed) => {
       }
       await describe(x, producer.transactionalId);
     }),
+    many('endTxn', `${what} by a producer that an older client has fenced`, async (x) => {
+      const topic = await x.topic('a');
+      const fenced = await producerOf(x);
+      const successor = await producerOf(x);
+      await add(x, successor, topic, 0);
+      await x.call('endTxn', { ...successor, committed }, { quiet: true, version: 3 });
+      await atRest(x, successor.transactionalId);
+
+      await x.call('endTxn', { ...fenced, committed });
+      await x.call('endTxn', { ...fenced, committed: !committed });
+      await describe(x, successor.transactionalId);
+    }),
     many('endTxn', `${what}, and the next transaction`, async (x) => {
       const topic = await x.topic('a');
       let producer = await producerOf(x);
