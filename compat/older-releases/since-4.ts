@@ -114,7 +114,7 @@ async function compare(folder: string, jars: string, like: string, checks: Check
     new Broker('Blumfeld', own, () => runBlumfeld(['start', own.properties, '--like', like, '--kafka-defaults'])).start(),
   ]);
   const brokers = { kafka: address(kafka.address), blumfeld: address(blumfeld.address) };
-  const clients = Object.values(brokers).map(clientOf);
+  const clients = Object.values(brokers).map((broker) => clientOf(broker));
   try {
     const run = { prefix: `w${process.pid}`, timestamp: Date.now() };
     await Promise.all(Object.values(brokers).map((broker) => warmUp(broker, run)));

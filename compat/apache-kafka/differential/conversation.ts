@@ -89,9 +89,9 @@ export class Conversation {
     }
   }
 
-  /** Returns the connection with this name. Opens it if necessary. */
-  connection(name: string): PlainClient {
-    const open = this.connections.get(name) ?? clientOf(this.to);
+  /** Returns the connection with this name. Opens it if necessary, with `patienceMs` as the timeout of its responses. */
+  connection(name: string, patienceMs?: number): PlainClient {
+    const open = this.connections.get(name) ?? clientOf(this.to, patienceMs);
     this.connections.set(name, open);
     return open;
   }

@@ -47,4 +47,5 @@ export function atMost<R extends { readonly api: ApiName; readonly version: numb
 }
 
 /** A client that can send all of these versions. */
-export const clientOf = (to: Address): PlainClient => new PlainClient(to, undefined, isBefore4 ? APIS_WITH_ALL_VERSIONS : APIS);
+export const clientOf = (to: Address, patienceMs?: number): PlainClient =>
+  new PlainClient(to, patienceMs, isBefore4 ? APIS_WITH_ALL_VERSIONS : APIS);

@@ -29,19 +29,25 @@ export const unpacked = (codec: keyof typeof LEVELS): readonly Case[] =>
     }),
   );
 
+/** Apache Kafka can take many seconds at a high level, because a virtual machine provides fresh memory slowly. */
+const COMPRESSION_PATIENCE_MS = 120_000;
+
 /** The broker compresses a batch at each level. Only the decompressed content is compared, because the compressors differ. */
 export const repacked = (codec: keyof typeof LEVELS): readonly Case[] =>
-  LEVELS[codec].map((level) =>
-    many('produce', `to a topic of ${codec} at level ${level}`, async (x) => {
+  LEVELS[codec].map((level) => ({
+    ...many('produce', `to a topic of ${codec} at level ${level}`, async (x) => {
       const topic = await x.topic('a', 1, { 'compression.type': codec, [`compression.${codec}.level`]: String(level) });
-      await x.call('produce', produce(topic, x.batch(LONG_VALUES)));
+      x.connection('slow', COMPRESSION_PATIENCE_MS);
+      await x.call('produce', produce(topic, x.batch(LONG_VALUES)), { on: 'slow' });
       const { responses } = await x.quiet('fetch', fetched(topic, 0));
       const stored = responses[0]?.partitions[0]?.records;
       if (!Buffer.isBuffer(stored)) throw new Error('no records were fetched');
       const batch = new RecordBatch(stored);
       x.note('stored', [batch.codec, batch.count, batch.maxTimestamp, decodeBatchRecords(batch)]);
     }),
-  );
+    // Apache Kafka fills 90 MB of memory for each batch at level 19, and 700 MB at level 22.
+    alone: codec === 'zstd' && level >= 19,
+  }));
 
 /**
  * Creates a case with a record that is compressed as a single LZ4 block, and whose last bytes are all equal. `ended` receives the
