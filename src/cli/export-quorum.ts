@@ -28,6 +28,11 @@ import { NodeFiles } from '../world/node/node-files.ts';
 import { NodeRandom } from '../world/node/node-random.ts';
 import { defineCommand, describeErrorAsMessageOnly } from './command.ts';
 import { valueFlag } from './flags.ts';
+import {
+  describeUnavailablePartitions,
+  fenceOtherBrokers,
+  readRemainingBroker,
+} from './remaining-broker.ts';
 import { assertDirectoryNotInUse } from './verify/verify.ts';
 import { describeIgnoredStoredConfigs } from './write-settings/ignored-stored-configs.ts';
 import { warn } from './warn.ts';
@@ -273,6 +278,16 @@ async function exportToBroker(
   );
   for (const path of otherDataDirs) await assertDirectoryNotInUse(files, path);
 
+  // metadata.log.dir may lie outside log.dirs.
+  const isDataDirectory =
+    partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
+  const dataDirs = isDataDirectory ? [target, ...otherDataDirs] : otherDataDirs;
+
+  const image = metadataCopy.state.committedImage;
+  const broker = readRemainingBroker(files, image, brokerIdentity.nodeId, dataDirs);
+  const warnings = describeUnavailablePartitions(image, broker);
+  const fencedBrokerIds = fenceOtherBrokers(image, broker);
+
   const voters = [
     createVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
       name: listener,
@@ -281,11 +296,8 @@ async function exportToBroker(
     }),
   ];
   await replaceMetadata(files, target, metadataCopy, voters, new NodeClock().now());
+  for (const warning of warnings) warn(warning);
 
-  // metadata.log.dir may lie outside log.dirs.
-  const isDataDirectory =
-    partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
-  const dataDirs = isDataDirectory ? [target, ...otherDataDirs] : otherDataDirs;
   const command = ['blumfeld start'];
   if (dataDirs.length > 0) command.push('--data-dir', formatShellCommand(dataDirs.join(',')));
   command.push(`--override node.id=${brokerIdentity.nodeId}`);
@@ -297,6 +309,12 @@ async function exportToBroker(
     `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${metadataCopy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
   ];
+  if (fencedBrokerIds.length > 0) {
+    lines.push(
+      `The metadata showed ${pluralize(fencedBrokerIds.length, 'broker', 'brokers')} ${fencedBrokerIds.join(', ')} as running, and now shows no other broker as a leader. ` +
+        `If the cluster went on after this copy of the metadata, broker ${broker.nodeId} may lack newer records.`,
+    );
+  }
   if (otherDataDirs.length > 0) {
     lines.push(
       `First make sure that ${otherDataDirs.join(', ')} is not a backup, which has the same directory.id.`,
