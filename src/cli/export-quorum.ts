@@ -311,8 +311,13 @@ async function exportToBroker(
   ];
   if (fencedBrokerIds.length > 0) {
     lines.push(
-      `The metadata showed ${pluralize(fencedBrokerIds.length, 'broker', 'brokers')} ${fencedBrokerIds.join(', ')} as running, and now shows no other broker as a leader. ` +
+      `The metadata showed ${pluralize(fencedBrokerIds.length, 'broker', 'brokers')} ${fencedBrokerIds.join(', ')} as running. The export has marked all other brokers as stopped. ` +
         `If the cluster went on after this copy of the metadata, broker ${broker.nodeId} may lack newer records.`,
+    );
+  }
+  if (image.brokers.size > 1) {
+    lines.push(
+      'If min.insync.replicas is above 1, lower it after the start. Until then, writes with acks=all fail, and consumers may not see the newest records.',
     );
   }
   if (otherDataDirs.length > 0) {

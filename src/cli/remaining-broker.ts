@@ -61,8 +61,8 @@ export function describeUnavailablePartitions(
       : 'it is not known to have shut down cleanly';
     warnings.push(
       `broker ${nodeId} may lack records of ${formatPartitionNames(ineligibleNames)}, because ${reason}. ` +
-        'If another broker stopped last and cleanly, export the original metadata to that one instead. ' +
-        'Otherwise these partitions need an unclean election, which gives up the missing records: start this broker, and run ' +
+        'If another broker stopped last and cleanly, repeat the export for that one, with the directories as they were before. ' +
+        'Otherwise these partitions need an unclean election, which gives up the missing records: start this broker, lower min.insync.replicas to 1, and then run ' +
         '`blumfeld kafka-leader-election --election-type unclean --all-topic-partitions --bootstrap-server HOST:PORT`',
     );
   }

@@ -63,9 +63,11 @@ describe('blumfeld export-quorum --alone, with a broker of a cluster', function 
     expect(code, stderr).to.equal(0);
   }
 
-  async function expectAllRecords(broker: Broker) {
+  async function lowerMinIsr(broker: Broker) {
     await runTool(broker, 'kafka-configs --alter --entity-type brokers --entity-default --add-config min.insync.replicas=1');
+  }
 
+  async function expectAllRecords(broker: Broker) {
     const { stdout } = await runClient(broker.bootstrapServers, ['consume', 'orders', '--follow', '--max', '3']);
     expect(String(stdout).match(/order-\d/g)).to.have.members(['order-0', 'order-1', 'order-2']);
   }
@@ -78,6 +80,7 @@ describe('blumfeld export-quorum --alone, with a broker of a cluster', function 
     expect(getLeaders(broker)).to.deep.equal([-1, -1, -1]);
 
     const [, election = ''] = /`blumfeld (.*) --bootstrap-server HOST:PORT`/.exec(stderr) ?? [];
+    await lowerMinIsr(broker);
     await runTool(broker, election);
     await expectAllRecords(broker);
   }
@@ -99,8 +102,9 @@ describe('blumfeld export-quorum --alone, with a broker of a cluster', function 
 
     await using broker = await startAlone(1);
     expect(getLeaders(broker)).to.deep.equal([1, 1, 1]);
-    expect(stdout).to.contain('brokers 2, 3 as running');
+    expect(stdout).to.contain('brokers 2, 3 as running').and.to.contain('If min.insync.replicas is above 1');
     expect(stderr).to.equal('');
+    await lowerMinIsr(broker);
     await expectAllRecords(broker);
   });
 
