@@ -17,6 +17,9 @@ import type {
 import type { TailCacheMemory } from './reading/tail-cache.ts';
 import type { VerificationGuard } from './producers/verification.ts';
 
+/** Called if a stored batch cannot be used, once for each segment and reason. */
+export type DamageListener = (path: string, offset: number, reason: string) => void;
+
 export interface LogOptions extends FileRemovalOptions {
   readonly clock: Clock;
   readonly random: Random;
@@ -52,6 +55,7 @@ export interface LogOptions extends FileRemovalOptions {
   readonly batchThread?: RecordBatchWorkerThread | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
+  readonly onDamage?: DamageListener | undefined;
   /** Called after each truncation with the first removed offset. */
   readonly onTruncated?: (topic: string, partition: number, offset: number) => void;
 }

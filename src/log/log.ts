@@ -30,6 +30,7 @@ import {
   buildDormantLogState,
   type LogIdentity,
 } from './lifecycle/dormant-log.ts';
+import { reportDamage } from './damage-report.ts';
 import { loadEarlierProducerBatches } from './producers/earlier-batches.ts';
 import { appendToLog, validateRecordsOnWorkerThread } from './appending/log-append.ts';
 import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
@@ -454,6 +455,11 @@ export class Log {
    */
   decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
     return this.#state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
+  }
+
+  /** Logs the file and the offset of a batch that cannot be used, once for each reason. */
+  reportDamage(offset: number, reason: string): void {
+    reportDamage(this.#state, offset, reason);
   }
 
   removeExpiredProducers(): void {

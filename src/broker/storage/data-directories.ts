@@ -13,6 +13,7 @@ import {
   hasMetadataLog,
 } from '../../host/metadata/metadata-bootstrap.ts';
 import { LogDirectory } from '../../log/directories/log-directory.ts';
+import type { DamageListener } from '../../log/log-contract.ts';
 import type { LogDirectoryOptions } from '../../log/directories/log-directory-options.ts';
 import { type MetaProperties, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
@@ -61,6 +62,7 @@ export interface DirectoryEvents {
   onStray(this: void, folder: string, reason?: string): void;
   /** Called for each deleted file or folder that the operating system refuses to remove. */
   onRemovalRefused(this: void, failure: StorageFailure): void;
+  readonly onDamage: DamageListener;
 }
 
 /** The state of a directory before it is opened. */
@@ -354,7 +356,7 @@ function buildDirectoryOptions(
   settings: BrokerConfigs,
   path: string,
   identity: MetaProperties,
-  { onFailure, onStray, onRemovalRefused }: DirectoryEvents,
+  { onFailure, onStray, onRemovalRefused, onDamage }: DirectoryEvents,
 ) {
   return {
     files,
@@ -381,6 +383,7 @@ function buildDirectoryOptions(
     onFailure: (failure: StorageFailure) => onFailure(path, failure),
     onStrayPartition: onStray,
     onRemovalRefused,
+    onDamage,
   };
 }
 

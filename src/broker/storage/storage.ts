@@ -76,6 +76,11 @@ export async function openStorage(
           `${path} cannot be removed yet (${code}), and the broker keeps trying; ` +
             'if it stays, check its permissions, and close programs that have it open, such as a virus scanner',
         ),
+      onDamage: (path, offset, reason) =>
+        getLogManagerLogger(options).error(
+          `the batch at offset ${offset} of ${path} cannot be used: ${reason}; ` +
+            'see "A damaged batch" in docs/troubleshooting.md',
+        ),
     },
     options.isTemporaryPath,
   );

@@ -72,7 +72,7 @@ export type NewLogRequest = LogIdentity & { readonly config: LogConfig };
 export function createLogFactory(options: LogOpenerOptions): LogFactory {
   const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
   const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
-  const { isTemporary = false } = options.directoryOptions;
+  const { isTemporary = false, onDamage } = options.directoryOptions;
 
   const buildOptions: DormantLogOwner['buildOptions'] = (identity, directory, config) => {
     const { topic, partition, topicId } = identity;
@@ -94,6 +94,7 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
       onFailure,
       onTruncated,
       onRemovalRefused,
+      onDamage,
     };
   };
 
