@@ -7,6 +7,7 @@
  * - Epoch -1 ends the session, and releases the records that the member has not yet acknowledged.
  * - Version 2 can renew acquisition locks (KIP-1222).
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 import { findTopicsWithoutReadAccess } from './access/fetch.ts';
@@ -41,7 +42,9 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
 
   // Release only after the acknowledgements, or the records that this request accepts would be
   // delivered again.
-  if (shareSessionEpoch === FINAL_SESSION_EPOCH) void sharePartitions.release(groupId, memberId);
+  if (shareSessionEpoch === FINAL_SESSION_EPOCH) {
+    assertNeverRejects(sharePartitions.release(groupId, memberId));
+  }
 
   return {
     throttleTimeMs: 0,

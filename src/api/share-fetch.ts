@@ -11,6 +11,7 @@
  * - A client that exceeds its quota gets its records and is muted. Apache Kafka does not return the
  *   records, which stay locked.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeShareFetchResponse } from '../wire/generated/share-fetch.ts';
 import { Writer } from '../wire/writer.ts';
@@ -117,7 +118,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   // Release only after the acknowledgements, or the records that this request accepts would be
   // delivered again.
   if (request.shareSessionEpoch === FINAL_SESSION_EPOCH) {
-    void sharePartitions.release(groupId, memberId);
+    assertNeverRejects(sharePartitions.release(groupId, memberId));
   }
 
   const includedResults =
@@ -291,7 +292,9 @@ function chargeFetchQuota(
 }
 
 function sleep(delayMs: number, { partitions }: RequestContext): Promise<void> {
-  return new Promise((resolve) => void partitions.deadlines.after(delayMs, resolve));
+  return new Promise((resolve) => {
+    partitions.deadlines.after(delayMs, resolve);
+  });
 }
 
 const NO_ACKNOWLEDGE_RESULTS: readonly AcknowledgeResult[] = [];

@@ -1,6 +1,7 @@
 /**
  * Creates the internal topics of a Kafka Streams application, and reports failures to its members.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
@@ -41,8 +42,10 @@ export function startInternalTopicCreation(
   // The next heartbeat returns the failure. After that, the creation is retried.
   const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
   if (startedTopics.length > 0) {
-    void context.partitions.trackPendingWork(
-      createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context),
+    assertNeverRejects(
+      context.partitions.trackPendingWork(
+        createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context),
+      ),
     );
   }
 

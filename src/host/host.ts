@@ -9,6 +9,7 @@
  * - Each request gets exactly one answer: the machine's reply, or the error that prevented one.
  * - After a failed commit the machine is discarded and, if this broker still leads, loaded again.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/producers/verification.ts';
 import type { Instant, Machine, MachineStep } from '../machine/machine.ts';
@@ -164,9 +165,11 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const { partition } = this.#options;
     const loadDelay = partition.worstCaseDelays?.delayCoordinatorLoad(partition.topic);
     if (loadDelay !== undefined) {
-      void loadDelay.whenElapsed.then(() => {
-        if (incarnation === this.#incarnation) this.#load();
-      });
+      assertNeverRejects(
+        loadDelay.whenElapsed.then(() => {
+          if (incarnation === this.#incarnation) this.#load();
+        }),
+      );
       return;
     }
 

@@ -4,6 +4,7 @@
  *
  * Source: Apache Kafka's KafkaApis, ControllerApis and AclApis.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { AclOperation } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -260,7 +261,9 @@ export function runGuardWithoutHandler<N extends ApiName>(
   authorizer: Authorizer,
   reply: Reply<N> = NO_REPLY,
 ): void {
-  void GUARDS[name](request, new RequestAccess(name, () => reply, context, authorizer));
+  assertNeverRejects(
+    GUARDS[name](request, new RequestAccess(name, () => reply, context, authorizer)),
+  );
 }
 
 /** Wraps each handler in its guard. Guards in `guardOverrides` take precedence. */

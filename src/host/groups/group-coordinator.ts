@@ -6,6 +6,7 @@
  * Source: KIP-98 and earlier for the mapping of groups to partitions; KIP-394, KIP-345, KIP-447 and
  * KIP-848 for the responses.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { GroupMachine } from '../../machine/group/group-machine.ts';
 import { encodeAssignmentJob } from '../../machine/group/assignor/job.ts';
 import { EMPTY_GROUP_DESCRIPTION } from '../../machine/group/epochs/members.ts';
@@ -192,9 +193,9 @@ export class GroupCoordinator {
   #runEffect(host: GroupHost, effect: GroupEffect): void {
     switch (effect.kind) {
       case 'assign':
-        return void this.#assign(host, effect);
+        return assertNeverRejects(this.#assign(host, effect));
       case 'resolveExpressions':
-        return void this.#resolveExpressions(host, effect);
+        return assertNeverRejects(this.#resolveExpressions(host, effect));
       case 'evicted':
         this.evicted.push(effect);
         if (this.evicted.length > MAX_RECORDED_EVICTIONS) this.evicted.shift();
@@ -248,7 +249,7 @@ export class GroupCoordinator {
 
   onTopicsChanged(change: TopicsChange): void {
     for (const host of this.topic.listPartitionHosts()) {
-      void host.submit({ kind: 'topicsChanged', change });
+      assertNeverRejects(host.submit({ kind: 'topicsChanged', change }));
     }
   }
 
@@ -289,11 +290,13 @@ export class GroupCoordinator {
    */
   extendMemberSessions(extensionMs: number, disconnectedMembers: ReadonlySet<string>): void {
     for (const host of this.topic.listPartitionHosts()) {
-      void host.submit({
-        kind: 'keepMembers',
-        durationMs: extensionMs,
-        disconnectedMemberIds: disconnectedMembers,
-      });
+      assertNeverRejects(
+        host.submit({
+          kind: 'keepMembers',
+          durationMs: extensionMs,
+          disconnectedMemberIds: disconnectedMembers,
+        }),
+      );
     }
   }
 

@@ -2,6 +2,7 @@
  * Runs the operations of a controller one after the other, in slices. If none is running, a small
  * one runs synchronously.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 
@@ -22,7 +23,7 @@ export class DecisionQueue {
   add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
     this.#operations.push({ work, onFailure });
     if (this.#operations.length === 1) {
-      void runInTimeSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
+      assertNeverRejects(runInTimeSlices(this.#runAll(), new ClockTimeSlicer(this.#clock)));
     }
   }
 

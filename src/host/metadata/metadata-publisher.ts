@@ -11,6 +11,7 @@
  * - A snapshot is taken only between two changes and outside of a transaction, so that it matches
  *   one offset of the log.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import type { StepDelay, WorstCaseDelays } from '../../partition/worst-case-delays.ts';
@@ -364,7 +365,7 @@ export class MetadataPublisher {
 
     const shouldEndDelay = (): boolean =>
       delay.hasElapsed() || quorum.state.highWatermark > endOffset;
-    void this.#waitUntil(shouldEndDelay).then(() => delay.end());
+    assertNeverRejects(this.#waitUntil(shouldEndDelay).then(() => delay.end()));
 
     for (const { settle } of group) settle?.();
     await delay.whenElapsed;

@@ -2,6 +2,7 @@
  * Connects a node's metadata log to the other nodes of its quorum. A node that is the only voter
  * does not load this file.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { toFeatureRangeList, type ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import { supportsControllerRegistration } from '../../machine/metadata/record-versions.ts';
@@ -29,7 +30,7 @@ export function joinQuorum(
 ): ControllerChannel {
   const channel = new ControllerChannel(connections);
   QuorumNetwork.getOrCreate(quorum).join(connections);
-  void trackLeaderAddress(quorum, channel);
+  assertNeverRejects(trackLeaderAddress(quorum, channel));
   return channel;
 }
 

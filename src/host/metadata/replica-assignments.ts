@@ -2,6 +2,7 @@
  * Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in
  * Kafka's AssignmentsManager.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { mustCatchUpBeforeDirAssignment } from '../../machine/metadata/lost-replicas.ts';
@@ -48,7 +49,7 @@ export class ReplicaAssignments {
       if (!changes.some(({ kind }) => kind === 'brokerChanged')) return;
 
       for (const assignment of [...this.#deferredByPartition.values()]) {
-        void this.assign(assignment);
+        assertNeverRejects(this.assign(assignment));
       }
     });
   }

@@ -6,6 +6,7 @@
  * Source: Apache Kafka's TransactionCoordinator and TransactionStateManager; KIP-98, KIP-360,
  * KIP-664, KIP-890, KIP-939.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   TransactionFollowUp,
@@ -153,7 +154,7 @@ export class TransactionCoordinator {
           cancelMarkersById.delete(effect.transactionalId);
           this.#notifyCompleted(effect.transactionalId);
         } else {
-          void this.#abortTimedOut(host, effect.transactionalId);
+          assertNeverRejects(this.#abortTimedOut(host, effect.transactionalId));
         }
       },
       onMachineDiscarded: () => {
@@ -199,13 +200,15 @@ export class TransactionCoordinator {
         ?.whenElapsed,
       onMarkersWritten: (markedPartitions) => {
         this.#options.onStep?.('marked');
-        void host.submit({
-          kind: 'marked',
-          transactionalId,
-          producerId,
-          producerEpoch,
-          partitions: markedPartitions,
-        });
+        assertNeverRejects(
+          host.submit({
+            kind: 'marked',
+            transactionalId,
+            producerId,
+            producerEpoch,
+            partitions: markedPartitions,
+          }),
+        );
       },
       onFenced: (topic, index, error) =>
         this.#options.onFenced?.(transactionalId, topic, index, error),

@@ -286,7 +286,11 @@ export class LogCleaner {
   #deleteOldSegments(): void {
     for (const { log } of [...this.#listCleanableLogs()]) {
       if (this.#areWorkersStopped) return;
-      if (log.isCleanable) this.#runCatchingErrors(log, () => void log.deleteOldSegments());
+      if (log.isCleanable) {
+        this.#runCatchingErrors(log, () => {
+          log.deleteOldSegments();
+        });
+      }
     }
   }
 }
