@@ -196,6 +196,7 @@ const FURTHER: Record<string, { readonly types: readonly string[] }> = {
 
 /** Every room may import the values of these files, which access no system. Apart from them, world/ exports only interfaces. */
 const SHARED_VALUES = new Set([
+  'src/config/internal-sizes.ts',
   'src/world/files.ts',
   'src/world/files-in-use.ts',
   'src/world/pause.ts',

@@ -14,6 +14,7 @@
  * partitions, it also pauses after it is decoded, after its session is opened, and before its
  * response is encoded. A reset waits for each of these pauses.
  */
+import { internalSizes } from '../config/internal-sizes.ts';
 import { CorruptBatch } from '../log/segments/corrupt-batch.ts';
 import type { LogReadResult, ReadBound } from '../log/log-contract.ts';
 import { OffsetOutOfRange } from '../log/reading/offset-out-of-range.ts';
@@ -26,12 +27,6 @@ import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import type { RackAwareClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
 import type { Replication } from './replication.ts';
-
-/**
- * For smaller reads, copying the records takes no longer than checking whether they can be sent
- * from the file.
- */
-const MIN_FILE_RANGE_BYTES = 64 * 1024;
 
 const NO_RECORDS = Buffer.alloc(0);
 
@@ -233,7 +228,7 @@ export function readPartition(
       minOneBatch,
       allowsPartialLastBatch: true,
       readBound: fetcher.readBound,
-      minFileRangeBytes: MIN_FILE_RANGE_BYTES,
+      minFileRangeBytes: internalSizes.minFileRangeBytes,
     });
     if (!(logRead instanceof Promise)) {
       return buildSuccessResult(partitionRequest, replica, fetcher, logRead);

@@ -10,6 +10,7 @@
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
 import { appendToMultiMap } from '../basics/map-entries.ts';
+import { internalSizes } from '../config/internal-sizes.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
 import { isFutureDirectoryNameShortEnough } from '../log/directories/partition-directory-name.ts';
@@ -68,13 +69,6 @@ export interface PartitionsOptions {
   /** See ReplicaMovesOptions. Default: no limit. */
   getMaxMoveBytesPerSecond?(): number;
 }
-
-/**
- * The reply to a larger deletion does not wait until the directories are renamed. In Apache Kafka,
- * no reply does.
- */
-const MAX_RENAMES_BEFORE_REPLY = 50;
-const NEW_PARTITIONS_PER_STEP = 100;
 
 const LOG_CONFIG_RESOURCE_TYPES: readonly number[] = [
   ConfigResourceType.TOPIC,
@@ -504,7 +498,10 @@ export class Partitions {
 
     // The logs can wait until after the reply only if no other change follows, since a new topic
     // may need the names of their directories.
-    if (remainingChanges.length === 0 && deletedPartitions.length > MAX_RENAMES_BEFORE_REPLY) {
+    if (
+      remainingChanges.length === 0 &&
+      deletedPartitions.length > internalSizes.maxRenamesBeforeReply
+    ) {
       return deletedPartitions;
     }
 
@@ -559,8 +556,9 @@ export class Partitions {
     timeSlicer: TimeSlicer,
     restoredLogs?: RestoredLogsByPartition,
   ): Promise<void> {
-    for (let startIndex = 0; startIndex < images.length; startIndex += NEW_PARTITIONS_PER_STEP) {
-      const imageChunk = images.slice(startIndex, startIndex + NEW_PARTITIONS_PER_STEP);
+    const { newPartitionsPerStep } = internalSizes;
+    for (let startIndex = 0; startIndex < images.length; startIndex += newPartitionsPerStep) {
+      const imageChunk = images.slice(startIndex, startIndex + newPartitionsPerStep);
       await this.#applyPartitions(topic, imageChunk, timeSlicer, restoredLogs);
       if (timeSlicer.shouldYield(imageChunk.length)) await timeSlicer.yieldToEventLoop();
     }
@@ -712,7 +710,9 @@ export class Partitions {
     if (partitions.length === 0) return;
 
     // Lets the response to a large deletion be sent before the directories are renamed.
-    if (partitions.length > MAX_RENAMES_BEFORE_REPLY) await timeSlicer.yieldToEventLoop();
+    if (partitions.length > internalSizes.maxRenamesBeforeReply) {
+      await timeSlicer.yieldToEventLoop();
+    }
 
     for (const directory of this.#replicaDirectories.directories) {
       const partitionsInDirectory = partitions.filter(

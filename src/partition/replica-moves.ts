@@ -17,6 +17,7 @@
  * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog.
  * Apache Kafka renames the future log first.
  */
+import { internalSizes } from '../config/internal-sizes.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -71,8 +72,6 @@ interface Move {
   truncationOffset?: number | undefined;
 }
 
-/** Number of bytes copied per step. A step blocks the event loop. */
-const COPY_STEP_BYTES = 256 * 1024;
 /**
  * Delay after a step that found no data to copy. Also the longest delay before the rate limit is
  * read again.
@@ -260,7 +259,7 @@ export class ReplicaMoves {
     const { futureLog } = move;
     const { log } = move.partition;
     const bytesPerSecond = this.#options.getMaxBytesPerSecond();
-    const maxBytes = Math.min(COPY_STEP_BYTES, Math.max(1, bytesPerSecond));
+    const maxBytes = Math.min(internalSizes.moveStepBytes, Math.max(1, bytesPerSecond));
 
     const readResult =
       bytesPerSecond === 0
@@ -358,7 +357,10 @@ export class ReplicaMoves {
 
     // Producers wait for the batches that are still queued, so these have to be copied, too.
     while (futureLog.logEndOffset < log.logEndOffset) {
-      const queuedBatches = log.readIncludingQueued(futureLog.logEndOffset, COPY_STEP_BYTES);
+      const queuedBatches = log.readIncludingQueued(
+        futureLog.logEndOffset,
+        internalSizes.moveStepBytes,
+      );
       if (queuedBatches === undefined || queuedBatches.sizeInBytes === 0) return undefined;
       if (isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)) return undefined;
 

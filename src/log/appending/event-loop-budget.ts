@@ -7,12 +7,11 @@
  * with the thread's result, because the leadership, the sequence numbers and the transaction have
  * to be checked in the turn of the append. Schema ids are always checked on the event loop.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { GZIP, LZ4, SNAPPY, ZSTD } from '../../wire/compression/codec.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 
-/** Longer work on one batch is left to a worker thread. */
-const MAX_BLOCKING_NS = 4 * 1024 * 1024;
 const COST_PER_RECORD_NS = 20;
 const FAST_LZ4_LEVEL = 9;
 const LAST_FAST_ZSTD_LEVEL = 3;
@@ -34,10 +33,10 @@ function estimateCompressionNsPerByte(codec: number, level = 0): number {
  * Few codecs declare the decompressed size, so the event loop begins, and gives up at this size.
  */
 export const getMaxInlineDecompressionBytes = (codec: number): number =>
-  MAX_BLOCKING_NS / estimateDecompressionNsPerByte(codec);
+  internalSizes.maxBlockingNs / estimateDecompressionNsPerByte(codec);
 
 export const hasTooManyRecordsForEventLoop = (batch: RecordBatch): boolean =>
-  batch.count * COST_PER_RECORD_NS > MAX_BLOCKING_NS;
+  batch.count * COST_PER_RECORD_NS > internalSizes.maxBlockingNs;
 
 /** Ends the validation of a batch that a worker thread has to validate. */
 class LargeBatch extends Error {}
@@ -51,7 +50,7 @@ export class EventLoopBudget {
 
   /** Whether other clients should be served before the next batch. */
   get isExhausted(): boolean {
-    return this.#spentNs >= MAX_BLOCKING_NS;
+    return this.#spentNs >= internalSizes.maxBlockingNs;
   }
 
   reset(): void {
@@ -80,13 +79,13 @@ export class EventLoopBudget {
   /** Throws LargeBatch if the compression would take too long. */
   chargeCompression(codec: number, level: number | undefined, sizeBytes: number): void {
     const costNs = sizeBytes * estimateCompressionNsPerByte(codec, level);
-    if (costNs > MAX_BLOCKING_NS) this.throwLargeBatch();
+    if (costNs > internalSizes.maxBlockingNs) this.throwLargeBatch();
     this.#spentNs += costNs;
   }
 
   /** The attempt may have taken a whole slice. */
   throwLargeBatch(): never {
-    this.#spentNs = MAX_BLOCKING_NS;
+    this.#spentNs = internalSizes.maxBlockingNs;
     throw new LargeBatch();
   }
 

@@ -13,6 +13,7 @@
  * empty. (Apache Kafka syncs the small files of each partition before it acknowledges the first
  * write to it.)
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import type { Files, FileStat, OpenFile, OpenMode } from '../../world/files.ts';
 import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { LEADER_EPOCH_FILE } from '../leader-epochs.ts';
@@ -26,9 +27,6 @@ interface DeferredReplacement {
 
 const NO_REPLACEMENTS: readonly DeferredReplacement[] = [];
 const NO_PATHS: readonly string[] = [];
-
-/** Number of directories that are created before the response. */
-const MAX_EAGERLY_CREATED_FOLDERS = 50;
 
 /** A directory that is not created yet, and the empty files to create in it. */
 interface PendingFolder {
@@ -84,7 +82,7 @@ export class LazyPartitionFolders implements Files {
 
   /** Call it before a run of requests. The response to a large one waits for no directory. */
   expectRequests(count: number): void {
-    this.#isLargeRunExpected = count > MAX_EAGERLY_CREATED_FOLDERS;
+    this.#isLargeRunExpected = count > internalSizes.maxEagerlyCreatedFolders;
   }
 
   /** If many directories are requested at once, the rest are created after the last request. */
@@ -95,7 +93,9 @@ export class LazyPartitionFolders implements Files {
     this.#requestedFolderCount++;
     if (this.#requestedFolderCount === 1) void this.#createPendingInBackground();
     if (this.#isLargeRunExpected) return;
-    if (this.#requestedFolderCount <= MAX_EAGERLY_CREATED_FOLDERS) this.#createIfPending(folder);
+    if (this.#requestedFolderCount <= internalSizes.maxEagerlyCreatedFolders) {
+      this.#createIfPending(folder);
+    }
   }
 
   async #createPendingInBackground(): Promise<void> {

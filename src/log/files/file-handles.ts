@@ -2,9 +2,8 @@
  * A cache of open files, one per path. If there are too many, the least recently used file that is
  * not in use is closed. Only `create` creates a file.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { type Files, type OpenFile, type OpenMode, StorageFailure } from '../../world/files.ts';
-
-const DEFAULT_CAPACITY = 1000;
 
 interface CachedHandle {
   readonly file: OpenFile;
@@ -26,7 +25,7 @@ export class FileHandleCache {
   /** Least recently used first. */
   readonly #handlesByPath = new Map<string, CachedHandle>();
 
-  constructor(files: LazilyCreatingFiles, capacity: number = DEFAULT_CAPACITY) {
+  constructor(files: LazilyCreatingFiles, capacity: number = internalSizes.maxOpenFiles) {
     this.#files = files;
     this.#capacity = capacity;
   }

@@ -8,6 +8,7 @@
  * remembered, so that a consumer that continues from there needs no index lookup, and so that the
  * disk can work ahead of it (read-ahead.ts).
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords } from '../../wire/record.ts';
 import { scanBatchChunks } from '../segments/batch-scanner.ts';
@@ -21,7 +22,6 @@ import type { LogWriter } from '../appending/log-writer.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Segment } from '../segments/segment.ts';
 import {
-  MAX_READ_BYTES,
   type SegmentPosition,
   readSegmentAsync,
   readSegmentSync,
@@ -43,15 +43,6 @@ import {
   addBatchHeaderSize,
 } from './segment-slice.ts';
 
-/**
- * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be
- * in the page cache.
- */
-const MAX_RECENT_BYTES = 16 * 1024 * 1024;
-/**
- * Larger reads are not synchronous: the batches are sent from the file, or read in another thread.
- */
-const MAX_SYNC_READ_BYTES = 1024 * 1024;
 const MAX_CACHED_POSITIONS = 16;
 const NO_TIMESTAMP_CORRECTIONS: ReadonlyMap<Segment, TimeIndexEntry> = new Map();
 
@@ -91,7 +82,7 @@ export class LogReader {
   /** Created by the first read of older batches. */
   #readAhead: ReadAhead | undefined;
 
-  /** `recentBytes` is limited to MAX_RECENT_BYTES; 0 makes all reads asynchronous. */
+  /** `recentBytes` is limited to `maxRecentBytes`; 0 makes all reads asynchronous. */
   constructor(
     segments: LogSegments,
     writer: WriterProgress,
@@ -101,7 +92,7 @@ export class LogReader {
     this.#batchThread = batchThread;
     this.#segments = segments;
     this.#writer = writer;
-    this.#recentBytes = Math.min(MAX_RECENT_BYTES, recentBytes);
+    this.#recentBytes = Math.min(internalSizes.maxRecentBytes, recentBytes);
   }
 
   /**
@@ -274,7 +265,7 @@ export class LogReader {
     const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
     // A read that returns less than the requested size ends with a complete batch.
     const allowsPartialLastBatch =
-      limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
+      limits.allowsPartialLastBatch === true && maxBytes <= internalSizes.maxReadBytes;
 
     const location = this.#locateOffset(offset);
     if (location === undefined) return createEmptyRead(offset);
@@ -297,7 +288,10 @@ export class LogReader {
     if (segmentSlice !== undefined) return segmentSlice;
 
     const size = computeReadSize(request);
-    if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes)) {
+    if (
+      this.#isRecent(location) &&
+      size <= Math.max(internalSizes.maxSyncReadBytes, minFileRangeBytes)
+    ) {
       return readSegmentSync(request, this.#onRangeVerified);
     }
     return size < minFileRangeBytes ? this.#readAsync(request) : this.#findSliceAsync(request);
@@ -311,7 +305,7 @@ export class LogReader {
   /** Undefined if the records have to be read, or if the headers are not in the page cache. */
   #tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
     const { segment, upperBoundOffset, minFileRangeBytes } = request;
-    const maxBytes = Math.min(request.maxBytes, MAX_READ_BYTES, request.availableBytes);
+    const maxBytes = Math.min(request.maxBytes, internalSizes.maxReadBytes, request.availableBytes);
     const endOffset = this.#getSegmentEndOffset(segment);
     if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
 

@@ -2,6 +2,7 @@
  * Scans a file range that no earlier read or write has checked. Afterwards it can usually be sent
  * from the page cache.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { releaseBuffer, allocatePooledBuffer } from '../../wire/recycled-memory.ts';
 import type { OpenFile } from '../../world/files.ts';
 import {
@@ -14,7 +15,6 @@ import {
 import type { SegmentReadRequest } from './segment-read.ts';
 import type { SegmentSlice } from './segment-slice.ts';
 
-const SCAN_CHUNK_BYTES = 1024 * 1024;
 /**
  * From this average size of batches on, reading each header costs less than copying the batches.
  */
@@ -32,7 +32,7 @@ export async function scanBatchRange(
   requestedBytes: number,
   isCached: boolean,
 ): Promise<ScannedRange | undefined> {
-  const scanBuffer = allocatePooledBuffer(SCAN_CHUNK_BYTES);
+  const scanBuffer = allocatePooledBuffer(internalSizes.scanChunkBytes);
   try {
     return await scanWithBuffer(file, request, requestedBytes, isCached, scanBuffer);
   } finally {

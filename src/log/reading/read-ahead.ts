@@ -7,6 +7,7 @@
  * has read, up to a limit for each reader and a limit for each log directory. A failure only ends
  * the read-ahead: the reader reports it when it arrives there.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { type OpenFile, StorageFailure } from '../../world/files.ts';
 import type { FileHandleCache } from '../files/file-handles.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -21,7 +22,6 @@ export const MAX_READ_AHEAD_BYTES = 16 * MIB;
  * page cache.
  */
 export const MAX_TOTAL_READ_AHEAD_BYTES = 256 * MIB;
-const CHUNK_BYTES = 2 * MIB;
 /**
  * Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client
  * waits for.
@@ -240,7 +240,7 @@ export class ReadAhead {
       MAX_READ_AHEAD_BYTES,
       scheduler.computeWindowLimitBytes(reader.segment.clock.now()),
     );
-    const chunkBytes = Math.min(CHUNK_BYTES, Math.floor(windowBytes / 2));
+    const chunkBytes = Math.min(internalSizes.readAheadChunkBytes, Math.floor(windowBytes / 2));
     if (reader.prefetchedBytes + chunkBytes > windowBytes) return undefined;
 
     const { segment, position } = this.#advancePastSegmentEnd(reader.nextChunkStart);
@@ -288,6 +288,8 @@ let discardBuffer: Buffer | undefined;
 
 async function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<void> {
   if (await file.cacheLater(position, size)) return;
-  discardBuffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+  if (discardBuffer?.length !== internalSizes.readAheadChunkBytes) {
+    discardBuffer = Buffer.allocUnsafeSlow(internalSizes.readAheadChunkBytes);
+  }
   await file.readLater(discardBuffer.subarray(0, size), position);
 }

@@ -1,4 +1,5 @@
 /** Reads batches of one segment file into pooled buffers (wire/recycled-memory.ts). */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import {
   retainOrCopyBuffer,
   releaseBuffer,
@@ -9,9 +10,6 @@ import { readBatchSize, MIN_BATCH_BYTES } from '../segments/batch-header.ts';
 import { findEndOfAscendingBatches, isBatchInOffsetRange } from '../segments/batch-search.ts';
 import type { Segment } from '../segments/segment.ts';
 import { findNextOffset, type BatchReadResult } from './tail-cache.ts';
-
-/** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
-export const MAX_READ_BYTES = 8 * 1024 * 1024;
 
 export interface SegmentPosition {
   readonly segment: Segment;
@@ -39,7 +37,7 @@ type RangeVerifiedCallback = (
 ) => void;
 
 export function computeReadSize({ availableBytes, maxBytes }: SegmentReadRequest): number {
-  const limitBytes = Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES));
+  const limitBytes = Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, internalSizes.maxReadBytes));
   return Math.min(availableBytes, limitBytes);
 }
 

@@ -9,6 +9,7 @@
  * readers few chunks. Large batches are not cached: reading them again from the page cache costs no
  * more than the copy.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import {
   retainOrCopyBuffer,
   releaseBuffer,
@@ -22,9 +23,6 @@ import {
   findPositionOfOffset,
 } from '../segments/batch-header.ts';
 
-const DEFAULT_BUDGET_BYTES = 16 * 1024 * 1024;
-/** Record sets of this size or more are not cached. */
-const CACHE_BYPASS_THRESHOLD_BYTES = 64 * 1024;
 const INITIAL_BLOCK_BYTES = 1024;
 const MAX_BLOCK_BYTES = 128 * 1024;
 /** Blocks of this size or more use recycled memory. */
@@ -59,7 +57,7 @@ export class TailCacheMemory {
   /** The oldest blocks come first. */
   readonly #blocks = new Set<CacheBlock>();
 
-  constructor(budgetBytes: number = DEFAULT_BUDGET_BYTES) {
+  constructor(budgetBytes: number = internalSizes.tailCacheBytes) {
     this.budgetBytes = budgetBytes;
   }
 
@@ -106,7 +104,7 @@ export class LogTailCache {
    * releases them.
    */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
-    if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.#memory.budgetBytes === 0) {
+    if (records.length >= internalSizes.tailCacheBypassBytes || this.#memory.budgetBytes === 0) {
       // The older blocks have to go, too, or a reader of the cache would skip these records.
       this.#evictAllBlocks();
       retainBuffer(records);

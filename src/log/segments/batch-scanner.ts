@@ -4,19 +4,16 @@
  * read like magic 2, as in Apache Kafka's FileLogInputStream. Callers that pass the records on have
  * to check the magic.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import { readBatchSize, readMagic, MIN_BATCH_BYTES } from './batch-header.ts';
 import type { OpenFile } from '../../world/files.ts';
 import type { Segment } from './segment.ts';
 
-const READ_CHUNK_BYTES = 1024 * 1024;
-/** Reads up to this size are synchronous. */
-const MAX_SYNC_READ_BYTES = 64 * 1024;
-
 async function readChunk(file: OpenFile, position: number, size: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafeSlow(size);
   const bytesRead =
-    size <= MAX_SYNC_READ_BYTES
+    size <= internalSizes.maxSyncScanBytes
       ? file.read(bytes, position)
       : await file.readLater(bytes, position);
   return bytesRead === size ? bytes : bytes.subarray(0, bytesRead);
@@ -39,7 +36,7 @@ export async function* scanBatchChunks(
   const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
 
   try {
-    let nextReadBytes = READ_CHUNK_BYTES;
+    let nextReadBytes = internalSizes.scanChunkBytes;
     for (let position = startPosition; endPosition - position >= MIN_BATCH_BYTES; ) {
       const size = Math.min(nextReadBytes, endPosition - position);
       const bytes = await readChunk(file, position, size);
@@ -55,7 +52,7 @@ export async function* scanBatchChunks(
       if (isDamaged || isShortRead || parsedBytes + partialBatchSize === 0) return;
 
       position += parsedBytes;
-      nextReadBytes = Math.max(READ_CHUNK_BYTES, partialBatchSize);
+      nextReadBytes = Math.max(internalSizes.scanChunkBytes, partialBatchSize);
     }
   } finally {
     releaseFile();

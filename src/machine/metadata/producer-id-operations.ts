@@ -1,4 +1,5 @@
 /** Producer ids are allocated in blocks, so that not every id needs a record (KIP-730). */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 
 export interface ProducerIdBlock {
@@ -6,17 +7,14 @@ export interface ProducerIdBlock {
   readonly size: number;
 }
 
-/** Kafka's block size. */
-const PRODUCER_ID_BLOCK_SIZE = 1000;
-
 export function allocateProducerIds(
   request: { readonly brokerId: number; readonly brokerEpoch: number },
   context: ControllerContext,
 ): ControllerResult<ProducerIdBlock> {
   const firstProducerId = context.image.nextProducerId;
-  const nextProducerId = firstProducerId + PRODUCER_ID_BLOCK_SIZE;
+  const nextProducerId = firstProducerId + internalSizes.producerIdsPerBlock;
   return {
     records: [{ kind: 'ProducerIdsRecord', value: { ...request, nextProducerId } }],
-    reply: { firstProducerId, size: PRODUCER_ID_BLOCK_SIZE },
+    reply: { firstProducerId, size: internalSizes.producerIdsPerBlock },
   };
 }

@@ -1,0 +1,60 @@
+/**
+ * The sizes at which the broker takes another path, often one that waits. They are no settings:
+ * only the simulation changes them, so that its small logs take the paths of large ones. Read a
+ * size where it is used, and keep no copy in a constant.
+ */
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+const DEFAULT_SIZES = {
+  /** The memory in which all logs of a broker keep their newest batches. */
+  tailCacheBytes: 16 * MIB,
+  /** Record sets of this size or more are not cached. */
+  tailCacheBypassBytes: 64 * KIB,
+  /**
+   * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer
+   * be in the page cache.
+   */
+  maxRecentBytes: 16 * MIB,
+  /** A larger read would block: its batches are sent from the file, or read in another thread. */
+  maxSyncReadBytes: MIB,
+  /** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
+  maxReadBytes: 8 * MIB,
+  /**
+   * For smaller reads, copying the records takes no longer than checking whether they can be sent
+   * from the file.
+   */
+  minFileRangeBytes: 64 * KIB,
+  /** A scan of a segment reads this much at once, which bounds its memory. */
+  scanChunkBytes: MIB,
+  /** Up to this size, a scan reads synchronously, which is faster than using another thread. */
+  maxSyncScanBytes: 64 * KIB,
+  /** A read-ahead loads this much at once, so that the readers of a disk take turns. */
+  readAheadChunkBytes: 2 * MIB,
+  /** A log directory closes its unused files beyond this number, because the system limits them. */
+  maxOpenFiles: 1000,
+  /** Longer work on one batch is left to a worker thread. */
+  maxBlockingNs: 4 * 1024 * 1024,
+  /** The response to a larger creation does not wait for the folders. */
+  maxEagerlyCreatedFolders: 50,
+  /**
+   * The reply to a larger deletion does not wait until the directories are renamed. In Apache
+   * Kafka, no reply does.
+   */
+  maxRenamesBeforeReply: 50,
+  /** Other requests may be served after this many partitions of a new topic. */
+  newPartitionsPerStep: 100,
+  /** A move between log directories copies this much in one step, which blocks the event loop. */
+  moveStepBytes: 256 * KIB,
+  /** A broker asks the controller for this many producer ids at once, as in Apache Kafka. */
+  producerIdsPerBlock: 1000,
+};
+
+export type InternalSizes = Readonly<typeof DEFAULT_SIZES>;
+
+export const internalSizes: InternalSizes = { ...DEFAULT_SIZES };
+
+/** For tests: applies to all nodes of this thread. Omitted sizes get their defaults. */
+export function setInternalSizes(sizes: Partial<InternalSizes>): void {
+  Object.assign(internalSizes, DEFAULT_SIZES, sizes);
+}
