@@ -3,9 +3,10 @@
  * (inter.broker.listener.name).
  */
 import type { MetadataImage } from '../machine/metadata/image.ts';
-import { Peer, type PeerOptions } from '../client/connections/peer.ts';
+import { PeerPool, type PeerPoolOptions } from '../client/connections/peer-pool.ts';
+import type { Peer } from '../client/connections/peer.ts';
 
-export interface BrokerConnectionPoolOptions extends Omit<PeerOptions, 'address'> {
+export interface BrokerConnectionPoolOptions extends PeerPoolOptions {
   readonly image: MetadataImage;
   /** In upper case, like the names of registered listeners. */
   readonly listenerName: string;
@@ -13,28 +14,18 @@ export interface BrokerConnectionPoolOptions extends Omit<PeerOptions, 'address'
 
 export class BrokerConnectionPool {
   readonly #options: BrokerConnectionPoolOptions;
-  readonly #peerByBrokerId = new Map<number, Peer>();
+  readonly #peers: PeerPool<number>;
 
   constructor(options: BrokerConnectionPoolOptions) {
     this.#options = options;
+    this.#peers = new PeerPool(options);
   }
 
   /** Returns undefined if the broker is not registered or does not have this listener. */
   getPeer(brokerId: number): Peer | undefined {
     const broker = this.#options.image.brokers.get(brokerId);
     const endpoint = broker?.endpoints.find(({ name }) => name === this.#options.listenerName);
-    if (endpoint === undefined) return undefined;
-
-    const { host, port } = endpoint;
-    const existingPeer = this.#peerByBrokerId.get(brokerId);
-    if (existingPeer?.address.host === host && existingPeer.address.port === port) {
-      return existingPeer;
-    }
-
-    existingPeer?.close();
-    const peer = new Peer({ ...this.#options, address: { host, port } });
-    this.#peerByBrokerId.set(brokerId, peer);
-    return peer;
+    return endpoint && this.#peers.getPeer(brokerId, endpoint);
   }
 
   /**
@@ -45,7 +36,6 @@ export class BrokerConnectionPool {
   }
 
   stop(): void {
-    for (const peer of this.#peerByBrokerId.values()) peer.close();
-    this.#peerByBrokerId.clear();
+    this.#peers.stop();
   }
 }

@@ -1,4 +1,5 @@
 /** Waits that can end early. */
+import { getAbortHandlers } from '../basics/abort-handlers.ts';
 import type { Clock } from './clock.ts';
 
 export interface CancellableDelay {
@@ -18,14 +19,15 @@ export function startDelay(
     resolvePromise = resolve;
   });
 
+  const abortHandlers = signal && getAbortHandlers(signal);
   const end = (): void => {
     timer?.cancel();
-    signal?.removeEventListener('abort', end);
+    abortHandlers?.delete(end);
     resolvePromise();
   };
 
   const timer = delayMs === Number.POSITIVE_INFINITY ? undefined : clock.after(delayMs, end);
-  signal?.addEventListener('abort', end);
+  abortHandlers?.add(end);
   if (signal?.aborted) end();
   return { promise, end };
 }

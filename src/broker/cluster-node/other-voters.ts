@@ -1,6 +1,7 @@
 /** Finds out which voters of the quorum run, while this node starts, stops, or has no leader. */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
-import { Peer } from '../../client/connections/peer.ts';
+import { PeerPool } from '../../client/connections/peer-pool.ts';
+import type { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { startDelay } from '../../world/pause.ts';
@@ -72,20 +73,20 @@ export async function withOtherVoterConnections<T>(
 ): Promise<T> {
   const { settings } = options;
   const timeoutMs = settings.int('controller.quorum.request.timeout.ms');
-  const connectionOptions = {
+  const peers = new PeerPool<ConfiguredVoter>({
     ...(await buildControllerConnectionOptions(options)),
     requestTimeoutMs: timeoutMs,
     connectTimeoutMs: timeoutMs,
-  };
+  });
 
   const otherVoters = voters
     .filter(({ id }) => id !== settings.int('node.id'))
-    .map((voter) => ({ ...voter, peer: new Peer({ ...connectionOptions, address: voter }) }));
+    .map((voter) => ({ ...voter, peer: peers.getPeer(voter, voter) }));
 
   try {
     return await callback(otherVoters);
   } finally {
-    for (const { peer } of otherVoters) peer.close();
+    peers.stop();
   }
 }
 

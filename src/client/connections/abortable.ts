@@ -1,17 +1,5 @@
-/** Each signal has one listener, because Node.js prints a warning for more than ten. */
-const abortHandlersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
-
-function getAbortHandlers(signal: AbortSignal): Set<() => void> {
-  const existingHandlers = abortHandlersBySignal.get(signal);
-  if (existingHandlers !== undefined) return existingHandlers;
-
-  const handlers = new Set<() => void>();
-  abortHandlersBySignal.set(signal, handlers);
-  signal.addEventListener('abort', () => {
-    for (const handleAbort of handlers) handleAbort();
-  });
-  return handlers;
-}
+/** Ends the wait for a promise when a signal aborts. */
+import { getAbortHandlers } from '../../basics/abort-handlers.ts';
 
 /**
  * Rejects with the reason of the signal if it aborts before `promise` settles, and then calls

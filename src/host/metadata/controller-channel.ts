@@ -3,11 +3,10 @@
  * in turn while it is unknown.
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
-import { sleep } from '../../basics/sleep.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
-import { Peer } from '../../client/connections/peer.ts';
+import { PeerPool } from '../../client/connections/peer-pool.ts';
+import type { Peer } from '../../client/connections/peer.ts';
 import type { QuorumConnectionOptions } from '../quorum/quorum-network.ts';
 
 /** Shared by all channels of a node. */
@@ -19,16 +18,16 @@ interface SharedChannelState {
 export class ControllerChannel {
   readonly #options: QuorumConnectionOptions;
   readonly #sharedState: SharedChannelState;
-  readonly #peerByAddress = new Map<string, Peer>();
+  readonly #peers: PeerPool<string>;
   /** Index of the next bootstrap address to try. */
   #nextBootstrapIndex = 0;
-  #isStopped = false;
 
   constructor(
     options: QuorumConnectionOptions,
     sharedState: SharedChannelState = { leader: undefined, channels: new Set() },
   ) {
     this.#options = options;
+    this.#peers = new PeerPool(options);
     this.#sharedState = sharedState;
     sharedState.channels.add(this);
   }
@@ -48,22 +47,17 @@ export class ControllerChannel {
     this.#sharedState.leader = leader;
     if (leader === undefined) return;
     for (const channel of this.#sharedState.channels) {
-      channel.#closePeersExcept(formatHostAndPort(leader));
+      channel.#peers.closePeersExcept(formatHostAndPort(leader));
     }
   }
 
   /** Resolves with undefined, usually after a delay, if there is no response. */
   async requestFromLeader<T>(send: (peer: Peer) => Promise<T>): Promise<T | undefined> {
-    if (this.#isStopped) return undefined;
+    if (this.isStopped) return undefined;
 
     const { leader } = this.#sharedState;
     const address = leader ?? this.#pickNextBootstrapAddress();
-    const { host, port } = address;
-    const peer = getOrAdd(
-      this.#peerByAddress,
-      formatHostAndPort(address),
-      () => new Peer({ ...this.#options, address: { host, port } }),
-    );
+    const peer = this.#peers.getPeer(formatHostAndPort(address), address);
 
     try {
       return await send(peer);
@@ -72,9 +66,7 @@ export class ControllerChannel {
 
       const currentLeader = this.#sharedState.leader;
       const hasNewLeader = currentLeader !== undefined && currentLeader !== leader;
-      if (!this.#isStopped && !hasNewLeader) {
-        await sleep(this.#options.clock, this.#options.backoffMs);
-      }
+      if (!hasNewLeader) await this.backOff();
       return undefined;
     }
   }
@@ -84,25 +76,16 @@ export class ControllerChannel {
    * delay.
    */
   backOff(): Promise<void> {
-    return sleep(this.#options.clock, this.#options.backoffMs);
+    return this.#peers.backOff();
   }
 
   stop(): void {
-    this.#isStopped = true;
     this.#sharedState.channels.delete(this);
-    for (const peer of this.#peerByAddress.values()) peer.close();
+    this.#peers.stop();
   }
 
   get isStopped(): boolean {
-    return this.#isStopped;
-  }
-
-  #closePeersExcept(leaderName: string): void {
-    for (const [name, peer] of this.#peerByAddress) {
-      if (name === leaderName) continue;
-      this.#peerByAddress.delete(name);
-      peer.close();
-    }
+    return this.#peers.isStopped;
   }
 
   #pickNextBootstrapAddress(): Address {

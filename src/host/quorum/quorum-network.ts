@@ -2,10 +2,9 @@
  * The part of the quorum's driver that deals with other nodes: requests in both directions, timers,
  * and a follower's writes. A single broker without a controller listener does not load it.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
-import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
+import { PeerPool, type PeerPoolOptions } from '../../client/connections/peer-pool.ts';
 import type {
   Address,
   QuorumEffect,
@@ -24,7 +23,7 @@ import type { QuorumDriver, QuorumRemote } from './quorum-driver.ts';
 import { buildSingleBatchFetch, type QuorumRequestResult, sendRequest } from './quorum-requests.ts';
 import { SnapshotDownload } from './snapshot-transfer.ts';
 
-export interface QuorumConnectionOptions extends Omit<PeerOptions, 'address'> {
+export interface QuorumConnectionOptions extends PeerPoolOptions {
   /**
    * The addresses in controller.quorum.bootstrap.servers, or else those of the voters in
    * controller.quorum.voters.
@@ -65,12 +64,13 @@ export class QuorumNetwork implements QuorumRemote {
   readonly #download: SnapshotDownload;
   /** Detects a leader whose metadata log has another history than this node's. */
   readonly #historyCheck: LogHistoryCheck;
-  readonly #peers = new Map<string, Peer>();
   /** The requests of other nodes that have no reply yet. */
   readonly #resolverByRequestId = new Map<number, (response: QuorumResponse) => void>();
   /** The last error with which each address has refused a whole request. */
   readonly #lastErrorByAddress = new Map<string, number>();
-  #connectionOptions: Omit<PeerOptions, 'address'> | undefined;
+  /** Both are undefined until this node joins the quorum. */
+  #peers: PeerPool<string> | undefined;
+  #requestTimeoutMs: number | undefined;
   #lastRequestId = 0;
   #timer: Timer | undefined;
   #wakeAtMs = Infinity;
@@ -99,13 +99,14 @@ export class QuorumNetwork implements QuorumRemote {
     const driver = this.#driver;
     const { configs, self } = driver.options;
     const requestTimeoutMs = configs.int('controller.quorum.request.timeout.ms');
-    this.#connectionOptions = {
+    this.#requestTimeoutMs = requestTimeoutMs;
+    this.#peers = new PeerPool({
       ...connectionOptions,
       requestTimeoutMs,
       connectTimeoutMs: Math.min(connectionOptions.connectTimeoutMs, requestTimeoutMs),
       // The machine waits between its attempts.
       backoffMs: 0,
-    };
+    });
 
     // The voter with an earlier release's log (`legacyLeaderId`) gets a message from the machine.
     const skipsHistoryCheck =
@@ -175,10 +176,7 @@ export class QuorumNetwork implements QuorumRemote {
       this.handleInput({ kind: 'resign', isStopping: true });
       const isHandoverDone = (): boolean =>
         driver.isAwaitingStart || driver.isStopped || driver.state.role !== 'resigned';
-      await driver.conditionWaiters.waitUntil(
-        isHandoverDone,
-        this.#connectionOptions?.requestTimeoutMs,
-      );
+      await driver.conditionWaiters.waitUntil(isHandoverDone, this.#requestTimeoutMs);
     }
     this.#refuseRequests();
   }
@@ -186,7 +184,7 @@ export class QuorumNetwork implements QuorumRemote {
   stop(): void {
     this.#timer?.cancel();
     this.#refuseRequests();
-    for (const peer of this.#peers.values()) peer.close();
+    this.#peers?.stop();
   }
 
   #refuseRequests(): void {
@@ -260,17 +258,12 @@ export class QuorumNetwork implements QuorumRemote {
   }
 
   async #request(destination: Address, request: QuorumRequest): Promise<QuorumRequestResult> {
-    const connectionOptions = this.#connectionOptions;
-    if (connectionOptions === undefined || this.#driver.isStopped) return { kind: 'failure' };
+    if (this.#peers === undefined || this.#driver.isStopped) return { kind: 'failure' };
 
     // The leader holds a fetch, and with it all later requests of the connection.
     const connectionKind = isFetchRequest(request) ? 'log' : 'election';
-    const address = { host: destination.host, port: destination.port };
-    const peer = getOrAdd(
-      this.#peers,
-      `${connectionKind} ${formatHostAndPort(destination)}`,
-      () => new Peer({ ...connectionOptions, address }),
-    );
+    const key = `${connectionKind} ${formatHostAndPort(destination)}`;
+    const peer = this.#peers.getPeer(key, destination);
 
     try {
       return await sendRequest(peer, request, this.#driver.options);
