@@ -93,7 +93,7 @@ export class ShareBroker extends SmallBroker {
   /** The records that other brokers have accepted. */
   readonly producedElsewhere: Buffer[] = [];
   /** Aborted when the broker shuts down. */
-  readonly end = new AbortController();
+  end = new AbortController();
   /** Resolves when the broker has the newest metadata. Tests can replace this function. */
   upToDate = (): Promise<void> => Promise.resolve();
   shares = this.#open();
@@ -131,6 +131,7 @@ export class ShareBroker extends SmallBroker {
 
   /** Simulates a restart of the broker, after which only the stored state remains. */
   restart(): void {
+    this.end = new AbortController();
     this.shares = this.#open();
   }
 

@@ -5,7 +5,8 @@
  * value if the group's configs enable that.
  *
  * Records that cannot be written to the queue are lost, as in Apache Kafka, so that the group can
- * continue. Source: ShareGroupDLQStateManager.
+ * continue. But if this broker stops or loses the leadership of their partition, the next leader
+ * writes them. Source: ShareGroupDLQStateManager.
  */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { ConfigReader } from '../../config/reader.ts';
@@ -14,6 +15,7 @@ import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { RecordStateChange } from '../../partition/share/record-state.ts';
+import type { DeadLetterOutcome, DeadLetterSource } from '../../partition/share/share-partition.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
@@ -40,8 +42,8 @@ export interface DeadLetterWriterOptions {
   readonly produce?:
     | ((brokerId: number, request: ProduceRequestDraft) => Promise<ProduceResponse | undefined>)
     | undefined;
-  /** Aborted when the broker stops. Records that are not written by then are lost. */
-  readonly stopSignal?: AbortSignal;
+  /** Aborted when the broker stops. */
+  readonly stopSignal: AbortSignal;
   onDeadLetterFailure?(groupId: string, reason: string): void;
 }
 
@@ -79,24 +81,36 @@ export class DeadLetterWriter {
     this.#options = options;
   }
 
-  /** Resolves when the records are written to the queue or have been dropped. */
   readonly sendToDeadLetterQueue = async (
-    groupId: string,
-    partition: Partition,
+    source: DeadLetterSource,
     change: RecordStateChange,
-  ): Promise<void> => {
+  ): Promise<DeadLetterOutcome> => {
+    const { groupId, partition } = source;
     try {
       const topic = await this.#ensureQueueTopic(groupId);
       await this.#write({ groupId, partition, change }, topic);
+      return 'written';
     } catch (reason) {
+      if (this.#isInterrupted(source)) return 'interrupted';
+
       const { firstOffset, lastOffset } = change;
       const rangeText = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
       this.#options.onDeadLetterFailure?.(
         groupId,
         `${rangeText} are not in the dead-letter queue of ${groupId}: ${getErrorMessage(reason)}`,
       );
+      return 'failed';
     }
   };
+
+  #isInterrupted({ partition, leaderEpoch }: DeadLetterSource): boolean {
+    const { image, stopSignal } = this.#options;
+    if (stopSignal.aborted) return true;
+
+    // A deleted topic has no next leader.
+    const isLeader = partition.checkLeader(leaderEpoch) === ErrorCode.NONE;
+    return !isLeader && image.topicsById.has(partition.topicId);
+  }
 
   #getGroupConfig(groupId: string, name: string): string {
     return this.#options.image.configsOf(ConfigResourceType.GROUP, groupId).get(name)?.trim() ?? '';
@@ -209,6 +223,7 @@ export class DeadLetterWriter {
   async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
     const { clock, image, stopSignal } = this.#options;
     for (let attempt = 1; ; attempt++) {
+      stopSignal.throwIfAborted();
       const queue = image.topicsByName.get(topic);
       if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
 
@@ -216,9 +231,7 @@ export class DeadLetterWriter {
       if (error === ErrorCode.NONE) return;
 
       const canRetry = RETRIABLE_ERRORS.has(error) && attempt !== MAX_ATTEMPTS;
-      if (!canRetry || stopSignal?.aborted === true) {
-        throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      }
+      if (!canRetry) throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
 
       const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS);
       await startDelay(clock, backoffMs, stopSignal).promise;

@@ -50,6 +50,12 @@ export interface ShareConfigs {
   isReadCommitted(groupId: string): boolean;
 }
 
+/** The share partition whose records go to a dead-letter queue. */
+export type DeadLetterSource = Pick<SharePartition, 'groupId' | 'partition' | 'leaderEpoch'>;
+
+/** A write is interrupted if it has not succeeded, and the broker stops or no longer leads. */
+export type DeadLetterOutcome = 'written' | 'failed' | 'interrupted';
+
 export interface SharePartitionOptions {
   readonly groupId: string;
   readonly partition: Partition;
@@ -59,10 +65,9 @@ export interface SharePartitionOptions {
   readonly configs: ShareConfigs;
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
   sendToDeadLetterQueue(
-    groupId: string,
-    partition: Partition,
+    source: DeadLetterSource,
     change: RecordStateChange,
-  ): Promise<void>;
+  ): Promise<DeadLetterOutcome>;
   /** Holds each write to a dead-letter queue until its records are archived. */
   readonly pendingDeadLetterWrites?: Set<Promise<unknown>>;
 }
@@ -338,12 +343,14 @@ export class SharePartition {
 
   #sendToDeadLetterQueue(change: RecordStateChange): void {
     const { pendingDeadLetterWrites } = this.#options;
-    const deadLetterWrite = this.#options
-      .sendToDeadLetterQueue(this.groupId, this.partition, change)
-      .then(() => {
-        completeArchiving(this.#inFlight, change);
-        return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
-      });
+    const deadLetterWrite = this.#options.sendToDeadLetterQueue(this, change).then((outcome) => {
+      // The stored state stays ARCHIVING, so the next leader repeats the write. Archiving the
+      // records would lose them.
+      if (outcome === 'interrupted') return undefined;
+
+      completeArchiving(this.#inFlight, change);
+      return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
+    });
 
     pendingDeadLetterWrites?.add(deadLetterWrite);
     void deadLetterWrite.then(() => pendingDeadLetterWrites?.delete(deadLetterWrite));

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
+import { changeLeadership } from '../../partition/replica-fixture.ts';
 import { acquiredIn, ShareBroker, ShareMember } from '../../support/share-group.ts';
 
 const REJECT = 3;
@@ -120,19 +121,37 @@ describe('dead-letter queues', () => {
     expect(broker.producedElsewhere).to.have.length(1);
   });
 
-  it('do not delay the shutdown of the broker', async () => {
-    await broker.createTopic('dlq-orders', 1, {}, [2]);
-    await broker.configure('dlq-orders', 'errors.deadletterqueue.group.enable', 'true', ConfigResourceType.TOPIC);
-    broker.produceErrors.push(ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    await broker.append('orders', ['a']);
-    await reject(0, 0);
-    for (let step = 0; step < 10; step++) await broker.turn();
-    expect(broker.lost).to.deep.equal([]);
-    broker.end.abort();
-    for (let step = 0; step < 10; step++) await broker.turn();
-    expect(broker.lost).to.deep.equal([
-      'records 0 to 0 of orders-0 are not in the dead-letter queue of workers: dlq-orders returns NOT_LEADER_OR_FOLLOWER',
-    ]);
+  describe('receive a record from the next leader', () => {
+    beforeEach(async () => {
+      await broker.createTopic('dlq-orders', 1, {}, [2]);
+      await broker.configure('dlq-orders', 'errors.deadletterqueue.group.enable', 'true', ConfigResourceType.TOPIC);
+      broker.produceErrors.push(...Array.from({ length: 5 }, () => ErrorCode.NOT_LEADER_OR_FOLLOWER));
+      await broker.append('orders', ['a']);
+      await reject(0, 0);
+      while (broker.produceErrors.length === 5) await broker.turn();
+    });
+
+    async function expectRepeatedWrite(): Promise<void> {
+      await Promise.all(broker.shares.pendingDeadLetterWrites);
+      expect([broker.lost, broker.producedElsewhere]).to.deep.equal([[], []]);
+
+      broker.restart();
+      new ShareMember(broker, 'ben', 'orders').fetch();
+      await broker.turn();
+      await broker.advance(30_000);
+      expect(broker.producedElsewhere).to.have.length(1);
+    }
+
+    it('if the broker stops during the write', async () => {
+      broker.end.abort();
+      await expectRepeatedWrite();
+    });
+
+    it('if the write of a former leader fails', async () => {
+      changeLeadership(broker.partition('orders'), { leaderEpoch: 1 });
+      await broker.advance(30_000);
+      await expectRepeatedWrite();
+    });
   });
 
   it('do not block the group if they cannot be written', async () => {

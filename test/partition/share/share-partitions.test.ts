@@ -75,7 +75,10 @@ class Group {
       latestOffsetOf: () => this.latestOffset,
       isReadCommitted: () => this.isReadCommitted,
     },
-    sendToDeadLetterQueue: async (_groupId, _partition, { firstOffset }) => void this.deadLetters.push(firstOffset),
+    sendToDeadLetterQueue: async (_source, { firstOffset }) => {
+      this.deadLetters.push(firstOffset);
+      return 'written';
+    },
   });
 
   /** The result has the error or the acquired records of each partition. */
