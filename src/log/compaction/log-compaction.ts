@@ -15,6 +15,7 @@ import type { CompactionJobResult, CompactionJob, OffsetMapJob } from './thread-
 import { CompactionAborted, type CompactionThread } from './compaction-thread.ts';
 import type { Log } from '../log.ts';
 import type { Segment } from '../segments/segment.ts';
+import { CLEANED_SUFFIX } from '../segments/segment-names.ts';
 
 export type LogCompactionResult = Awaited<ReturnType<typeof compactLog>>;
 
@@ -58,6 +59,13 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
       pendingReplacement,
       compactSegmentGroup(log, segmentGroup, legacyDeleteHorizonMs, options),
     );
+
+    // The thread may finish its job without seeing the abort. If cleanup.policy has changed, the
+    // replacement would remove records that the new policy keeps.
+    if (options.isAborted()) {
+      removeCleanedFiles(segmentGroup[0] as Segment);
+      throw new CompactionAborted('the compaction was aborted');
+    }
     pendingReplacement = log.replaceSegments(cleanedSegment, segmentGroup);
 
     totals.bytesRead += cleanedSegment.bytesRead;
@@ -81,6 +89,10 @@ async function compactSegmentGroup(
 
   const job = buildCompactionJob(log, segmentGroup, legacyDeleteHorizonMs, options);
   return options.thread.clean(job);
+}
+
+function removeCleanedFiles(firstSegment: Segment): void {
+  for (const path of firstSegment.listFilePaths()) firstSegment.files.remove(path + CLEANED_SUFFIX);
 }
 
 /** Waits for both, even if one fails, so that neither still changes files after a failure. */
@@ -126,11 +138,18 @@ function buildCompactionJob(
   options: CompactLogOptions,
 ): CompactionJob {
   const { config } = log;
+  const segments = log.segmentList();
+  // It exists, because the active segment is in no group.
+  const segmentAfterGroup = segments[
+    segments.indexOf(segmentGroup.at(-1) as Segment) + 1
+  ] as Segment;
+
   return {
     directory: log.directory,
     segments: segmentGroup.map((segment, index) => ({
       baseOffset: segment.baseOffset,
       size: segment.size,
+      endOffset: (segmentGroup[index + 1] ?? segmentAfterGroup).baseOffset,
       abortedTransactions: log.abortedTransactions(
         segment.baseOffset,
         segmentGroup[index + 1]?.baseOffset ?? segment.readNextOffset(),

@@ -15,6 +15,8 @@ import { RecordCursor } from '../../wire/record-cursor.ts';
 import type { Files } from '../../world/files.ts';
 import { filterBatch, MAX_DECOMPRESSED_BATCH_BYTES } from './batch-filter.ts';
 import { scanBatchChunksSync } from '../segments/batch-scanner.ts';
+import { CorruptBatch } from '../segments/corrupt-batch.ts';
+import { findBatchDamage } from '../reading/intact-batches.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import type {
   CompactionJobResult,
@@ -64,40 +66,41 @@ export class SegmentCompactor {
     this.#throttle = throttle;
   }
 
-  /** Each run reuses the memory of the previous run. */
+  /**
+   * Each run reuses the memory of the previous run. Throws CorruptBatch: a damaged key would remove
+   * the value of another key, and a rewritten batch would hide its damage behind a new checksum.
+   */
   *#readBatchChunks(
     directory: string,
-    segment: { baseOffset: number; size: number },
+    segment: Pick<SourceSegment, 'baseOffset' | 'endOffset' | 'size'>,
     startPosition: number,
     readBufferBytes: number,
   ) {
     const path = `${directory}/${formatOffsetAsFileNamePrefix(segment.baseOffset)}${LOG_SUFFIX}`;
     const file = this.#files.open(path, 'read');
     let endPosition = startPosition;
+    let nextOffset = segment.baseOffset;
+    const createError = (reason: string): CorruptBatch =>
+      new CorruptBatch(path, endPosition, `${reason} (at or after offset ${nextOffset})`);
 
     try {
       for (const chunk of scanBatchChunksSync(file, startPosition, segment.size, readBufferBytes)) {
-        const unknownMagicBatch = chunk.batches.find(({ magic }) => magic > 2);
-        if (unknownMagicBatch !== undefined) {
-          const position = chunk.position + unknownMagicBatch.position;
-          throw new Error(
-            `${path} has a batch of magic ${unknownMagicBatch.magic} at position ${position}; it may be corrupt`,
-          );
+        for (const batch of chunk.batches) {
+          const damage = findBatchDamage(batch, nextOffset, segment.endOffset);
+          if (damage !== undefined) throw createError(damage);
+
+          nextOffset = batch.lastOffset + 1;
+          endPosition += batch.sizeInBytes;
         }
 
-        const lastBatch = chunk.batches.at(-1);
-        const chunkBytes = lastBatch === undefined ? 0 : lastBatch.position + lastBatch.sizeInBytes;
-        endPosition = chunk.position + chunkBytes;
-        yield { batches: chunk.batches, chunkBytes };
+        yield { batches: chunk.batches, chunkBytes: endPosition - chunk.position };
       }
     } finally {
       file.close();
     }
 
     // If the compaction continued, the new segment would silently lack everything after the damage.
-    if (endPosition < segment.size) {
-      throw new Error(`${path} has no whole batch at position ${endPosition}; it may be corrupt`);
-    }
+    if (endPosition < segment.size) throw createError('the batch is truncated or missing');
   }
 
   /**

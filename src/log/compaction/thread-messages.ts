@@ -35,6 +35,8 @@ export interface CompactionJob {
   readonly segments: readonly {
     readonly baseOffset: number;
     readonly size: number;
+    /** Base offset of the next segment. */
+    readonly endOffset: number;
     /** Aborted transactions with batches in the segment. */
     readonly abortedTransactions: readonly AbortedTransaction[];
     /**

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { MAGIC_POSITION } from '../../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES, MAGIC_POSITION } from '../../../src/wire/record-batch.ts';
 import { TOPIC_ID } from '../log-fixture.ts';
 import {
   checkpoint,
@@ -88,6 +88,24 @@ describe('LogCleaner', () => {
     expect([...fixture.files.openFiles]).to.deep.equal([]);
   });
 
+  it('replaces no segment if cleanup.policy loses compact while the thread finishes its job', async () => {
+    const fixture = await openCompacted();
+    const { log, files } = fixture;
+    await dirty(fixture);
+    const recordsBefore = await contents(log);
+    // This is the thread's last step.
+    files.setModified = () => log.updateConfig({ ...log.config, cleanupPolicy: ['delete'] });
+
+    const { cleaner } = startCleaner(fixture);
+    await fixture.clock.advance(0);
+    await turns();
+
+    expect(log.config.cleanupPolicy).to.deep.equal(['delete']);
+    expect(await contents(log)).to.deep.equal(recordsBefore);
+    expect(fileNames(files).filter((name) => name.endsWith('.cleaned'))).to.deep.equal([]);
+    await cleaner.stop();
+  });
+
   it('lowers the cleaner offset when the log is truncated below it', async () => {
     const fixture = await openCompacted();
     await dirty(fixture);
@@ -102,10 +120,12 @@ describe('LogCleaner', () => {
   });
 
   for (const [what, bytes, at, reason] of [
-    ['length', [0x7f, 0xff], 8, 'has no whole batch at position 0'],
-    ['magic', [0x17], MAGIC_POSITION, 'has a batch of magic 23 at position 0'],
+    ['length', [0x7f, 0xff], 8, 'the batch is truncated or missing'],
+    ['magic', [0x17], MAGIC_POSITION, 'its magic is 23'],
+    ['key', [0x63], BATCH_HEADER_BYTES + 5, 'the checksum does not match'],
+    ['base offset', [1], 7, 'its offsets are out of order with the batches around it'],
   ] as const) {
-    it(`reports a log as uncleanable if a batch has an impossible ${what}`, async () => {
+    it(`reports a log as uncleanable if a batch has a damaged ${what}`, async () => {
       const fixture = await openCompacted();
       await dirty(fixture);
       const path = fixture.log.segmentList()[0]?.path ?? '';
@@ -115,7 +135,9 @@ describe('LogCleaner', () => {
       const { cleaner, uncleanable } = startCleaner(fixture);
       await fixture.clock.advance(100_000);
       await turns();
-      expect(uncleanable.map(({ message }) => message)).to.deep.equal([`${path} ${reason}; it may be corrupt`]);
+      expect(uncleanable.map(({ message }) => message)).to.deep.equal([
+        `${path} has no record batch at position 0: ${reason} (at or after offset 0)`,
+      ]);
       expect(fileNames(fixture.files).filter((name) => name.endsWith('.cleaned'))).to.deep.equal([]);
       await cleaner.stop();
     });

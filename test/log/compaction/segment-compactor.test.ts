@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { expect } from 'chai';
 import { SegmentCompactor } from '../../../src/log/compaction/segment-compactor.ts';
 import type { CompactionJob, OffsetMapJob } from '../../../src/log/compaction/thread-messages.ts';
@@ -11,12 +12,13 @@ const NOW_MS = 5000;
 const keyed = (baseOffset: number, key: string, value: string | null = 'value', draft: Partial<BatchDraft> = {}): Buffer =>
   produced({ baseOffset, records: [record(key, value)], ...draft });
 
-/** A message of magic 0. Compaction does not verify checksums. */
+/** A message of magic 0. */
 function legacy(offset: number, key: string | null, value: string | null = 'value'): Buffer {
   const field = (content: string | null): Buffer =>
     content === null ? Buffer.alloc(4, 0xff) : Buffer.from([0, 0, 0, content.length, ...Buffer.from(content)]);
   const bytes = Buffer.concat([shortestAt(offset).subarray(0, 18), field(key), field(value)]);
   bytes.writeInt32BE(bytes.length - 12, 8);
+  bytes.writeUInt32BE(crc32(bytes.subarray(16)), 12);
   return bytes;
 }
 
