@@ -11,7 +11,6 @@ import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';
 import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
 import { matchesReplica } from '../../machine/quorum/quorum.ts';
-import type { RecordBatch } from '../../wire/record-batch.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
 import type { QuorumDriverOptions } from '../quorum/quorum-driver.ts';
@@ -142,8 +141,8 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
 
   await truncateAtGap(options, log, newestSnapshot?.id.endOffset ?? 0);
   await alignLogWithSnapshot(options, log, newestSnapshot?.id ?? { endOffset: 0, epoch: 0 });
-  const replicatedLog = await ReplicatedLog.open(files, log, newestSnapshot, (batch, error) =>
-    createUnreadableLogError(log, batch, error),
+  const replicatedLog = await ReplicatedLog.open(files, log, newestSnapshot, (offset, error) =>
+    createUnreadableLogError(log, offset, error),
   );
 
   const isNew = newestSnapshot === undefined && log.logEndOffset === 0;
@@ -252,7 +251,7 @@ async function replayLog(log: Log, state: MetadataState): Promise<number> {
     try {
       state.load(batch, fromOffset);
     } catch (error) {
-      throw createUnreadableLogError(log, batch, error);
+      throw createUnreadableLogError(log, batch.baseOffset, error);
     }
     bytes += batch.sizeInBytes;
   }
@@ -260,13 +259,9 @@ async function replayLog(log: Log, state: MetadataState): Promise<number> {
 }
 
 /** The record is damaged, or from a newer version. */
-const createUnreadableLogError = (
-  { directory }: Log,
-  { baseOffset }: RecordBatch,
-  cause: unknown,
-): Error =>
+const createUnreadableLogError = ({ directory }: Log, offset: number, cause: unknown): Error =>
   new Error(
-    `${directory} cannot be read at offset ${baseOffset}: ${getErrorMessage(cause)}; restore it from a copy`,
+    `${directory} cannot be read at offset ${offset}: ${getErrorMessage(cause)}; restore it from a copy`,
     { cause },
   );
 

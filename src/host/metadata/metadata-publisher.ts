@@ -259,13 +259,14 @@ export class MetadataPublisher {
     const { quorum, state } = this.#options;
     const { log } = quorum;
     const fromOffset = this.#nextOffset;
-    const borrowedBuffers = await log.read(fromOffset, READ_BYTES, 'highWatermark');
-    const batches = parseBatches(Buffer.concat([borrowedBuffers].flat()));
+    const batches = parseBatches(await log.read(fromOffset, READ_BYTES, 'highWatermark'));
     if (batches.length > 0) return batches.map((batch) => decodeLogChunk(batch, fromOffset));
 
     const { snapshot: id } = log;
     if (id === undefined || id.endOffset <= fromOffset) {
-      throw new Error(`${log.log.directory} lacks the committed offset ${fromOffset}`);
+      throw new Error(
+        `${log.log.directory} has no intact batch at the committed offset ${fromOffset}: restore it from a copy`,
+      );
     }
     return [state.diffToSnapshot(readSnapshot(log.files, log.log.directory, id), id)];
   }

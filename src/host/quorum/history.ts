@@ -251,7 +251,7 @@ async function collectSamples(
   const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> => {
     if (driver.isStopped) return undefined;
     const records = await log.read(offset, 1, 'logEnd');
-    return parseBatches(Buffer.concat([records].flat()))[0];
+    return parseBatches(records)[0];
   };
 
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {

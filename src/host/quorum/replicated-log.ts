@@ -7,10 +7,12 @@
  */
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
+import { OffsetOutOfRange } from '../../log/reading/offset-out-of-range.ts';
+import { CorruptBatch } from '../../log/segments/corrupt-batch.ts';
 import type { VoterSetFromLog, QuorumLog } from '../../machine/quorum/contract.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
-import type { Files } from '../../world/files.ts';
+import { type Files, StorageFailure } from '../../world/files.ts';
 import { decodeControlBatch } from '../metadata/metadata-batch.ts';
 import { type SnapshotId, listSnapshots, readValidBatches } from '../metadata/metadata-snapshot.ts';
 import { voterFromRecord } from '../metadata/quorum-records.ts';
@@ -18,6 +20,23 @@ import { voterFromRecord } from '../metadata/quorum-records.ts';
 export interface Snapshot {
   readonly id: SnapshotId;
   readonly batches: readonly RecordBatch[];
+}
+
+const NO_BATCHES = Buffer.alloc(0);
+
+/** The metadata log has no gaps, so a wrong base offset shows, although no checksum covers it. */
+function trimAtDamage(bytes: Buffer, fromOffset: number): Buffer {
+  let nextOffset = fromOffset;
+  let endPosition = 0;
+  for (const { baseOffset, lastOffset, sizeInBytes } of readValidBatches(bytes)) {
+    const isInOrder = endPosition === 0 ? baseOffset <= nextOffset : baseOffset === nextOffset;
+    if (!isInOrder) break;
+
+    nextOffset = lastOffset + 1;
+    endPosition += sizeInBytes;
+  }
+
+  return bytes.subarray(0, endPosition);
 }
 
 export class ReplicatedLog implements QuorumLog {
@@ -45,7 +64,7 @@ export class ReplicatedLog implements QuorumLog {
     files: Files,
     log: Log,
     snapshot: Snapshot | undefined,
-    createCorruptionError: (batch: RecordBatch, error: unknown) => Error,
+    createCorruptionError: (offset: number, error: unknown) => Error,
   ): Promise<ReplicatedLog> {
     const replicatedLog = new ReplicatedLog(files, log);
     if (snapshot !== undefined) replicatedLog.#resetToSnapshot(snapshot);
@@ -53,12 +72,23 @@ export class ReplicatedLog implements QuorumLog {
     const fromOffset = snapshot?.id.endOffset ?? 0;
     if (fromOffset >= log.logEndOffset) return replicatedLog;
 
-    for await (const batch of log.readBatches(fromOffset)) {
-      try {
+    // Recovery has verified the checksums, but they do not cover the base offset. The replay would
+    // skip a batch that seems to precede the snapshot, and with it perhaps a topic or an ACL.
+    let nextOffset = fromOffset;
+    try {
+      for await (const batch of log.readBatches(fromOffset)) {
+        const { baseOffset } = batch;
+        const isFirstBatch = nextOffset === fromOffset;
+        const skipsRecords = isFirstBatch
+          ? baseOffset > fromOffset || baseOffset < 0
+          : baseOffset < fromOffset;
+        if (skipsRecords) throw new Error(`the next batch has the offset ${baseOffset}`);
+
         replicatedLog.#trackControlRecords(batch);
-      } catch (error) {
-        throw createCorruptionError(batch, error);
+        nextOffset = batch.lastOffset + 1;
       }
+    } catch (error) {
+      throw error instanceof StorageFailure ? error : createCorruptionError(nextOffset, error);
     }
     return replicatedLog;
   }
@@ -158,15 +188,44 @@ export class ReplicatedLog implements QuorumLog {
     }
   }
 
-  /** Returns whole batches in lent memory, and none if the offset is outside the log. */
+  /**
+   * Returns whole batches up to the first damaged one, and none if the offset is outside the log.
+   */
   async read(
+    offset: number,
+    maxBytes: number,
+    readBound: 'highWatermark' | 'logEnd',
+  ): Promise<Buffer> {
+    while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
+
+    const { log } = this;
+    const endOffset = readBound === 'logEnd' ? log.logEndOffset : log.highWatermark;
+    if (offset < this.startOffset || offset >= Math.min(endOffset, log.writtenOffset)) {
+      return NO_BATCHES;
+    }
+
+    try {
+      const records = await this.#readUnchecked(offset, maxBytes, readBound);
+      const batches = trimAtDamage(Buffer.concat([records].flat()), offset);
+      if (batches.length === 0 && !log.isClosed) {
+        log.reportDamage(offset, 'its offset, length, magic or checksum is wrong');
+      }
+      return batches;
+    } catch (error) {
+      // The records before a snapshot can be deleted during the read.
+      if (error instanceof OffsetOutOfRange) return NO_BATCHES;
+      if (!(error instanceof CorruptBatch)) throw error;
+
+      log.reportDamage(offset, error.message);
+      return NO_BATCHES;
+    }
+  }
+
+  async #readUnchecked(
     offset: number,
     maxBytes: number,
     readBound: ReadBound,
   ): Promise<LogReadResult['records']> {
-    while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
-    if (offset < this.startOffset || offset >= this.endOffset) return [];
-
     const readResult = this.log.read(offset, { maxBytes, minOneBatch: true, readBound });
     if (!(readResult instanceof Promise)) return readResult.records;
 

@@ -8,6 +8,7 @@ import { buildDynamicQuorumRecords, createVoter } from '../../../src/host/metada
 import type { ReplicatedLog } from '../../../src/host/quorum/replicated-log.ts';
 import { SnapshotDownload } from '../../../src/host/quorum/snapshot-transfer.ts';
 import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
+import { OffsetOutOfRange } from '../../../src/log/reading/offset-out-of-range.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
@@ -75,6 +76,53 @@ describe('the replicated log', () => {
     expect(ids()).to.deep.equal([1, 2]);
     await log.truncateTo(0);
     expect(ids()).to.equal(undefined);
+  });
+
+  for (const [field, fieldPosition] of Object.entries({ 'base offset': 7, length: 9, magic: 16, timestamp: 30 })) {
+    it(`returns the batches before one with a damaged ${field}, and then names its offset`, async () => {
+      const files = new FakeFiles();
+      const first = await open(files);
+      const bytes = Buffer.concat([0, 1, 2, 3].map((offset) => noOp(offset, 1)));
+      first.appendAsFollower(bytes, 1);
+      await first.sync();
+
+      const log = await open(files.kill());
+      const position = bytes.length / 2 + fieldPosition;
+      const file = log.files.open(log.log.segmentList()[0]?.path ?? '', 'write');
+      file.write([Buffer.of(bytes.readUInt8(position) ^ 1)], position);
+      file.close();
+
+      expect(await log.read(0, 1e6, 'logEnd')).to.deep.equal(bytes.subarray(0, bytes.length / 2));
+
+      const reportedOffsets = new Set<number>();
+      log.log.reportDamage = (offset) => void reportedOffsets.add(offset);
+      expect(await log.read(2, 1e6, 'logEnd')).to.have.length(0);
+      expect([...reportedOffsets]).to.deep.equal([2]);
+    });
+  }
+
+  for (const damagedOffset of [0, 2]) {
+    it(`refuses to open if a replay would skip batch ${damagedOffset} for its base offset`, async () => {
+      const files = new FakeFiles();
+      const log = await open(files);
+      log.appendAsFollower(Buffer.concat([0, 1, 2, 3].map((offset) => noOp(offset, 1))), 1);
+      await log.sync();
+
+      const file = files.open(log.log.segmentList()[0]?.path ?? '', 'write');
+      file.write([Buffer.of(0x80)], damagedOffset * noOp(0, 1).length);
+      file.close();
+
+      const refusal = await open(files.kill()).then(() => 'it opened', String);
+      expect(refusal).to.include(`__cluster_metadata-0 cannot be read at offset ${damagedOffset}`);
+    });
+  }
+
+  it('returns no batches if the offset is deleted during the read', async () => {
+    const log = await open(new FakeFiles());
+    log.appendAsFollower(noOp(0, 1), 1);
+    await log.sync();
+    log.log.read = () => Promise.reject(new OffsetOutOfRange('deleted'));
+    expect(await log.read(0, 1e6, 'logEnd')).to.have.length(0);
   });
 
   it('appends no batch of a later epoch than that of the fetch, and no incomplete batch', async () => {
