@@ -8,10 +8,13 @@
  *   that could be lost.
  * - Each request gets exactly one answer: the machine's reply, or the error that prevented one.
  * - After a failed commit the machine is discarded and, if this broker still leads, loaded again.
+ * - A damaged batch fails the load. Skipping it or using it would give clients wrong offsets.
  */
 import { assertNeverRejects } from '../basics/never-rejects.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/producers/verification.ts';
+import { readIntactBatches } from '../log/reading/intact-batches.ts';
 import type { Instant, Machine, MachineStep } from '../machine/machine.ts';
 import type { Partition } from '../partition/partition.ts';
 import { appendEndMarker, type EndTransactionMarker } from '../partition/transaction-end.ts';
@@ -188,45 +191,48 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   #startReplay(incarnation: number, log: Log): void {
-    this.#replay(incarnation).then(
-      (isComplete) => {
-        if (isComplete) this.#activate();
-      },
-      (failure: unknown) => {
-        if (incarnation !== this.#incarnation) return;
+    this.#replayAndActivate(incarnation, log).catch((failure: unknown) => {
+      if (incarnation !== this.#incarnation) return;
 
-        // The partition has moved to another log directory while it was loading, and its old files
-        // are deleted.
-        if (this.#options.partition.isLeader && this.#options.partition.log !== log) {
-          return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
-        }
+      // The partition has moved to another log directory while it was loading, and its old files
+      // are deleted.
+      if (this.#options.partition.isLeader && this.#options.partition.log !== log) {
+        return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
+      }
 
-        this.close(ErrorCode.NOT_COORDINATOR);
-        this.#options.onLoadFailure(failure);
-      },
-    );
+      this.close(ErrorCode.NOT_COORDINATOR);
+      this.#options.onLoadFailure(failure);
+    });
   }
 
   /**
-   * Yields to other requests, even within a large batch. Returns false if the host was closed or
-   * loads again.
+   * Yields to other requests, even within a large batch. Ends early if the host was closed or loads
+   * again. The activation can fail too, since a machine applies some records only in `onLoaded`.
    */
-  async #replay(incarnation: number): Promise<boolean> {
-    const { clock, partition } = this.#options;
-    const slicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
+  async #replayAndActivate(incarnation: number, log: Log): Promise<void> {
+    const slicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
+    const reportUnusableBatch = (offset: number, reason: string, cause?: unknown): Error => {
+      // A former leader may have truncated the log during the read, which is no damage.
+      if (incarnation === this.#incarnation) log.reportDamage(offset, reason);
+      return new Error(`the batch at offset ${offset} cannot be replayed: ${reason}`, { cause });
+    };
 
-    for await (const batch of partition.log.readBatches()) {
-      const records = decodeBatchRecords(batch);
-      for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
-        if (incarnation !== this.#incarnation) return false;
-        this.#replayRecords(batch, records.slice(startIndex, startIndex + RECORDS_PER_CHUNK));
-        if (slicer.shouldYield()) await slicer.yieldToEventLoop();
+    for await (const batch of readIntactBatches(log, log.logStartOffset, reportUnusableBatch)) {
+      try {
+        const records = decodeBatchRecords(batch);
+        for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
+          if (incarnation !== this.#incarnation) return;
+          this.#replayRecords(batch, records.slice(startIndex, startIndex + RECORDS_PER_CHUNK));
+          if (slicer.shouldYield()) await slicer.yieldToEventLoop();
+        }
+      } catch (error) {
+        throw reportUnusableBatch(batch.baseOffset, getErrorMessage(error), error);
       }
     }
 
     const preloadPromise = this.#options.beforeLoaded?.();
     if (preloadPromise !== undefined) await preloadPromise;
-    return incarnation === this.#incarnation;
+    if (incarnation === this.#incarnation) this.#activate();
   }
 
   #replayRecords(batch: RecordBatch, records: readonly KafkaRecord[]): void {

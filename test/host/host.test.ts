@@ -35,6 +35,7 @@ class Sums implements Machine<number, number, number, string> {
     this.heard.push('transaction');
   }
   onLoaded(): MachineStep<number, number, string> {
+    if (Number.isNaN(this.sum)) throw new Error('no sum');
     this.heard.push(`loaded ${this.sum}`);
     return this.#step([]);
   }
@@ -101,6 +102,18 @@ describe('Host', () => {
     for (let turn = 0; second.state === 'loading' && turn < 20; turn++) await broker.turn();
     expect(heard.at(-1)).to.equal('loaded 5');
     expect(await second.submit(-1)).to.deep.equal({ ok: true, reply: 5 });
+  });
+
+  it('fails the load if the machine cannot start from the stored records', async () => {
+    const { broker, heard, open } = await hosted();
+    void open().submit(Number.NaN);
+    await broker.turn();
+
+    const host = open();
+    for (let turn = 0; host.state === 'loading' && turn < 20; turn++) await broker.turn();
+
+    expect(heard.at(-1)).to.equal('Error: no sum');
+    expect(await host.submit(-1)).to.deep.equal({ ok: false, error: ErrorCode.NOT_COORDINATOR });
   });
 
   it('yields to other requests while it loads a large batch', async () => {
