@@ -22,7 +22,7 @@ class Hangs extends Error {
 }
 
 /** Throws Hangs with this message if `isDone` stays false. */
-async function waitUntil(isDone: () => boolean, message: string, patienceMs = PATIENCE_MS): Promise<void> {
+export async function waitUntil(isDone: () => boolean, message: string, patienceMs = PATIENCE_MS): Promise<void> {
   for (let turns = 0; turns < PATIENCE_TURNS; turns++) {
     if (isDone()) return;
     await turn();

@@ -34,14 +34,15 @@ export interface ReadablePartition {
     readonly logEndOffset: number;
     readonly highWatermark: number;
     readonly lastStableOffset: number;
-    readBatches(fromOffset: number): AsyncIterable<RecordBatch>;
     /** As `iterateBatchRecords`, without blocking the event loop for a large batch. */
     decodeRecords?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
+  /** Throws a Refusal at a damaged batch. */
+  readBatches(fromOffset: number): AsyncIterable<RecordBatch>;
   /** The offset at which this leader epoch ends in the leader's log; -1 if it is unknown. */
   fetchEpochEndOffset(leaderEpoch: number): Promise<number>;
-  /** The returned function takes the batches that `log.readBatches` returns for these offsets. */
+  /** The returned function takes the batches that `readBatches` returns for these offsets. */
   createTransactionLookup(
     fromOffset: number,
     toOffset: number,
@@ -65,7 +66,7 @@ export async function* readRecords(
   if (fromOffset >= toOffset) return;
 
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
-  for await (const batch of log.readBatches(fromOffset)) {
+  for await (const batch of partition.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) return;
     const transaction = getTransactionState(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
@@ -77,6 +78,9 @@ export async function* readRecords(
       }
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
+
+    // The next batch is not needed, and may be damaged.
+    if (batch.lastOffset + 1 >= toOffset) return;
   }
 }
 

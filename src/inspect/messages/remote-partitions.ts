@@ -145,7 +145,6 @@ class RemotePartition implements ReadablePartition {
     return {
       ...this.#state,
       logEndOffset: this.#state.highWatermark,
-      readBatches: (fromOffset) => this.#readBatches(fromOffset),
       offsetForTimestamp: async (timestamp) => {
         const offset = await this.#fetchOffsetAt(timestamp);
         return offset < 0 ? undefined : { offset };
@@ -165,7 +164,7 @@ class RemotePartition implements ReadablePartition {
   }
 
   /** Yields the batches up to the high watermark. */
-  async *#readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
+  async *readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
     let offset = fromOffset;
     let openTransactionStartByProducer: ReadonlyMap<number, number> | undefined;
 

@@ -88,7 +88,7 @@ async function correctPartitionLag(
   let lag = progress.lag ?? 0;
   let unreadRecordCount = 0;
   let firstUnreadOffset: number | undefined;
-  for await (const batch of partition.log.readBatches(fromOffset)) {
+  for await (const batch of partition.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) break;
 
     const firstOffset = Math.max(fromOffset, batch.baseOffset);
