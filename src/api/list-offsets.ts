@@ -130,11 +130,16 @@ function listPartitionOffset(
   if (error !== ErrorCode.NONE) return buildPartitionError(partitionRequest, error);
 
   const lookupResult = partition.lookUpOffset(timestamp, getReadBound(request));
-  return lookupResult instanceof Promise
-    ? lookupResult.then((delayedResult) =>
-        buildPartitionResponse(partitionRequest, delayedResult, context),
-      )
-    : buildPartitionResponse(partitionRequest, lookupResult, context);
+  if (!(lookupResult instanceof Promise)) {
+    return buildPartitionResponse(partitionRequest, lookupResult, context);
+  }
+
+  const { generation } = partition;
+  return lookupResult.then((delayedResult) =>
+    partition.generation === generation
+      ? buildPartitionResponse(partitionRequest, delayedResult, context)
+      : listPartitionOffset(topic, partitionRequest, request, context),
+  );
 }
 
 function getReadBound(request: Request<'listOffsets'>): ReadBound {

@@ -1,19 +1,43 @@
 /** Tells the operator about stored batches that cannot be used. */
-import type { LogState } from './log-state.ts';
+import type { DamageListener } from './log-contract.ts';
+import { findSegmentFileEnd } from './segments/batch-search.ts';
+import type { CorruptBatch } from './segments/corrupt-batch.ts';
 import type { Segment } from './segments/segment.ts';
 
 /** Readers retry, and would fill the broker's log with the same line. */
-const reportedReasonsBySegment = new WeakMap<Segment, Set<string>>();
+const reportedKeysBySegment = new WeakMap<Segment, Set<string | number>>();
 
-export function reportDamage(
-  { segments, options }: LogState,
+/** Returns false if the key has been reported before. */
+function markReported(segment: Segment, key: string | number): boolean {
+  const reportedKeys = reportedKeysBySegment.get(segment) ?? new Set();
+  if (reportedKeys.has(key)) return false;
+
+  reportedKeysBySegment.set(segment, reportedKeys.add(key));
+  return true;
+}
+
+export function reportDamageAtOffset(
+  onDamage: DamageListener | undefined,
+  segment: Segment,
   offset: number,
   reason: string,
 ): void {
-  const segment = segments.floorSegment(offset) ?? segments.first;
-  const reportedReasons = reportedReasonsBySegment.get(segment) ?? new Set();
-  if (reportedReasons.has(reason)) return;
+  if (markReported(segment, reason)) onDamage?.(segment.path, offset, reason);
+}
 
-  reportedReasonsBySegment.set(segment, reportedReasons.add(reason));
-  options.onDamage?.(segment.path, offset, reason);
+export function reportDamageAtPosition(
+  onDamage: DamageListener | undefined,
+  segment: Segment,
+  { position, reason }: Pick<CorruptBatch, 'position' | 'reason'>,
+): void {
+  if (onDamage === undefined || !markReported(segment, position)) return;
+
+  // The batch's own header may be wrong, so its offset follows from the batches before it.
+  const { nextOffset } = findSegmentFileEnd(
+    segment.handles.getFile(segment.path),
+    Math.max(0, segment.indexes.findFloorPosition(position - 1)),
+    position,
+    segment.baseOffset,
+  );
+  onDamage(segment.path, nextOffset, `${reason} (position ${position})`);
 }

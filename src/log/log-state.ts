@@ -68,7 +68,8 @@ export function computeLastStableOffset({
 
 /**
  * Runs a disk operation. No operation runs after the disk has failed; a failure takes the log
- * offline and is thrown to the caller as StorageFailure.
+ * offline and is thrown to the caller as StorageFailure. A CorruptBatch is reported, and the log
+ * stays online.
  */
 export function runDiskOperation<T>(log: LogState, run: () => T): T {
   if (log.failure !== undefined) throw log.failure;
@@ -76,7 +77,7 @@ export function runDiskOperation<T>(log: LogState, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw recordStorageFailure(log, error);
+    throw recordDiskError(log, error);
   }
 }
 
@@ -87,11 +88,12 @@ export async function runDiskOperationAsync<T>(log: LogState, run: () => Promise
   try {
     return await run();
   } catch (error) {
-    throw recordStorageFailure(log, error);
+    throw recordDiskError(log, error);
   }
 }
 
-function recordStorageFailure(log: LogState, error: unknown): unknown {
+export function recordDiskError(log: LogState, error: unknown): unknown {
   if (error instanceof StorageFailure) log.writer.fail(error);
+  else log.reader.reportIfCorrupt(error);
   return error;
 }

@@ -30,7 +30,8 @@ import {
   buildDormantLogState,
   type LogIdentity,
 } from './lifecycle/dormant-log.ts';
-import { reportDamage } from './damage-report.ts';
+import { reportDamageAtOffset } from './damage-report.ts';
+import { repeatWhileStale } from './reading/stale-read.ts';
 import { loadEarlierProducerBatches } from './producers/earlier-batches.ts';
 import { appendToLog, validateRecordsOnWorkerThread } from './appending/log-append.ts';
 import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
@@ -73,6 +74,9 @@ export class Log {
   /** Exactly one of these two is set. */
   #activeState: LogState | undefined;
   #dormantState: DormantLogState | undefined;
+  /** Set while truncations run or wait. Never rejects. */
+  #lastTruncation: Promise<unknown> | undefined;
+  #isClosing = false;
 
   private constructor(
     { topic, partition, topicId }: LogIdentity,
@@ -286,7 +290,7 @@ export class Log {
    * Reads batches, starting with the one that contains `offset`, or with the next one if compaction
    * has left a gap. Recent batches are returned synchronously, others as a promise. The returned
    * memory is lent (recycled-memory.ts). Returns no batches if `offset` is at or above the bound.
-   * Throws OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
+   * Throws or rejects with OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
    */
   read(offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
     return readLog(this.#state, offset, options);
@@ -299,14 +303,14 @@ export class Log {
 
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
-    return runDiskOperationAsync(this.#state, () =>
+    return repeatWhileStale(this.#state, () =>
       this.#state.reader.findOffsetForTimestamp(timestamp, this.#state.startOffset),
     );
   }
 
   /** The first record with the greatest timestamp. */
   async offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return runDiskOperationAsync(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
+    return repeatWhileStale(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
   }
 
   /**
@@ -326,39 +330,45 @@ export class Log {
   }
 
   /**
-   * Deletes old segments according to cleanup.policy, but none during a compaction. Returns their
-   * number.
+   * Deletes old segments according to cleanup.policy, but none during a compaction or a truncation,
+   * which read them. Returns their number.
    */
   deleteOldSegments(): number {
-    if (this.compactionGate.isCompacting) return 0;
+    if (this.compactionGate.isCompacting || this.#lastTruncation !== undefined) return 0;
     return runDiskOperation(this.#state, () => deleteOldSegments(this.#state));
   }
 
   /** Removes all records at or after `offset`. Nothing may be appended during the truncation. */
   truncateTo(offset: number): Promise<void> {
-    return runDiskOperationAsync(this.#state, () =>
-      this.#truncateWithCompactionPaused(offset, () => truncateLogTo(this.#state, offset)),
-    );
+    return this.#enqueueTruncation(offset, truncateLogTo);
   }
 
   truncateFullyAndStartAt(offset: number): Promise<void> {
-    return runDiskOperationAsync(this.#state, () =>
-      this.#truncateWithCompactionPaused(offset, async () =>
-        truncateFullyAndStartAt(this.#state, offset),
-      ),
-    );
+    return this.#enqueueTruncation(offset, truncateFullyAndStartAt);
   }
 
-  /** Runs a truncation to `offset` while no compaction is running. */
-  async #truncateWithCompactionPaused(
+  /** A truncation cannot start again halfway, so nothing else may change the segments beside it. */
+  async #enqueueTruncation(
     offset: number,
-    truncate: () => Promise<void>,
+    truncate: (log: LogState, offset: number) => Promise<void> | void,
   ): Promise<void> {
+    const log = this.#state;
+    const earlierWork = Promise.all([this.compactionGate.pause(), this.#lastTruncation]);
+    const truncation = runDiskOperationAsync(log, async () => {
+      await earlierWork;
+      // The folder of a closed log may already belong to a new partition of the same name.
+      if (this.#isClosing) return;
+
+      await truncate(log, offset);
+      log.options.onTruncated?.(this.topic, this.partition, offset);
+    });
+
+    const settledTruncation = Promise.allSettled([earlierWork, truncation]);
+    this.#lastTruncation = settledTruncation;
     try {
-      await this.compactionGate.pause();
-      await truncate();
-      this.#state.options.onTruncated?.(this.topic, this.partition, offset);
+      await truncation;
     } finally {
+      if (this.#lastTruncation === settledTruncation) this.#lastTruncation = undefined;
       this.compactionGate.resume();
     }
   }
@@ -393,7 +403,7 @@ export class Log {
 
   /**
    * Also reads queued batches, for the copy to a future log. Undefined if this needs an
-   * asynchronous read.
+   * asynchronous read, or if `offset` is deleted.
    */
   readIncludingQueued(offset: number, maxBytes: number): BatchReadResult | undefined {
     return readQueuedBatches(this.#state, offset, maxBytes);
@@ -459,7 +469,17 @@ export class Log {
 
   /** Logs the file and the offset of a batch that cannot be used, once for each reason. */
   reportDamage(offset: number, reason: string): void {
-    reportDamage(this.#state, offset, reason);
+    const { segments, options } = this.#state;
+    const segment = segments.floorSegment(offset) ?? segments.first;
+    reportDamageAtOffset(options.onDamage, segment, offset, reason);
+  }
+
+  /**
+   * Rejects with CorruptBatch if damage hides batches between `offset` and the end of its segment.
+   * Resolves with the offset of that end.
+   */
+  verifySegmentAt(offset: number): Promise<number> {
+    return repeatWhileStale(this.#state, () => this.#state.reader.verifySegmentAt(offset));
   }
 
   removeExpiredProducers(): void {
@@ -477,6 +497,8 @@ export class Log {
    */
   async close(options: LogCloseOptions): Promise<void> {
     if (this.isClosed) return;
+    this.#isClosing = true;
+
     if (
       this.#dormantState !== undefined &&
       this.#dormantState.loadedState === undefined &&
@@ -488,6 +510,7 @@ export class Log {
     }
 
     await this.compactionGate.pause();
+    await this.#lastTruncation;
     await closeLog(this.#state, options);
   }
 }

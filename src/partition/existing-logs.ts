@@ -140,7 +140,8 @@ async function completeMove(
   const currentLog = currentDirectory?.get(futureLog.topic, futureLog.partition);
 
   // Replacing the current log now would lose the records that were not copied yet.
-  if (currentLog !== undefined && currentLog.logEndOffset > futureLog.logEndOffset) return;
+  const copiedEndOffset = futureLog.gapOffset ?? futureLog.logEndOffset;
+  if (currentLog !== undefined && currentLog.logEndOffset > copiedEndOffset) return;
 
   if (currentDirectory !== undefined && currentLog !== undefined) {
     futureLog.setHighWatermark(currentLog.highWatermark);

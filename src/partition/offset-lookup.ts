@@ -36,14 +36,11 @@ export function lookUpOffset(
   readBound: ReadBound,
 ): OffsetLookupResult | Promise<OffsetLookupResult> {
   const { log } = partition;
-  // A new leader's high watermark may be lower than the previous leader's. Until it has reached the
-  // new epoch, clients could see the latest offset go backwards (KIP-207).
-  const isHighWatermarkBehindEpoch =
-    readBound !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
-
   switch (timestamp) {
     case LATEST_TIMESTAMP:
-      if (isHighWatermarkBehindEpoch) return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
+      if (isHighWatermarkBehindEpoch(partition, readBound)) {
+        return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
+      }
       return {
         offset: getVisibleEndOffset(partition, readBound),
         timestamp: -1,
@@ -60,20 +57,22 @@ export function lookUpOffset(
     case EARLIEST_PENDING_UPLOAD_TIMESTAMP:
       return NO_MATCHING_OFFSET;
     default:
-      return searchByTimestamp(
-        partition,
-        timestamp,
-        getVisibleEndOffset(partition, readBound),
-        isHighWatermarkBehindEpoch,
-      );
+      return searchByTimestamp(partition, timestamp, readBound);
   }
+}
+
+/**
+ * A new leader's high watermark may be lower than the previous leader's. Until it has reached the
+ * new epoch, clients could see the latest offset go backwards (KIP-207).
+ */
+function isHighWatermarkBehindEpoch(partition: LeaderLogView, readBound: ReadBound): boolean {
+  return readBound !== 'logEnd' && partition.epochStartOffset > partition.log.highWatermark;
 }
 
 async function searchByTimestamp(
   partition: LeaderLogView,
   timestamp: number,
-  endOffset: number,
-  isHighWatermarkBehindEpoch: boolean,
+  readBound: ReadBound,
 ): Promise<OffsetLookupResult> {
   const { log } = partition;
   let match: TimestampedOffset | undefined;
@@ -84,9 +83,7 @@ async function searchByTimestamp(
   } catch (failure) {
     // The partition has moved to another log directory in the meantime, and its old files are
     // deleted.
-    if (partition.log !== log) {
-      return searchByTimestamp(partition, timestamp, endOffset, isHighWatermarkBehindEpoch);
-    }
+    if (partition.log !== log) return searchByTimestamp(partition, timestamp, readBound);
 
     // The search decodes records on disk, which may be corrupt.
     if (failure instanceof DecodeError || failure instanceof CorruptBatch) {
@@ -96,8 +93,8 @@ async function searchByTimestamp(
     throw failure;
   }
 
-  if (match !== undefined && match.offset < endOffset) return match;
-  return isHighWatermarkBehindEpoch
+  if (match !== undefined && match.offset < getVisibleEndOffset(partition, readBound)) return match;
+  return isHighWatermarkBehindEpoch(partition, readBound)
     ? { error: ErrorCode.OFFSET_NOT_AVAILABLE }
     : NO_MATCHING_OFFSET;
 }

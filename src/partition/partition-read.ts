@@ -234,18 +234,35 @@ export function readPartition(
       return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
     }
 
-    return logRead.then(
-      (asyncRead) => buildSuccessResult(partitionRequest, replica, fetcher, asyncRead),
-      // If the partition has moved to another log directory in the meantime, its old files are
-      // deleted, and the new log is read.
-      (reason: unknown) =>
-        replica.log === log
-          ? buildErrorResult(partitionRequest, toReadErrorCode(reason))
-          : readPartition(partitionRequest, replica, fetcher, limits),
-    );
+    return completeDiskRead(logRead, partitionRequest, replica, fetcher, limits);
   } catch (reason) {
     return buildErrorResult(partitionRequest, toReadErrorCode(reason));
   }
+}
+
+function completeDiskRead(
+  logRead: Promise<LogReadResult>,
+  partitionRequest: FetchedPartition,
+  replica: Partition,
+  fetcher: FetcherInfo,
+  limits: ReadLimits,
+): Promise<FetchedData> {
+  const { generation } = replica;
+  const restartIfStale = (): FetchedData | Promise<FetchedData> | undefined =>
+    replica.generation === generation
+      ? undefined
+      : readPartition(
+          partitionRequest,
+          replica,
+          { ...fetcher, isFetchOffsetRecorded: true },
+          limits,
+        );
+
+  return logRead.then(
+    (result) => restartIfStale() ?? buildSuccessResult(partitionRequest, replica, fetcher, result),
+    (reason: unknown) =>
+      restartIfStale() ?? buildErrorResult(partitionRequest, toReadErrorCode(reason)),
+  );
 }
 
 /**

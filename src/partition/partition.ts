@@ -112,6 +112,11 @@ export class Partition {
    * records.
    */
   onTruncation: ((offset: number) => void) | undefined;
+  /**
+   * Incremented when the partition gets another leader, leader epoch or log, and when it goes
+   * offline. A request that was waiting for the disk then starts again.
+   */
+  generation = 0;
   readonly #nodeId: number;
   #log: Log | undefined;
   readonly #writeWaiters = new OffsetWaiters();
@@ -160,6 +165,7 @@ export class Partition {
    * offset.
    */
   replaceLog(futureLog: Log): void {
+    this.generation++;
     this.#attachLog(futureLog);
 
     // The leader epoch is not copied if it has no records.
@@ -448,7 +454,10 @@ export class Partition {
     const hasLeaderChanged =
       leaderAndIsr.leader !== previousState.leader ||
       leaderAndIsr.leaderEpoch !== previousState.leaderEpoch;
-    if (hasLeaderChanged) this.wakeWaitingFetches();
+    if (!hasLeaderChanged) return;
+
+    this.generation++;
+    this.wakeWaitingFetches();
   }
 
   /**
@@ -458,6 +467,7 @@ export class Partition {
   fail(failure: ErrorCode): void {
     if (this.#failure !== ErrorCode.NONE) return;
 
+    this.generation++;
     this.#failure = failure;
     this.#failWaiters(failure);
     this.wakeWaitingFetches();
@@ -562,7 +572,7 @@ export class Partition {
     try {
       await truncation;
     } finally {
-      this.#pendingTruncation = undefined;
+      if (this.#pendingTruncation === truncation) this.#pendingTruncation = undefined;
     }
   }
 

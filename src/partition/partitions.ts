@@ -68,6 +68,7 @@ export interface PartitionsOptions {
   readonly maxConcurrentMoves?: number;
   /** See ReplicaMovesOptions. Default: no limit. */
   getMaxMoveBytesPerSecond?(): number;
+  readonly warn?: (message: string) => void;
 }
 
 const LOG_CONFIG_RESOURCE_TYPES: readonly number[] = [
@@ -116,6 +117,7 @@ export class Partitions {
       assignReplicaToDirectory: this.#assignReplicaToDirectory,
       maxConcurrentMoves: options.maxConcurrentMoves ?? 1,
       getMaxBytesPerSecond: options.getMaxMoveBytesPerSecond ?? (() => Number.MAX_SAFE_INTEGER),
+      warn: options.warn,
     });
 
     this.#replication = options.replication;
@@ -351,6 +353,12 @@ export class Partitions {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
 
+    const pendingRenames = partition && this.#moves.pendingRenamesOf(partition);
+    if (pendingRenames !== undefined) {
+      await pendingRenames;
+      return this.#alterLogDir(topic, index, path);
+    }
+
     const currentDirectory =
       partition === undefined ? undefined : this.#replicaDirectories.get(partition);
     const activeMoveDestination =
@@ -378,6 +386,10 @@ export class Partitions {
     try {
       const config = this.#logConfigs.get(topic);
       const futureLog = await destination.createFuture(topic, index, topicId, config);
+      if (partition.unavailabilityError !== ErrorCode.NONE) {
+        await destination.retire(futureLog);
+        return partition.unavailabilityError;
+      }
 
       this.#replicaDirectories.clearPreferredDirectory(topic, index);
       this.#moves.begin(partition, destination, futureLog);

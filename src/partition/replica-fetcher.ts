@@ -25,7 +25,7 @@ import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Partition } from './partition.ts';
-import { appendAsFollower } from './replica-source.ts';
+import { appendAsFollower, RefusedBatch } from './replica-source.ts';
 import { INITIAL_SESSION_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 
 /**
@@ -87,6 +87,8 @@ interface PartitionFetchState {
    * the partition.
    */
   lastSentRequest: PartitionRequest | undefined;
+  /** The fetch offset at which damage was last logged. */
+  damagedOffset?: number;
 }
 
 const RESOLVED_PROMISE = Promise.resolve();
@@ -327,10 +329,7 @@ export class ReplicaFetcher {
         const fetchState = this.#fetchStatesByKey.get(toPartitionKey(topicId, data.partitionIndex));
         if (fetchState === undefined || !isResponseApplicable(fetchState)) continue;
 
-        const handleError = (error: unknown): void => {
-          if (!(error instanceof StorageFailure)) this.#markFailed(fetchState.partition, error);
-        };
-
+        const handleError = (error: unknown): void => this.#handleError(fetchState, error);
         try {
           const hasValidOffsets = await this.#processPartitionData(fetchState, data);
           if (hasValidOffsets) {
@@ -349,15 +348,34 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Stops the replication of this partition until its next leader epoch, as Apache Kafka does.
-   * Other partitions continue.
+   * As in Apache Kafka, damaged batches are fetched again, and any other error stops the
+   * replication of this partition until its next leader epoch. Other partitions continue.
    */
-  #markFailed(partition: Partition, error: unknown): void {
+  #handleError(fetchState: PartitionFetchState, error: unknown): void {
+    const { partition } = fetchState;
+    if (error instanceof StorageFailure || !isSameLeadership(fetchState)) return;
+    if (error instanceof RefusedBatch && error.errorCode === ErrorCode.CORRUPT_MESSAGE) {
+      return this.#retryAfterDamage(fetchState, error.reason);
+    }
+
     this.#options.log(
       `${partition.name} is not replicated until its leader changes: ${getErrorMessage(error)}`,
       'warn',
     );
     this.removePartition(partition);
+  }
+
+  #retryAfterDamage(fetchState: PartitionFetchState, reason: string): void {
+    const { name, leaderId, log } = fetchState.partition;
+    this.#backOffPartition(fetchState);
+    if (fetchState.damagedOffset === log.logEndOffset) return;
+
+    fetchState.damagedOffset = log.logEndOffset;
+    this.#options.log(
+      `${name} is not replicated from offset ${log.logEndOffset} on, because broker ${leaderId} sends a damaged batch: ${reason}; ` +
+        'see docs/troubleshooting.md#a-damaged-batch',
+      'warn',
+    );
   }
 
   /**
@@ -401,9 +419,9 @@ export class ReplicaFetcher {
       await partition.truncate(readBaseOffset(records));
     }
     // The leader may have changed during that truncation, and the new one may lack these records.
-    if (partition.leaderEpoch !== fetchState.leaderEpoch) return false;
+    if (!isSameLeadership(fetchState)) return false;
 
-    appendAsFollower(log, records, fetchState.leaderEpoch);
+    appendAsFollower(partition.log, records, fetchState.leaderEpoch);
     this.#options.onBytesFetched?.(partition, records.length);
     return true;
   }
@@ -428,13 +446,12 @@ export class ReplicaFetcher {
 
   /** These offsets must not be skipped, because the leader returns each change only once. */
   async #applyLeaderOffsets(
-    { partition, leaderEpoch }: PartitionFetchState,
+    fetchState: PartitionFetchState,
     data: FetchResponsePartitionData,
   ): Promise<void> {
+    const { partition } = fetchState;
     await waitUntilWritten(partition);
-    if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) {
-      return;
-    }
+    if (!isSameLeadership(fetchState)) return;
 
     const { log } = partition;
     partition.adoptLeaderHighWatermark(Number(data.highWatermark));
@@ -484,10 +501,10 @@ export class ReplicaFetcher {
   /** The replica ends above the leader's log end offset, or below the leader's log start offset. */
   async #handleOutOfRange(fetchState: PartitionFetchState): Promise<void> {
     const { partition } = fetchState;
-    const { log } = partition;
     const leaderOffsets = await this.#options.leader.fetchOffsetRange(partition);
-    if (leaderOffsets === undefined || partition.leaderEpoch !== fetchState.leaderEpoch) return;
+    if (leaderOffsets === undefined || !isResponseApplicable(fetchState)) return;
 
+    const { log } = partition;
     if (leaderOffsets.endOffset < log.logEndOffset) {
       await this.#truncateTo(partition, leaderOffsets.endOffset);
     } else if (log.logEndOffset < leaderOffsets.startOffset) {
@@ -530,18 +547,15 @@ const computeRetryDelayMs = ({ addedAtMs }: PartitionFetchState, nowMs: number):
  * Whether the response still applies. It does not if the leader epoch or the log end offset has
  * changed since the request.
  */
-function isResponseApplicable({
-  partition,
-  leaderEpoch,
-  fetchOffset,
-}: PartitionFetchState): boolean {
-  if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) {
-    return false;
-  }
+function isResponseApplicable(fetchState: PartitionFetchState): boolean {
+  if (!isSameLeadership(fetchState)) return false;
 
-  const currentFetchOffset = partition.log.gapOffset ?? partition.log.logEndOffset;
-  return currentFetchOffset === fetchOffset;
+  const { gapOffset, logEndOffset } = fetchState.partition.log;
+  return (gapOffset ?? logEndOffset) === fetchState.fetchOffset;
 }
+
+const isSameLeadership = ({ partition, leaderEpoch }: PartitionFetchState): boolean =>
+  partition.unavailabilityError === ErrorCode.NONE && partition.leaderEpoch === leaderEpoch;
 
 /**
  * DeleteRecords may set a log start offset within a batch. An empty replica then restarts where

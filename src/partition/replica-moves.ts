@@ -12,7 +12,9 @@
  *   partition has exactly one log, or a future log that is known to replace the old log;
  * - the future log repeats each truncation of the current log before it copies more records or
  *   replaces that log;
- * - a partition has at most one move. If a directory fails, all moves from and to it end.
+ * - a partition has at most one move. If a directory fails, all moves from and to it end;
+ * - a move stops at a batch that it cannot copy. It keeps its future log until it is cancelled, or
+ *   until a startup resumes it.
  *
  * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog.
  * Apache Kafka renames the future log first.
@@ -20,6 +22,8 @@
 import { internalSizes } from '../config/internal-sizes.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
+import { OffsetOutOfRange } from '../log/reading/offset-out-of-range.ts';
+import { CorruptBatch } from '../log/segments/corrupt-batch.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock, Timer } from '../world/clock.ts';
@@ -29,7 +33,9 @@ import type { Partition } from './partition.ts';
 import type { ReplicaDirectories } from './replica-directories.ts';
 import {
   appendCopiedBatches,
+  findMissingOffset,
   isFirstBatchBelowOffset,
+  RefusedBatch,
   truncateReplicaToMatchSourceLog,
 } from './replica-source.ts';
 
@@ -52,6 +58,7 @@ export interface ReplicaMovesOptions {
   readonly maxConcurrentMoves: number;
   /** The current value of replica.alter.log.dirs.io.max.bytes.per.second, which all moves share. */
   getMaxBytesPerSecond(): number;
+  readonly warn?: ((message: string) => void) | undefined;
 }
 
 interface Move {
@@ -68,6 +75,8 @@ interface Move {
   isAssignmentRequested: boolean;
   isAssignmentRecorded: boolean;
   hasEnded: boolean;
+  /** The gaps below this offset are known not to come from damage. */
+  verifiedOffset: number;
   /** The lowest offset of the truncations that the future log has not repeated yet. */
   truncationOffset?: number | undefined;
 }
@@ -83,6 +92,8 @@ export class ReplicaMoves {
   readonly #moves = new Map<Partition, Move>();
   /** Active moves, and the disk operations that complete them. */
   readonly #runningTasks = new Set<Promise<void>>();
+  /** The renames with which moves end. They never reject. */
+  readonly #renamesByPartition = new WeakMap<Partition, Promise<unknown>>();
   readonly #resumeCallbacks = new Set<() => void>();
   #activeMoveCount = 0;
   readonly #queuedMoveStarters: (() => void)[] = [];
@@ -117,6 +128,7 @@ export class ReplicaMoves {
       isAssignmentRequested: false,
       isAssignmentRecorded: false,
       hasEnded: false,
+      verifiedOffset: 0,
     };
 
     this.#moves.set(partition, move);
@@ -125,23 +137,54 @@ export class ReplicaMoves {
     };
 
     const moveTask = this.#run(move, originalLog.compactionGate.pause())
-      .catch((error: unknown) => {
-        // The failed directory is now offline. The partition stays in its current directory.
-        if (!(error instanceof StorageFailure)) throw error;
-        this.#end(move);
-      })
+      .catch((error: unknown) => this.#handleError(move, error))
       .finally(() => this.#runningTasks.delete(moveTask));
     this.#runningTasks.add(moveTask);
+  }
+
+  #handleError(move: Move, error: unknown): void {
+    // The failed directory is now offline. The partition stays in its current directory.
+    if (error instanceof StorageFailure) return this.#end(move);
+    if (!(error instanceof CorruptBatch || error instanceof RefusedBatch)) throw error;
+    if (move.hasEnded) return;
+
+    const { partition, source, destination, futureLog } = move;
+    if (error instanceof RefusedBatch) {
+      partition.log.reportDamage(futureLog.logEndOffset, error.reason);
+    }
+    this.#options.warn?.(
+      `the move of ${partition.name} to ${destination.path} has stopped at a batch that it cannot copy; ` +
+        `cancel it with a move to ${source.path}, where the partition is still served`,
+    );
+    this.#restoreAssignment(move);
+  }
+
+  /**
+   * Set while an ended move renames its folders. Another move would give the partition two future
+   * logs, and a new partition of the same name would take over the old folder.
+   */
+  pendingRenamesOf(partition: Partition): Promise<unknown> | undefined {
+    return this.#renamesByPartition.get(partition);
+  }
+
+  #trackRenames({ partition }: Move, renames: Promise<void>): Promise<void> {
+    const trackedRenames = renames.finally(() => this.#renamesByPartition.delete(partition));
+    this.#renamesByPartition.set(partition, Promise.allSettled([trackedRenames]));
+    return trackedRenames;
   }
 
   /** Cancels the partition's move, if there is one, and deletes the future log. */
   async cancel(partition: Partition): Promise<void> {
     const move = this.#moves.get(partition);
-    if (move === undefined) return;
+    if (move === undefined) {
+      await this.pendingRenamesOf(partition);
+      return;
+    }
 
     this.#end(move);
     if (partition.unavailabilityError === ErrorCode.NONE) this.#restoreAssignment(move);
-    await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
+    const retirement = runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
+    await this.#trackRenames(move, retirement);
   }
 
   /**
@@ -228,7 +271,9 @@ export class ReplicaMoves {
       if (move.truncationOffset !== undefined) continue;
 
       const replacedLog = this.#trySwapLogs(move);
-      if (replacedLog !== undefined) return this.#finalizeOnDisk(move, replacedLog);
+      if (replacedLog === undefined) continue;
+
+      return this.#trackRenames(move, this.#finalizeOnDisk(move, replacedLog));
     }
   }
 
@@ -239,11 +284,17 @@ export class ReplicaMoves {
     while (!this.#isEndedOrStopped(move)) {
       if (move.truncationOffset !== undefined) {
         await this.#repeatTruncation(move, move.truncationOffset);
+      } else if (log.gapOffset !== undefined) {
+        // The follower will fetch the missing records again, and its copy would not know to.
+        await this.#throttle(move, 0);
       } else if (futureLog.logEndOffset < log.logStartOffset) {
         // The next records to copy have been deleted, and so have all that were copied before.
         await futureLog.truncateFullyAndStartAt(log.logStartOffset);
       } else if (futureLog.logEndOffset < log.writtenOffset) {
-        await this.#copyStep(move);
+        await this.#copyStep(move).catch((error: unknown) => {
+          // The log has lost the offset during the read, which the next round handles.
+          if (!(error instanceof OffsetOutOfRange)) throw error;
+        });
       } else {
         return;
       }
@@ -259,23 +310,29 @@ export class ReplicaMoves {
     const { futureLog } = move;
     const { log } = move.partition;
     const bytesPerSecond = this.#options.getMaxBytesPerSecond();
-    const maxBytes = Math.min(internalSizes.moveStepBytes, Math.max(1, bytesPerSecond));
+    if (bytesPerSecond === 0) return this.#throttle(move, 0);
 
-    const readResult =
-      bytesPerSecond === 0
-        ? undefined
-        : await log.read(futureLog.logEndOffset, {
-            maxBytes,
-            minOneBatch: true,
-            readBound: 'logEnd',
-          });
+    const offset = futureLog.logEndOffset;
+    const { records, sizeInBytes } = await log.read(offset, {
+      maxBytes: Math.min(internalSizes.moveStepBytes, Math.max(1, bytesPerSecond)),
+      minOneBatch: true,
+      readBound: 'logEnd',
+    });
     // After a truncation, the batches just read may no longer be in the current log.
     if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
 
-    if (readResult !== undefined && readResult.sizeInBytes > 0) {
-      await this.#appendToFutureLog(move, [readResult.records].flat());
+    // Records that damage hides would be deleted with the old log.
+    const chunks = [records].flat();
+    const unverifiedOffset = Math.max(offset, move.verifiedOffset);
+    const missingOffset =
+      sizeInBytes === 0 ? unverifiedOffset : findMissingOffset(chunks, unverifiedOffset);
+    if (missingOffset !== undefined && missingOffset < log.writtenOffset) {
+      move.verifiedOffset = await log.verifySegmentAt(missingOffset);
+      return;
     }
-    await this.#throttle(move, readResult?.sizeInBytes ?? 0);
+
+    if (sizeInBytes > 0) await this.#appendToFutureLog(move, chunks);
+    await this.#throttle(move, sizeInBytes);
   }
 
   async #appendToFutureLog(move: Move, chunks: readonly Buffer[]): Promise<void> {
@@ -362,9 +419,10 @@ export class ReplicaMoves {
         internalSizes.moveStepBytes,
       );
       if (queuedBatches === undefined || queuedBatches.sizeInBytes === 0) return undefined;
-      if (isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)) return undefined;
 
-      appendCopiedBatches(futureLog, queuedBatches.chunks);
+      const { chunks } = queuedBatches;
+      if (isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) return undefined;
+      appendCopiedBatches(futureLog, chunks);
     }
 
     futureLog.setHighWatermark(log.highWatermark);

@@ -5,16 +5,36 @@
  * Source: Apache Kafka's AbstractFetcherThread; KIP-101 and KIP-279 for diverging logs.
  */
 import type { Log } from '../log/log.ts';
+import { readBatchSize } from '../log/segments/batch-header.ts';
+import type { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 
 /** Replication accepts batches of any leader epoch. */
 const ANY_EPOCH = 0x7fff_ffff;
+
+/** The source has a batch that is damaged, or that exceeds a limit which was lowered since. */
+export class RefusedBatch extends Error {
+  override readonly name = 'RefusedBatch';
+  readonly errorCode: ErrorCode;
+  readonly reason: string;
+
+  constructor({ directory, logEndOffset }: Log, errorCode: ErrorCode, reason: string) {
+    super(`${directory} refuses the batches of its source from offset ${logEndOffset}: ${reason}`);
+    this.errorCode = errorCode;
+    this.reason = reason;
+  }
+}
 
 /**
  * Truncates the replica where its leader epochs diverge from the source, or restarts it where the
  * source starts.
  */
 export async function truncateReplicaToMatchSourceLog(replica: Log, source: Log): Promise<void> {
+  if (replica.gapOffset !== undefined) {
+    await replica.truncateTo(replica.gapOffset);
+    replica.clearGapOffset();
+  }
+
   for (;;) {
     const { logEndOffset } = replica;
     const epoch = replica.leaderEpochs.latestEpoch;
@@ -47,23 +67,53 @@ export function isFirstBatchBelowOffset(chunks: readonly Buffer[], offset: numbe
   return firstChunk !== undefined && new RecordBatch(firstChunk, 0).baseOffset < offset;
 }
 
+/** Unlike `parseBatches`, this accepts any magic. The log's reader has checked the lengths. */
+function* iterateBatches(chunks: readonly Buffer[]): Iterable<RecordBatch> {
+  for (const chunk of chunks) {
+    for (let position = 0; position < chunk.length; position += readBatchSize(chunk, position)) {
+      yield new RecordBatch(chunk, position);
+    }
+  }
+}
+
 /**
- * Appends copied batches unchanged. Copies their bytes, because the log keeps the buffer that it
- * appends.
+ * The first offset from `offset` on that the batches leave out. Undefined if they follow each other
+ * from there without a gap.
  */
-export const appendCopiedBatches = (replica: Log, chunks: readonly Buffer[]): void =>
-  appendAsFollower(replica, Buffer.concat(chunks), ANY_EPOCH);
+export function findMissingOffset(chunks: readonly Buffer[], offset: number): number | undefined {
+  let nextOffset = offset;
+  for (const batch of iterateBatches(chunks)) {
+    if ((batch.magic >= 2 ? batch.baseOffset : batch.lastOffset) > nextOffset) return nextOffset;
+    nextOffset = Math.max(nextOffset, batch.lastOffset + 1);
+  }
+  return undefined;
+}
+
+/**
+ * Appends copied batches unchanged, up to the one for which it throws RefusedBatch. Copies their
+ * bytes, because the log keeps the buffer that it appends.
+ */
+export function appendCopiedBatches(replica: Log, chunks: readonly Buffer[]): void {
+  try {
+    appendAsFollower(replica, Buffer.concat(chunks), ANY_EPOCH);
+  } catch (error) {
+    if (!(error instanceof RefusedBatch)) throw error;
+
+    for (const { bytes } of iterateBatches(chunks)) {
+      appendAsFollower(replica, Buffer.from(bytes), ANY_EPOCH);
+    }
+  }
+}
 
 /**
  * Appends the batches unchanged, up to the first batch whose leader epoch is later than
- * `leaderEpoch`.
+ * `leaderEpoch`. Throws RefusedBatch or StorageFailure.
  */
 export function appendAsFollower(replica: Log, records: Buffer, leaderEpoch: number): void {
   const result = replica.append(records, { leaderEpoch, origin: 'replication' });
   if (result.ok) return;
 
   if (replica.failure !== undefined) throw replica.failure;
-  throw new Error(
-    `${replica.directory} refuses the batches of its source: error ${result.error}, ${result.message}`,
-  );
+  const reason = result.reason ?? result.message ?? `error ${result.error}`;
+  throw new RefusedBatch(replica, result.error, reason.replace(/\.$/, ''));
 }

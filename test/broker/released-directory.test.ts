@@ -113,6 +113,22 @@ describe('A data directory of an earlier release', () => {
     expect(await told(cluster, 'snapshot')).to.deep.equal(wanted);
   });
 
+  it('starts with all records if a move of a batch above segment.bytes has ended each start of 54b4bcad', async () => {
+    const home = unpacked('failed-move-54b4bcad');
+    const errors: string[] = [];
+    const ignore = (): void => undefined;
+    await using broker = await Broker.start({
+      port: 0,
+      settings: { 'log.dirs': `${join(home, 'a')},${join(home, 'b')}` },
+      log: { error: (message) => void errors.push(message), warn: ignore, info: ignore, debug: ignore },
+    });
+    await broker.services.partitions.movesSettled();
+
+    const messages = await broker.messages('large');
+    expect(messages.map(({ value }) => value?.length)).to.deep.equal([1, 1_100_000, 1]);
+    expect(errors.join()).to.contain('the batch at offset 1 of');
+  });
+
   async function expectSchemas(broker: Broker | Cluster): Promise<void> {
     const get = async (path: string): Promise<unknown> => (await fetch(`${broker.schemaRegistryUrl}${path}`)).json();
     const schemas = async (): Promise<unknown[]> =>

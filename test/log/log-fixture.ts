@@ -182,3 +182,9 @@ export const foldersIn = (files: FakeFiles): string[] =>
     .list('/data')
     .flatMap(({ name, directory }) => (directory ? name.replace(/\.\w{32}/, '') : []))
     .sort();
+
+export function flipBits(files: FakeFiles, path: string, position: number, mask: number): void {
+  const bytes = files.readFile(path);
+  bytes.writeUInt8(bytes.readUInt8(position) ^ mask, position);
+  files.writeFile(path, bytes);
+}

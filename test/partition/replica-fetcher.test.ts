@@ -174,9 +174,8 @@ describe('ReplicaFetcher', () => {
   });
 
   it('stops replicating a partition, but no others, if the log rejects its batches', async () => {
-    const damaged = batch(0, LEADER_EPOCH);
-    damaged[damaged.length - 1] = (damaged.at(-1) ?? 0) ^ 1;
-    void after({ records: damaged });
+    partition.log.updateConfig({ ...partition.log.config, segmentBytes: 10 });
+    void after({ records: batch(0, LEADER_EPOCH) });
     while (logged.length === 0) await new Promise((resolve) => void setImmediate(resolve));
     expect(logged.join()).to.contain('orders-0 is not replicated until its leader changes');
     expect(fetcher?.size).to.equal(0);

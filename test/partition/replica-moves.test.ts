@@ -5,6 +5,7 @@ import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
+import { flipBits } from '../log/log-fixture.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SmallWorld, within } from '../hostile/small-world.ts';
 
@@ -334,3 +335,70 @@ function copyDirectory(files: FakeFiles, from: string, to: string): void {
   files.makeDirectory(to);
   for (const { name } of files.list(from)) files.writeFile(`${to}/${name}`, files.readFile(`${from}/${name}`));
 }
+
+async function configure(world: SmallWorld, topic: string, name: string, value: string): Promise<void> {
+  const resources = [{ resourceType: 2, resourceName: topic, configs: [{ name, configOperation: 0, value }] }];
+  const answer = await world.ask('incrementalAlterConfigs', 1, { resources, validateOnly: false });
+  expect(answer?.responses[0]?.errorCode).to.equal(ErrorCode.NONE);
+}
+
+const FIRST_SEGMENT = `${ONE}/a-0/00000000000000000000.log`;
+
+/** Apache Kafka 4.4 also keeps the future log, and serves the partition from its old directory. */
+describe('A move that meets a batch which it cannot copy', () => {
+  it('stops at a batch above segment.bytes, also after a restart, and can be repeated with a higher limit', async () => {
+    const first = await started();
+    await create(first, 'a', 1, { 'max.message.bytes': '2000000' });
+    const sent = ['first', 'x'.repeat(1_100_000), 'last'];
+    for (const value of sent) await produce(first, 'a', { values: [value] });
+    await configure(first, 'a', 'segment.bytes', '1048576');
+    await alter(first, 'a', TWO, 0);
+    await settled(first);
+
+    const world = await started(first.files.kill());
+    await settled(world);
+    for (const { errors } of [first, world]) {
+      expect(errors).to.have.length(1);
+      expect(errors[0]).to.contain(`offset 1 of ${FIRST_SEGMENT}`).and.contain('segment size of 1048576');
+    }
+    expect((await described(world, 'a'))[1]).to.equal(`${TWO} 0 73 2 F`);
+    expect(await valuesOf(partition(world, 'a'))).to.deep.equal(sent);
+
+    await configure(world, 'a', 'segment.bytes', '2000000');
+    for (const path of [ONE, TWO]) await alter(world, 'a', path, 0);
+    await settled(world);
+    expect(partition(world, 'a').log.directory).to.equal(`${TWO}/a-0`);
+    expect(await valuesOf(partition(world, 'a'))).to.deep.equal(sent);
+    await world.stop();
+  });
+
+  for (const [field, position, mask] of [
+    ['value', 100, 0x01],
+    ['length, which is negative', 8, 0x80],
+    ['length, which exceeds the file', 8, 0x01],
+    ['base offset, which is that of a later batch', 7, 0x02],
+    ['base offset, which is too low', 7, 0x01],
+    ['base offset, which exceeds the log', 5, 0x01],
+    ['magic', 16, 0x04],
+  ] as const) {
+    it(`stops at a flipped bit in the ${field}, and lets the next partition move`, async () => {
+      const first = await started();
+      await create(first, 'a', 3);
+      for (let i = 0; i < 4; i++) await produce(first, 'a', { values: ['x'.repeat(100)] });
+      const batchBytes = partition(first, 'a').log.sizeInBytes / 4;
+      partition(first, 'a').log.roll();
+      await produce(first, 'a');
+      await first.stop();
+      flipBits(first.files, FIRST_SEGMENT, batchBytes + position, mask);
+
+      const world = await started(first.files.copy(), { 'num.replica.alter.log.dirs.threads': '1' });
+      await alter(world, 'a', TWO, 0, 2);
+      await settled(world);
+      expect(namesIn(world, TWO, 'a')).to.deep.equal(['a-0.UUID-future', 'a-1', 'a-2']);
+      expect(world.errors).to.have.length(1);
+      expect(world.errors[0]).to.contain(`offset 1 of ${FIRST_SEGMENT}`);
+      expect([await produce(world, 'a'), recorded(world, 'a')]).to.deep.equal([5, ONE]);
+      await world.stop();
+    });
+  }
+});

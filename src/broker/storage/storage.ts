@@ -79,7 +79,7 @@ export async function openStorage(
       onDamage: (path, offset, reason) =>
         getLogManagerLogger(options).error(
           `the batch at offset ${offset} of ${path} cannot be used: ${reason}; ` +
-            'see "A damaged batch" in docs/troubleshooting.md',
+            'see docs/troubleshooting.md#a-damaged-batch',
         ),
     },
     options.isTemporaryPath,
@@ -297,7 +297,7 @@ function warnOfMissingDirectories(
 }
 
 function createPartitions(
-  { world, settings, worstCase }: StorageOptions,
+  options: StorageOptions,
   {
     directories: { logDirs },
     controller,
@@ -306,6 +306,7 @@ function createPartitions(
   }: Omit<StorageComponents, 'partitions'>,
   replication: Replication | undefined,
 ): Partitions {
+  const { world, settings, worstCase } = options;
   const { image, nodeId } = controller;
   return new Partitions({
     nodeId,
@@ -320,6 +321,7 @@ function createPartitions(
       settings.optional('num.replica.alter.log.dirs.threads') ?? logDirs.length,
     ),
     getMaxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
+    warn: (message) => getLogManagerLogger(options).warn(message),
   });
 }
 

@@ -57,6 +57,7 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     recoveryPoint: options.recoveryPoint ?? 0,
     logStartOffset: options.logStartOffset ?? 0,
     cleanShutdown,
+    onDamage: options.onDamage,
   };
 
   const isEmpty = isNew && recoveryOptions.logStartOffset === 0;
@@ -173,7 +174,7 @@ function assembleLogState(
     segments,
     producerState,
     writer,
-    reader: new LogReader(segments, writer, tailMemory.budgetBytes, options.batchThread),
+    reader: new LogReader(segments, writer, tailMemory.budgetBytes, options),
     tailCache: new LogTailCache(tailMemory),
     config: options.config,
     directory: options.directory,

@@ -11,8 +11,9 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   const { writer, segments, leaderEpochs } = log;
   const segmentToTruncate =
     offset < writer.queuedEndOffset ? segments.floorSegment(offset) : undefined;
-  // A copy of the log may share the file, and would lose its records, too.
-  if (segmentToTruncate?.isHardLinked === true) await segmentToTruncate.breakHardLink();
+  // A copy of the log may share the file, and would lose its records, too. Another copy may be
+  // made during the wait.
+  while (segmentToTruncate?.isHardLinked === true) await segmentToTruncate.breakHardLink();
 
   if (offset >= writer.queuedEndOffset) {
     // No record is removed, but an epoch without records may start at the log end. It would
@@ -29,11 +30,15 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
 
   // The segment already counts the queued batches, and looks for the cut in its file.
   writer.writeQueuedBatches();
+  // A damaged batch fails this search, which therefore comes before the first change.
+  const lastSegment = segments.floorSegment(offset) ?? segments.first;
+  const position = lastSegment.findPositionOfOffset(offset, lastSegment.size);
+
   discardSegments(
     log,
     segments.values().filter((segment) => segment.baseOffset > offset),
   );
-  segments.active.truncateTo(offset);
+  lastSegment.truncateAtPosition({ position, nextOffset: offset });
 
   leaderEpochs.truncateFromEnd(offset);
   leaderEpochs.save();
@@ -52,6 +57,7 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
     logStartOffset: log.startOffset,
     logEndOffset: offset,
     nowMs: log.options.clock.now(),
+    onDamage: log.options.onDamage,
   });
 
   log.producerState.takeSnapshot();

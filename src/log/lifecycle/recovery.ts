@@ -24,6 +24,9 @@ import { scanBatchChunks } from '../segments/batch-scanner.ts';
 import { findSegmentFileEnd } from '../segments/batch-search.ts';
 import type { FileHandleCache } from '../files/file-handles.ts';
 import type { LeaderEpochs } from '../leader-epochs.ts';
+import { reportDamageAtOffset, reportDamageAtPosition } from '../damage-report.ts';
+import { CHECKSUM_REASON } from '../segments/corrupt-batch.ts';
+import type { DamageListener } from '../log-contract.ts';
 import type { LogConfig } from '../log-config.ts';
 import { withFile } from '../files/opened-file.ts';
 import { ProducerSnapshots } from '../producers/snapshot-store.ts';
@@ -55,6 +58,7 @@ export interface RecoveryOptions {
   readonly recoveryPoint: number;
   readonly logStartOffset: number;
   readonly cleanShutdown: boolean;
+  readonly onDamage?: DamageListener | undefined;
 }
 
 /** The options, and the parts of the log that are already recovered. */
@@ -170,6 +174,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
     logStartOffset,
     logEndOffset: endOffset,
     nowMs: options.clock.now(),
+    onDamage: options.onDamage,
   });
   producerState.dropInMemorySnapshot(logStartOffset);
   if (shouldFinalizeSnapshots) producerState.takeSnapshot();
@@ -408,6 +413,7 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
     logStartOffset: context.logStartOffset,
     logEndOffset: segment.baseOffset,
     nowMs: context.clock.now(),
+    onDamage: context.onDamage,
   });
   producerState.takeSnapshot();
 
@@ -449,6 +455,7 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
     segment.handles.getFile(segment.path).truncate(validBytes);
   }
   segment.size = validBytes;
+  if (isTruncated) reportIfSyncedRecordsAreLost(context, segment);
 
   const isActive = segment === context.segments.active;
   if (isActive) segment.indexes.appendFinalTimeEntry();
@@ -456,6 +463,15 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   if (isActive && !context.cleanShutdown) producerState.takeInMemorySnapshot();
   else producerState.takeSnapshot();
   return isTruncated;
+}
+
+/** A torn batch after the recovery point is the usual result of a crash. */
+function reportIfSyncedRecordsAreLost(context: RecoveryContext, segment: Segment): void {
+  const offset = segment.readNextOffset();
+  if (offset >= context.recoveryPoint) return;
+
+  const reason = 'it is invalid, so the recovery has removed it and the batches after it';
+  reportDamageAtOffset(context.onDamage, segment, offset, reason);
 }
 
 function replayEpochAndProducer(
@@ -508,6 +524,7 @@ export async function rebuildProducerState(
     readonly logStartOffset: number;
     readonly logEndOffset: number;
     readonly nowMs: number;
+    readonly onDamage?: DamageListener | undefined;
   },
 ): Promise<void> {
   const { logStartOffset, logEndOffset } = options;
@@ -528,7 +545,7 @@ export async function rebuildProducerState(
       state.endOffset = startOffset;
       // Truncations usually end in the newest segments. Snapshots there keep their replay short.
       if (lastTwoBaseOffsets.includes(segment.baseOffset)) state.takeSnapshot();
-      await replaySegment(state, segment, startOffset, logEndOffset);
+      await replaySegment(state, segment, startOffset, logEndOffset, options.onDamage);
     }
   }
 
@@ -540,13 +557,22 @@ async function replaySegment(
   segment: Segment,
   startOffset: number,
   endOffset: number,
+  onDamage: DamageListener | undefined,
 ): Promise<void> {
   const startPosition = segment.findScanStartPosition(startOffset);
-  for await (const { batches } of scanBatchChunks(segment, startPosition, segment.size)) {
+  for await (const { position, batches } of scanBatchChunks(segment, startPosition, segment.size)) {
     for (const batch of batches) {
       if (batch.lastOffset >= endOffset) return;
       if (batch.lastOffset < startOffset) continue;
-      if (batch.magic >= 2) state.replay(batch);
+
+      try {
+        if (batch.magic >= 2) state.replay(batch);
+      } catch (error) {
+        if (batch.isValid) throw error;
+        // The outcome in this marker is unknown, so its transaction stays open.
+        const damage = { position: position + batch.position, reason: CHECKSUM_REASON };
+        reportDamageAtPosition(onDamage, segment, damage);
+      }
     }
   }
 }

@@ -2,19 +2,14 @@
  * Reads batches up to the reader's bound: recent batches from memory, others from the files.
  *
  * Invariants: a read returns only written batches below the bound. Batches and their aborted
- * transactions come from the same state of the log; if compaction replaces segments during a read,
- * the read starts again. Source: Apache Kafka's UnifiedLog.read.
+ * transactions come from the same state of the log; a stale read starts again (stale-read.ts).
+ * Source: Apache Kafka's UnifiedLog.read.
  */
 import { readBaseOffset } from '../segments/batch-header.ts';
-import { StorageFailure } from '../../world/files.ts';
 import type { LogReadResult, ReadBound, LogReadOptions } from '../log-contract.ts';
-import {
-  runDiskOperation,
-  runDiskOperationAsync,
-  computeLastStableOffset,
-  type LogState,
-} from '../log-state.ts';
+import { runDiskOperation, computeLastStableOffset, type LogState } from '../log-state.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
+import { completeUnlessStale, requireOpen } from './stale-read.ts';
 import type { BatchReadResult } from './tail-cache.ts';
 import type { SegmentSlice } from './segment-slice.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -32,16 +27,8 @@ export function readLog(
     );
   }
 
-  return readVisibleRecords(log, offset, options);
-}
-
-function readVisibleRecords(
-  log: LogState,
-  offset: number,
-  options: LogReadOptions,
-): LogReadResult | Promise<LogReadResult> {
   const { readBound } = options;
-  const visibleEndOffset = resolveReadBound(log, readBound, log.writer.queuedEndOffset);
+  const visibleEndOffset = resolveReadBound(log, readBound, endOffset);
   const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
   if (offset >= upperBoundOffset) {
     return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
@@ -60,11 +47,6 @@ function resolveReadBound(log: LogState, readBound: ReadBound, logEndOffset: num
   if (readBound === 'logEnd') return logEndOffset;
   if (readBound === 'highWatermark') return log.highWatermark;
   return computeLastStableOffset(log);
-}
-
-/** A read during shutdown must not open files again. */
-function requireOpen(log: LogState): void {
-  if (log.isClosed) throw new StorageFailure('read', log.directory, 'closed');
 }
 
 /** Returns batches of one segment only, as a read from the files does. */
@@ -96,26 +78,19 @@ function readFiles(
   options: LogReadOptions,
   upperBoundOffset: number,
 ): LogReadResult | Promise<LogReadResult> {
-  const { reader } = log;
-  const { generation } = reader;
-  const fileRead = reader.read(offset, options, upperBoundOffset);
+  const fileRead = log.reader.read(offset, options, upperBoundOffset);
   if ('segment' in fileRead) return toFileRangeRead(log, offset, options.readBound, fileRead);
   if (!(fileRead instanceof Promise)) return toLogRead(log, offset, options.readBound, fileRead);
 
-  return runDiskOperationAsync(log, () => fileRead).then((completedRead) => {
-    const isStale = generation !== reader.generation;
-    if (isStale || completedRead.sizeInBytes === 0) requireOpen(log);
-
-    return runDiskOperation(log, () => {
-      // The segments have changed meanwhile. Their transaction indexes may no longer list aborted
-      // batches that were read, which a consumer would then take for committed. A truncation may
-      // also have lowered the bound.
-      if (isStale) return readVisibleRecords(log, offset, options);
-      return 'segment' in completedRead
+  return completeUnlessStale(
+    log,
+    fileRead,
+    (completedRead) =>
+      'segment' in completedRead
         ? toFileRangeRead(log, offset, options.readBound, completedRead)
-        : toLogRead(log, offset, options.readBound, completedRead);
-    });
-  });
+        : toLogRead(log, offset, options.readBound, completedRead),
+    () => readLog(log, offset, options),
+  );
 }
 
 function toLogRead(
@@ -201,6 +176,8 @@ export function readQueuedBatches(
   offset: number,
   maxBytes: number,
 ): BatchReadResult | undefined {
+  if (offset < log.startOffset) return undefined;
+
   const { tailCache, writer, reader } = log;
   // `true`: returns at least one batch, even if it exceeds `maxBytes`.
   const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);

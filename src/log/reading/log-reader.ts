@@ -12,12 +12,18 @@ import { internalSizes } from '../../config/internal-sizes.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords } from '../../wire/record.ts';
 import { scanBatchChunks } from '../segments/batch-scanner.ts';
-import { isBatchInOffsetRange, assertEndOfFileOrTornBatch } from '../segments/batch-search.ts';
+import { verifyBatchOrder } from '../segments/batch-order.ts';
+import { reportDamageAtPosition } from '../damage-report.ts';
+import {
+  findEndOfCompleteBatchesInFile,
+  isBatchInOffsetRange,
+  assertEndOfFileOrTornBatch,
+} from '../segments/batch-search.ts';
 import type { RecordBatchWorkerThread } from '../appending/batch-thread.ts';
 import { findFirstMatchingRecord, type RecordSearchCriteria } from '../appending/batch-work.ts';
 import { prefetchBatchHeaders, prefetchOffsetIndex } from './cached-lookup.ts';
-import { CorruptBatch } from '../segments/corrupt-batch.ts';
-import type { LogReadOptions } from '../log-contract.ts';
+import { CHECKSUM_REASON, CorruptBatch, TORN_REASON } from '../segments/corrupt-batch.ts';
+import type { LogOptions, LogReadOptions } from '../log-contract.ts';
 import type { LogWriter } from '../appending/log-writer.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -54,6 +60,7 @@ export interface TimestampedOffset {
 }
 
 type WriterProgress = Pick<LogWriter, 'writtenSize' | 'fileEndOffset' | 'wroteRecently'>;
+type ReaderOptions = Pick<LogOptions, 'batchThread' | 'onDamage'>;
 type ReadLimits = Omit<LogReadOptions, 'readBound'>;
 type SegmentReadResult = BatchReadResult | SegmentSlice;
 
@@ -66,7 +73,7 @@ const createEmptyRead = (offset: number): BatchReadResult => ({
 export class LogReader {
   readonly #segments: LogSegments;
   readonly #writer: WriterProgress;
-  readonly #batchThread: RecordBatchWorkerThread | undefined;
+  readonly #options: ReaderOptions;
   /**
    * Remembered positions of batches, by the offset at which an earlier read has ended. Most logs
    * are never read.
@@ -87,9 +94,9 @@ export class LogReader {
     segments: LogSegments,
     writer: WriterProgress,
     recentBytes: number,
-    batchThread?: RecordBatchWorkerThread,
+    options: ReaderOptions,
   ) {
-    this.#batchThread = batchThread;
+    this.#options = options;
     this.#segments = segments;
     this.#writer = writer;
     this.#recentBytes = Math.min(internalSizes.maxRecentBytes, recentBytes);
@@ -144,9 +151,40 @@ export class LogReader {
         this.#getSegmentEndOffset(segment),
       );
       if (position < this.#getWrittenSize(segment)) return { segment, position };
+      this.#reportIfTorn(segment, offset);
     }
 
     return undefined;
+  }
+
+  /** As in Apache Kafka, a length beyond the file ends the segment for its readers. */
+  #reportIfTorn(segment: Segment, offset: number): void {
+    const size = this.#getWrittenSize(segment);
+    const startPosition = segment.findScanStartPosition(offset, size);
+    const file = segment.handles.getFile(segment.path);
+    const position = findEndOfCompleteBatchesInFile(file, startPosition, size);
+    if (position === size) return;
+
+    reportDamageAtPosition(this.#options.onDamage, segment, { position, reason: TORN_REASON });
+  }
+
+  reportIfCorrupt(error: unknown): void {
+    if (!(error instanceof CorruptBatch) || this.#isClosed) return;
+
+    const segment = this.#segments.values().find(({ path }) => path === error.path);
+    if (segment !== undefined) reportDamageAtPosition(this.#options.onDamage, segment, error);
+  }
+
+  /** See `Log.verifySegmentAt`. */
+  async verifySegmentAt(offset: number): Promise<number> {
+    const segment = this.#segments.floorSegment(offset) ?? this.#segments.first;
+    const size = this.#getWrittenSize(segment);
+    const endOffset = this.#getSegmentEndOffset(segment);
+
+    // The batch before `offset` may be the misplaced one.
+    const startPosition = segment.findScanStartPosition(offset - 1, size);
+    await verifyBatchOrder(segment, startPosition, size, endOffset);
+    return endOffset;
   }
 
   #cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
@@ -184,10 +222,7 @@ export class LogReader {
     nextOffset: number,
   ): void {
     this.#cacheEndPosition(segment, nextOffset, endPosition);
-    if (this.#isClosed || this.#isRecent({ segment, position: endPosition })) return;
-
-    // The segment may have been deleted or replaced during the read.
-    if (this.#segments.floorSegment(segment.baseOffset) !== segment) return;
+    if (this.#isRecent({ segment, position: endPosition })) return;
 
     this.#readAhead ??= new ReadAhead({
       getWrittenSize: (targetSegment) => this.#getWrittenSize(targetSegment),
@@ -211,7 +246,7 @@ export class LogReader {
       pendingPrefetch === undefined
         ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
         : pendingPrefetch.then(() => {
-            if (!this.#isCurrentGeneration(generation)) return createEmptyRead(offset);
+            if (!this.isCurrentGeneration(generation)) return createEmptyRead(offset);
             return this.#readAfterPrefetch(offset, limits, upperBoundOffset);
           });
     if (!(result instanceof Promise)) return result;
@@ -222,10 +257,10 @@ export class LogReader {
   }
 
   /**
-   * Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the
-   * caller starts again.
+   * Whether a read that has waited for the disk may continue. Otherwise it ends with any result,
+   * and stale-read.ts starts it again.
    */
-  #isCurrentGeneration(generation: number): boolean {
+  isCurrentGeneration(generation: number): boolean {
     return generation === this.generation && !this.#isClosed;
   }
 
@@ -253,7 +288,7 @@ export class LogReader {
     if (indexPrefetch === undefined) return prefetchHeaders();
 
     return indexPrefetch.then(() =>
-      this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
+      this.isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
     );
   }
 
@@ -298,7 +333,13 @@ export class LogReader {
   }
 
   async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
-    const result = await readSegmentAsync(request, this.#onRangeVerified);
+    const { generation } = this;
+    const result = await readSegmentAsync(request, (...range) => {
+      // After a truncation, a later batch may begin at this position.
+      if (this.isCurrentGeneration(generation)) this.#onRangeVerified(...range);
+    });
+
+    if (!this.isCurrentGeneration(generation)) return createEmptyRead(request.offset);
     return result ?? this.#findSliceAsync(request);
   }
 
@@ -329,11 +370,11 @@ export class LogReader {
 
     const bytesToLoad = addBatchHeaderSize(size, availableBytes);
     const isCached = await this.#loadRangeIntoPageCache(request, bytesToLoad);
-    if (!this.#isCurrentGeneration(generation)) return emptyRead;
+    if (!this.isCurrentGeneration(generation)) return emptyRead;
 
     if (segment.isVerifiedUpTo(position + size)) {
       if (!isCached) await prefetchSliceHeaders(request, size);
-      if (!this.#isCurrentGeneration(generation)) return emptyRead;
+      if (!this.isCurrentGeneration(generation)) return emptyRead;
 
       const updatedRequest = {
         ...request,
@@ -345,7 +386,7 @@ export class LogReader {
 
     return segment.handles.withFile(segment.path, async (file) => {
       const scannedRange = await scanBatchRange(file, request, size, isCached);
-      if (scannedRange === undefined || generation !== this.generation) return emptyRead;
+      if (scannedRange === undefined || !this.isCurrentGeneration(generation)) return emptyRead;
 
       const { sizeInBytes, limitBytes, baseOffset, nextOffset } = scannedRange;
       const endPosition = position + sizeInBytes;
@@ -480,16 +521,13 @@ export class LogReader {
             endPosition,
             batch,
             criteria,
-            this.#batchThread,
+            this.#options.batchThread,
           );
           if (record !== undefined) return record;
         }
       }
 
-      // Start again if segments were removed meanwhile, since their files can no longer be opened.
-      if (generation !== this.generation) {
-        return this.findOffsetForTimestamp(timestamp, startOffset);
-      }
+      if (!this.isCurrentGeneration(generation)) return undefined;
       assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
     }
 
@@ -531,18 +569,19 @@ export class LogReader {
           endPosition,
           batch,
           criteria,
-          this.#batchThread,
+          this.#options.batchThread,
         );
         if (record !== undefined) return record;
       }
     }
 
-    if (generation !== this.generation) return this.findOffsetOfMaxTimestamp();
+    if (!this.isCurrentGeneration(generation)) return undefined;
     assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
 
     // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds
     // nothing.)
     const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
+    if (!this.isCurrentGeneration(generation)) return undefined;
     return this.findOffsetOfMaxTimestamp(new Map([...correctedMaxBySegment, [segment, maxEntry]]));
   }
 
@@ -552,38 +591,47 @@ export class LogReader {
     }
   }
 
-  /**
-   * Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws
-   * CorruptBatch.
-   */
+  /** Leaves out the batches that the log loses meanwhile. Throws CorruptBatch. */
   async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
-    let nextOffset = fromOffset;
-    let segment: Segment | undefined =
-      this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
-
-    while (segment !== undefined) {
-      nextOffset = Math.max(nextOffset, segment.baseOffset);
-      const size = this.#getWrittenSize(segment);
-      let endPosition = segment.findPositionOfOffset(nextOffset, size);
-
-      for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
-        const lastBatch = batches.at(-1) as RecordBatch;
-        nextOffset = lastBatch.lastOffset + 1;
-        endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
-        yield batches;
+    for (let nextOffset: number | undefined = fromOffset; nextOffset !== undefined; ) {
+      const segment: Segment = this.#segments.floorSegment(nextOffset) ?? this.#segments.first;
+      try {
+        nextOffset = yield* this.#readSegmentChunks(segment, nextOffset);
+      } catch (error) {
+        this.reportIfCorrupt(error);
+        throw error;
+      } finally {
+        // A scan may outlast the log, and nothing else would close the file again.
+        if (this.#isClosed) segment.handles.closeFile(segment.path);
       }
-
-      const isCurrent = this.#segments.floorSegment(segment.baseOffset) === segment;
-      if (endPosition < size && isCurrent) {
-        throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
-      }
-
-      const currentSegment = this.#segments.floorSegment(nextOffset);
-      segment =
-        currentSegment === undefined || currentSegment === segment
-          ? this.#segments.higherSegment(segment.baseOffset)
-          : currentSegment;
     }
+  }
+
+  /** Returns the offset at which the scan continues; undefined at the end of the log. */
+  async *#readSegmentChunks(
+    segment: Segment,
+    fromOffset: number,
+  ): AsyncGenerator<readonly RecordBatch[], number | undefined> {
+    const { generation } = this;
+    const size = this.#getWrittenSize(segment);
+    const endOffset = this.#getSegmentEndOffset(segment);
+    let nextOffset = Math.max(fromOffset, segment.baseOffset);
+    let endPosition = segment.findPositionOfOffset(nextOffset, size);
+
+    for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
+      if (generation !== this.generation) break;
+
+      const lastBatch = batches.at(-1) as RecordBatch;
+      nextOffset = lastBatch.lastOffset + 1;
+      endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
+      yield batches;
+    }
+
+    if (generation !== this.generation) return nextOffset;
+    if (endPosition < size) throw new CorruptBatch(segment.path, endPosition, TORN_REASON);
+
+    // A segment that was rolled meanwhile may have more batches, which begin at `endOffset`.
+    return segment === this.#segments.active ? undefined : Math.max(fromOffset, endOffset);
   }
 }
 
@@ -628,5 +676,5 @@ async function findRecordInBatch(
     return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
   }
   if (searchResult === 'none' || batch.isValid) return undefined;
-  throw new CorruptBatch(path, endPosition - batch.sizeInBytes, 'the checksum does not match');
+  throw new CorruptBatch(path, endPosition - batch.sizeInBytes, CHECKSUM_REASON);
 }

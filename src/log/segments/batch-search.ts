@@ -11,7 +11,7 @@ import {
   readMagic,
   MIN_BATCH_BYTES,
 } from './batch-header.ts';
-import { CorruptBatch } from './corrupt-batch.ts';
+import { CorruptBatch, OUT_OF_ORDER_REASON } from './corrupt-batch.ts';
 import type { OffsetIndexEntry } from '../indexes/offset-index.ts';
 
 export const SEARCH_BUFFER_BYTES = 16 * 1024;
@@ -112,11 +112,7 @@ export function findBatchPosition(
   }
 
   if (misplacedPosition !== undefined && offset < upperBoundOffset) {
-    throw new CorruptBatch(
-      file.path,
-      misplacedPosition,
-      'its offsets are out of order with the batches around it',
-    );
+    throw new CorruptBatch(file.path, misplacedPosition, OUT_OF_ORDER_REASON);
   }
   return fileSize;
 }

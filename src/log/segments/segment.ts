@@ -422,20 +422,12 @@ export class Segment {
       copyFileRange(files, file, 0, file.size(), copyPath, true),
     );
 
-    // Retention may have deleted the segment meanwhile.
+    // The end of a move may have renamed the folder meanwhile.
     if (this.path !== path) return files.remove(copyPath);
 
     handles.closeFile(path);
     files.rename(copyPath, path);
     await files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
-  }
-
-  /** Removes the batch that contains `offset`, and all later batches. */
-  truncateTo(offset: number): void {
-    this.truncateAtPosition({
-      position: this.findPositionOfOffset(offset, this.size),
-      nextOffset: offset,
-    });
   }
 
   truncateAtPosition({ position, nextOffset }: SegmentFileEnd): void {

@@ -1,4 +1,6 @@
+import assert from 'node:assert/strict';
 import { expect } from 'chai';
+import { OffsetOutOfRange } from '../../../src/log/reading/offset-out-of-range.ts';
 import { CorruptBatch } from '../../../src/log/segments/corrupt-batch.ts';
 import type { LogReadOptions } from '../../../src/log/log-contract.ts';
 import type { Log } from '../../../src/log/log.ts';
@@ -306,8 +308,13 @@ describe('A read that waits for the disk', () => {
     expect(await log.read(0, RANGE)).to.include({ nextOffset: 1, sizeInBytes: BATCH_BYTES });
   });
 
-  it('finds nothing if all its records are truncated meanwhile', async () => {
+  it('is out of range if the log is truncated below its offset meanwhile', async () => {
     const { log } = await coldLog((waiting) => waiting.truncateTo(1));
+    await assert.rejects(async () => log.read(2, ALL), OffsetOutOfRange);
+  });
+
+  it('finds nothing if the log is truncated at its offset meanwhile', async () => {
+    const { log } = await coldLog((waiting) => waiting.truncateTo(2));
     expect(await log.read(2, ALL)).to.include({ nextOffset: 2, sizeInBytes: 0 });
   });
 });

@@ -12,6 +12,9 @@ import { batch, BATCH_BYTES, batchesAt, DIRECTORY, segmentPath, segmentWith, sho
 const stamped = (...timestamps: readonly number[]): Buffer =>
   Buffer.concat(timestamps.map((timestamp, offset) => storedAt(offset, batch({ timestamp }))));
 
+const truncateTo = (segment: Segment, nextOffset: number): void =>
+  segment.truncateAtPosition({ position: segment.findPositionOfOffset(nextOffset, segment.size), nextOffset });
+
 describe('A segment', () => {
   it('counts bytes as checked only without a gap from its start', () => {
     const segment = segmentWith(batchesAt(0));
@@ -38,19 +41,19 @@ describe('A segment', () => {
     const clock = new VirtualClock(5000);
     const segment = segmentWith(stamped(-1, -1), 0, clock);
     clock.advanceNow(3);
-    segment.truncateTo(1);
+    truncateTo(segment, 1);
     expect(segment.computeAgeForRollMs(-1)).to.equal(3);
-    segment.truncateTo(0);
+    truncateTo(segment, 0);
     expect(segment.computeAgeForRollMs(-1)).to.equal(0);
   });
 
   it('finds the first batch with the greatest remaining timestamp after a truncation', () => {
     const segment = segmentWith(stamped(0, 7, 7, 3, 9));
-    segment.truncateTo(4);
+    truncateTo(segment, 4);
     expect(segment.indexes.getMaxTimestampEntry()).to.deep.equal({ timestamp: 7, offset: 1 });
-    segment.truncateTo(1);
+    truncateTo(segment, 1);
     expect(segment.getLargestTimestamp()).to.equal(0);
-    segment.truncateTo(0);
+    truncateTo(segment, 0);
     expect(segment.getLargestTimestamp(), 'the modification time').to.equal(5000);
   });
 
