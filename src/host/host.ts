@@ -24,6 +24,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { type RecordBatch, BATCH_HEADER_BYTES } from '../wire/record-batch.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import { type KafkaRecord, decodeBatchRecords } from '../wire/record.ts';
+import { StringTooLong } from '../wire/writer.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { ClockTimeSlicer } from '../world/slices.ts';
 import { toCoordinatorError } from './coordinator-result.ts';
@@ -79,6 +80,12 @@ interface UncommittedAppend<Reply, CommitAction, Effect> {
   readonly commitActions: readonly CommitAction[];
   effects: Effect[];
   readonly deadlineMs: number;
+}
+
+interface EncodedRecord<Record> {
+  readonly record: Record;
+  readonly key: Buffer;
+  readonly value: Buffer | null;
 }
 
 const RECORDS_PER_CHUNK = 200;
@@ -293,7 +300,11 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       transactional: true,
     };
 
-    const batches = this.#encodeInBatches(step);
+    const encodedRecords = this.#encodeRecords(step.records);
+    if (encodedRecords === undefined) return ErrorCode.MESSAGE_TOO_LARGE;
+
+    // Only a single batch survives a crash or a change of the leader entirely or not at all.
+    const batches = step.isAtomic ? [encodedRecords] : this.#splitIntoBatches(encodedRecords);
     for (const batchRecords of batches) {
       const records = batchRecords.map(({ key, value }) => ({ key, value, timestamp }));
       const batch = buildBatch({
@@ -323,15 +334,21 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     return ErrorCode.NONE;
   }
 
-  #encodeInBatches(step: MachineStep<Record, Reply, CommitAction, Effect>) {
-    const encodedRecords = step.records.map((record) => {
-      const { key, value } = this.#options.writeRecord(record);
-      return { record, key, value };
-    });
-    // Only a single batch survives a crash or a change of the leader entirely or not at all.
-    if (step.isAtomic) return [encodedRecords];
+  /** Undefined if a client's string does not fit. In a timer, an exception would end the broker. */
+  #encodeRecords(records: readonly Record[]): EncodedRecord<Record>[] | undefined {
+    try {
+      return records.map((record) => {
+        const { key, value } = this.#options.writeRecord(record);
+        return { record, key, value };
+      });
+    } catch (error) {
+      if (error instanceof StringTooLong) return undefined;
+      throw error;
+    }
+  }
 
-    const batches: (typeof encodedRecords)[] = [];
+  #splitIntoBatches(encodedRecords: readonly EncodedRecord<Record>[]): EncodedRecord<Record>[][] {
+    const batches: EncodedRecord<Record>[][] = [];
     const { maxMessageBytes, segmentBytes } = this.#options.partition.log.config;
     const maxBatchBytes = Math.min(maxMessageBytes, segmentBytes);
 

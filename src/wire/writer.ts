@@ -350,10 +350,13 @@ function byteLength(value: Bytes): number {
   return size;
 }
 
+/** Input can cause this: each byte of invalid UTF-8 is read as a character of three bytes. */
+export class StringTooLong extends RangeError {}
+
 function measureStringBytes(value: string): number {
   const size = Buffer.byteLength(value);
   if (size > 0x7fff) {
-    throw new RangeError(`string of ${size} bytes, more than 32767, cannot be written`);
+    throw new StringTooLong(`string of ${size} bytes, more than 32767, cannot be written`);
   }
   return size;
 }

@@ -95,9 +95,10 @@ export class SmallWorld {
     name: N,
     version: number,
     draft: ApiTypes[N]['requestDraft'],
+    editFrame = (frame: Buffer): Buffer => frame,
   ): Promise<ApiTypes[N]['response'] | undefined> {
     const client = this.network.connect(PORT);
-    client.connection.write([requestFrame(name, version, 1, draft)]);
+    client.connection.write([editFrame(requestFrame(name, version, 1, draft))]);
     let bytes: Buffer = Buffer.alloc(0);
     const isAnswered = (): boolean => {
       bytes = Buffer.concat([bytes, client.take()]);
