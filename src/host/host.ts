@@ -218,13 +218,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
    */
   async #replayAndActivate(incarnation: number, log: Log): Promise<void> {
     const slicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
-    const reportUnusableBatch = (offset: number, reason: string, cause?: unknown): Error => {
-      // A former leader may have truncated the log during the read, which is no damage.
-      if (incarnation === this.#incarnation) log.reportDamage(offset, reason);
-      return new Error(`the batch at offset ${offset} cannot be replayed: ${reason}`, { cause });
-    };
+    const createError = (offset: number, reason: string): Error =>
+      new Error(`the batch at offset ${offset} cannot be replayed: ${reason}`);
 
-    for await (const batch of readIntactBatches(log, log.logStartOffset, reportUnusableBatch)) {
+    for await (const batch of readIntactBatches(log, log.logStartOffset, createError)) {
       try {
         const records = decodeBatchRecords(batch);
         for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
@@ -233,7 +230,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
           if (slicer.shouldYield()) await slicer.yieldToEventLoop();
         }
       } catch (error) {
-        throw reportUnusableBatch(batch.baseOffset, getErrorMessage(error), error);
+        log.reportDamage(batch.baseOffset, getErrorMessage(error));
+        throw error;
       }
     }
 

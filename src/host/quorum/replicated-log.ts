@@ -191,33 +191,22 @@ export class ReplicatedLog implements QuorumLog {
   /**
    * Returns whole batches up to the first damaged one, and none if the offset is outside the log.
    */
-  async read(
-    offset: number,
-    maxBytes: number,
-    readBound: 'highWatermark' | 'logEnd',
-  ): Promise<Buffer> {
+  async read(offset: number, maxBytes: number, readBound: ReadBound): Promise<Buffer> {
     while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
-
-    const { log } = this;
-    const endOffset = readBound === 'logEnd' ? log.logEndOffset : log.highWatermark;
-    if (offset < this.startOffset || offset >= Math.min(endOffset, log.writtenOffset)) {
-      return NO_BATCHES;
-    }
+    if (offset < this.startOffset || offset >= this.endOffset) return NO_BATCHES;
 
     try {
-      const records = await this.#readUnchecked(offset, maxBytes, readBound);
-      const batches = trimAtDamage(Buffer.concat([records].flat()), offset);
-      if (batches.length === 0 && !log.isClosed) {
-        log.reportDamage(offset, 'its offset, length, magic or checksum is wrong');
+      const bytes = Buffer.concat([await this.#readUnchecked(offset, maxBytes, readBound)].flat());
+      const batches = trimAtDamage(bytes, offset);
+      if (batches.length === 0 && bytes.length > 0) {
+        this.log.reportDamage(offset, 'its offset, length, magic or checksum is wrong');
       }
       return batches;
     } catch (error) {
-      // The records before a snapshot can be deleted during the read.
-      if (error instanceof OffsetOutOfRange) return NO_BATCHES;
-      if (!(error instanceof CorruptBatch)) throw error;
-
-      log.reportDamage(offset, error.message);
-      return NO_BATCHES;
+      // The records before a snapshot can be deleted during the read. The log itself reports a
+      // CorruptBatch.
+      if (error instanceof OffsetOutOfRange || error instanceof CorruptBatch) return NO_BATCHES;
+      throw error;
     }
   }
 

@@ -1,8 +1,7 @@
 /** Reads a partition of this broker directly from its log. */
-import { createCorruptBatchError, createReadError } from '../../client/reader/fetch.ts';
+import { createCorruptBatchError } from '../../client/reader/fetch.ts';
 import { readIntactBatches } from '../../log/reading/intact-batches.ts';
 import type { Partition } from '../../partition/partition.ts';
-import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { RecordEntry, ReadablePartition } from '../../inspect/messages/records.ts';
 
@@ -17,25 +16,19 @@ export const toReadablePartition = (partition: Partition): ReadablePartition => 
   get log() {
     return partition.log;
   },
-  readBatches: (fromOffset) => readBatches(partition, fromOffset),
+  readBatches: (fromOffset) =>
+    readIntactBatches(partition.log, fromOffset, (offset, reason) =>
+      createCorruptBatchError(
+        { topic: partition.topic, partition: partition.index },
+        offset,
+        reason,
+      ),
+    ),
   fetchEpochEndOffset: async (leaderEpoch) =>
     partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1,
   createTransactionLookup: (startOffset, endOffset) =>
     createTransactionStateLookup(partition, startOffset, endOffset),
 });
-
-function readBatches(partition: Partition, fromOffset: number): AsyncIterable<RecordBatch> {
-  const { log, topic, index } = partition;
-  return readIntactBatches(log, fromOffset, (offset, reason) => {
-    // A former leader may have truncated the log during the read, which is no damage.
-    if (!partition.isLeader) {
-      return createReadError({ topic, partition: index }, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    }
-
-    log.reportDamage(offset, reason);
-    return createCorruptBatchError({ topic, partition: index }, offset, reason);
-  });
-}
 
 function createTransactionStateLookup(
   { log }: Partition,

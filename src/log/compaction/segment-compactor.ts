@@ -15,7 +15,7 @@ import { RecordCursor } from '../../wire/record-cursor.ts';
 import type { Files } from '../../world/files.ts';
 import { filterBatch, MAX_DECOMPRESSED_BATCH_BYTES } from './batch-filter.ts';
 import { scanBatchChunksSync } from '../segments/batch-scanner.ts';
-import { CorruptBatch } from '../segments/corrupt-batch.ts';
+import { CorruptBatch, TORN_REASON } from '../segments/corrupt-batch.ts';
 import { findBatchDamage } from '../reading/intact-batches.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import type {
@@ -100,7 +100,7 @@ export class SegmentCompactor {
     }
 
     // If the compaction continued, the new segment would silently lack everything after the damage.
-    if (endPosition < segment.size) throw createError('the batch is truncated or missing');
+    if (endPosition < segment.size) throw createError(TORN_REASON);
   }
 
   /**

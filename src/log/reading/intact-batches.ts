@@ -4,7 +4,7 @@
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Log } from '../log.ts';
-import { CorruptBatch } from '../segments/corrupt-batch.ts';
+import { CHECKSUM_REASON, CorruptBatch, OUT_OF_ORDER_REASON } from '../segments/corrupt-batch.ts';
 
 /**
  * Returns what is wrong with the batch, if anything. The checksum does not cover the magic and the
@@ -16,37 +16,40 @@ export function findBatchDamage(
   endOffset: number,
 ): string | undefined {
   if (batch.magic > 2) return `its magic is ${batch.magic}`;
-  if (!batch.isValid) return 'the checksum does not match';
+  if (!batch.isValid) return CHECKSUM_REASON;
 
   const isInOrder = batch.baseOffset >= minOffset && batch.lastOffset < endOffset;
-  return isInOrder ? undefined : 'its offsets are out of order with the batches around it';
+  return isInOrder ? undefined : OUT_OF_ORDER_REASON;
 }
 
 /**
- * Like `log.readBatches`, but throws the result of `createError` at the first damaged batch.
- * `offset` is the first offset that was not read, since the batch's own may be wrong.
+ * Like `log.readBatches`, but reports the first damaged batch, and throws the result of
+ * `createError`. `offset` is the first offset that was not read: the batch's own may be wrong.
  */
 export async function* readIntactBatches(
   log: Log,
   fromOffset: number,
   createError: (offset: number, reason: string) => Error,
 ): AsyncGenerator<RecordBatch> {
-  // The first batch may begin before `fromOffset`.
-  let minOffset = 0;
-  let damage: string | undefined;
+  let nextOffset = fromOffset;
+  let endOffset = log.logEndOffset;
 
   try {
     for await (const batch of log.readBatches(fromOffset)) {
-      damage = findBatchDamage(batch, minOffset, log.logEndOffset);
-      if (damage !== undefined) break;
+      // A truncation during the read is no damage. It lowers the log end offset, and the next batch
+      // may then begin before `nextOffset`, as the first one may.
+      endOffset = Math.max(endOffset, log.logEndOffset);
+      const damage = findBatchDamage(batch, nextOffset - batch.lastOffsetDelta, endOffset);
+      if (damage !== undefined) {
+        log.reportDamage(nextOffset, damage);
+        throw createError(nextOffset, damage);
+      }
 
-      minOffset = batch.lastOffset + 1;
+      nextOffset = batch.lastOffset + 1;
       yield batch;
     }
   } catch (error) {
-    if (!(error instanceof CorruptBatch)) throw error;
-    damage = error.message;
+    // The log itself reports a CorruptBatch.
+    throw error instanceof CorruptBatch ? createError(nextOffset, error.reason) : error;
   }
-
-  if (damage !== undefined) throw createError(Math.max(fromOffset, minOffset), damage);
 }

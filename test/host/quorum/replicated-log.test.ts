@@ -8,6 +8,7 @@ import { buildDynamicQuorumRecords, createVoter } from '../../../src/host/metada
 import type { ReplicatedLog } from '../../../src/host/quorum/replicated-log.ts';
 import { SnapshotDownload } from '../../../src/host/quorum/snapshot-transfer.ts';
 import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
+import type { DamageListener } from '../../../src/log/log-contract.ts';
 import { OffsetOutOfRange } from '../../../src/log/reading/offset-out-of-range.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
@@ -26,7 +27,7 @@ const noOp = (offset: number, epoch: number): Buffer =>
 const votersAt = (offset: number, ids: readonly number[]): Buffer =>
   encodeControlBatch(buildDynamicQuorumRecords(ids.map((id) => createVoter(id, DIRECTORY_ID, [ENDPOINT]))), place(offset, 1));
 
-async function open(files: FakeFiles, segmentBytes = 1e6): Promise<ReplicatedLog> {
+async function open(files: FakeFiles, segmentBytes = 1e6, onDamage: DamageListener = () => undefined): Promise<ReplicatedLog> {
   const identity = { clusterId: 'AAAAAAAAAAAAAAAAAAAABQ', nodeId: 1, directoryId: DIRECTORY_ID };
   const directory = await LogDirectory.open({
     files,
@@ -34,6 +35,7 @@ async function open(files: FakeFiles, segmentBytes = 1e6): Promise<ReplicatedLog
     random: new SeededRandom(1),
     path: '/data',
     identity,
+    onDamage,
   });
   const listedVoters = [1, 2, 3].map((id) => ({ id, host: 'localhost', port: 9090 + id }));
   const segments = { segmentBytes, segmentMs: 1e9 };
@@ -86,7 +88,8 @@ describe('the replicated log', () => {
       first.appendAsFollower(bytes, 1);
       await first.sync();
 
-      const log = await open(files.kill());
+      const reportedOffsets: number[] = [];
+      const log = await open(files.kill(), 1e6, (_path, offset) => void reportedOffsets.push(offset));
       const position = bytes.length / 2 + fieldPosition;
       const file = log.files.open(log.log.segmentList()[0]?.path ?? '', 'write');
       file.write([Buffer.of(bytes.readUInt8(position) ^ 1)], position);
@@ -94,10 +97,8 @@ describe('the replicated log', () => {
 
       expect(await log.read(0, 1e6, 'logEnd')).to.deep.equal(bytes.subarray(0, bytes.length / 2));
 
-      const reportedOffsets = new Set<number>();
-      log.log.reportDamage = (offset) => void reportedOffsets.add(offset);
       expect(await log.read(2, 1e6, 'logEnd')).to.have.length(0);
-      expect([...reportedOffsets]).to.deep.equal([2]);
+      expect(reportedOffsets).to.deep.equal([2]);
     });
   }
 
