@@ -243,14 +243,14 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     }
     if (!hasFollowers) serve();
 
-    let isStopped = false;
+    const stopController = new AbortController();
     // A broker that is the only voter has created its topics in `openServices`.
     const hasCreatedTopics = metadata.isOnlyVoter && isBroker(settings);
     if (!hasCreatedTopics && options.topics.length > 0) {
       const { createClusterTopics } = await import('./cluster-node/cluster-topics.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
       await createClusterTopics(
-        { controller, clock: world.clock, log, isStopped: () => isStopped },
+        { controller, clock: world.clock, log, stopSignal: stopController.signal },
         options.topics,
       );
     }
@@ -258,7 +258,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
 
     // Leadership moves to other brokers while this broker still serves requests.
     const stop: RunningBroker['stop'] = async (onStep) => {
-      isStopped = true;
+      stopController.abort();
       worstCase?.suspend();
 
       onStopStep = onStep;

@@ -81,6 +81,7 @@ export class LazyShareServices {
       nodeId,
       image,
       localCoordinator,
+      stopSignal: this.#stopController.signal,
       getRemotePeer: remoteBrokers?.getShareStatePeer.bind(remoteBrokers),
     });
   }

@@ -11,7 +11,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse } from '../wire/generated/fetch.ts';
 import { EARLIEST_LOCAL_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Clock } from '../world/clock.ts';
-import { type CancellableDelay, startDelay } from '../world/pause.ts';
+import { startDelay } from '../world/pause.ts';
 
 export interface RemoteLeaderOptions {
   readonly peer: Peer;
@@ -24,8 +24,8 @@ export interface RemoteLeaderOptions {
 
 export class RemoteLeader implements LeaderEndPoint {
   readonly #options: RemoteLeaderOptions;
-  #isInterrupted = false;
-  #backoff: CancellableDelay | undefined;
+  /** Replaced after each interruption. */
+  #interruption = new AbortController();
 
   constructor(options: RemoteLeaderOptions) {
     this.#options = options;
@@ -33,14 +33,15 @@ export class RemoteLeader implements LeaderEndPoint {
 
   fetch(request: ApiTypes['fetch']['requestDraft']): Promise<FetchResponse | undefined> {
     const version = this.#options.getRequestVersions().fetchRequest;
-    return this.#requestWithBackoff(() =>
-      this.#options.peer.request('fetch', request, { version }),
+    return this.#requestWithBackoff((signal) =>
+      this.#options.peer.request('fetch', request, { version, signal }),
     );
   }
 
   interrupt(): void {
-    this.#isInterrupted = true;
-    this.#backoff?.end();
+    // The signal also ends a request that still waits for its connection.
+    this.#interruption.abort();
+    this.#interruption = new AbortController();
     this.#options.peer.disconnect();
   }
 
@@ -48,10 +49,10 @@ export class RemoteLeader implements LeaderEndPoint {
     partition: Partition,
   ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
     const startOffset = await this.#fetchOffset(partition, EARLIEST_LOCAL_TIMESTAMP);
+    if (startOffset === undefined) return undefined;
+
     const endOffset = await this.#fetchOffset(partition, LATEST_TIMESTAMP);
-    return startOffset === undefined || endOffset === undefined
-      ? undefined
-      : { startOffset, endOffset };
+    return endOffset === undefined ? undefined : { startOffset, endOffset };
   }
 
   async #fetchOffset(partition: Partition, timestamp: number): Promise<number | undefined> {
@@ -66,23 +67,22 @@ export class RemoteLeader implements LeaderEndPoint {
       topics: [{ name: partition.topic, partitions: [requestedPartition] }],
     };
 
-    const response = await this.#requestWithBackoff(() =>
-      this.#options.peer.request('listOffsets', request, { version }),
+    const response = await this.#requestWithBackoff((signal) =>
+      this.#options.peer.request('listOffsets', request, { version, signal }),
     );
     const partitionData = response?.topics[0]?.partitions[0];
     return partitionData?.errorCode === ErrorCode.NONE ? Number(partitionData.offset) : undefined;
   }
 
-  async #requestWithBackoff<T>(send: () => Promise<T>): Promise<T | undefined> {
-    this.#isInterrupted = false;
+  async #requestWithBackoff<T>(send: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+    const { signal } = this.#interruption;
     try {
-      return await send();
+      return await send(signal);
     } catch (error) {
+      if (signal.aborted) return undefined;
       if (!(error instanceof ConnectionFailure)) throw error;
-      if (this.#isInterrupted) return undefined;
 
-      this.#backoff = startDelay(this.#options.clock, this.#options.backoffMs);
-      await this.#backoff.promise;
+      await startDelay(this.#options.clock, this.#options.backoffMs, signal).promise;
       return undefined;
     }
   }

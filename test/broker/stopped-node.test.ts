@@ -4,7 +4,8 @@ import type { RemoteBrokerClient } from '../../src/host/coordinators.ts';
 import type { Broker } from '../../src/library/broker.ts';
 import { AcknowledgeType } from '../../src/partition/share/acknowledge.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
-import { SHARE_STATE_TOPIC } from '../../src/wire/topic-name.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import type { GivenClock } from '../../src/world/clock.ts';
 import type { Connection, Network } from '../../src/world/network.ts';
 import { NodeClock } from '../../src/world/node/node-clock.ts';
@@ -88,6 +89,10 @@ describe('A broker that stops', () => {
 
   async function stopDuringCall(): Promise<void> {
     await cluster.until(() => network.silentAttemptCount > 0);
+    await stopCleanly();
+  }
+
+  async function stopCleanly(): Promise<void> {
     await stopping.stop();
     await new Promise(setImmediate);
 
@@ -119,6 +124,44 @@ describe('A broker that stops', () => {
     await cluster.until(() => successor.services.partitions.find('orders', 0)?.isLeader === true);
     await (await successor.services.sharePartitions()).fetch({ ...fetch, maxWaitMs: 0 });
     await cluster.until(() => silent.services.partitions.find('dlq.orders', 0)?.highWatermark === 1);
+  });
+
+  it('does not wait for the connection to a leader', async () => {
+    await createTopic('orders', [2, 1]);
+    await stopDuringCall();
+  });
+
+  it('does not repeat a request to a share coordinator', async () => {
+    const topicId = await createTopic(SHARE_STATE_TOPIC, [2]);
+    silent.faults.on('ReadShareGroupState', { clientId: '1' }).error('COORDINATOR_LOAD_IN_PROGRESS').times(100);
+    network.silentPort = undefined;
+    const state = await stopping.services.shareState();
+    const response = state.read({ groupId: 'workers', topics: [{ topicId, partitions: [{ partition: 0, leaderEpoch: 0 }] }] });
+    await cluster.until(() =>
+      [...pendingTimers].some(({ stack = '' }) => /of (400|800|1000) ms.*share-state-client/s.test(stack)),
+    );
+
+    await stopCleanly();
+    assert.equal((await response).results[0]?.partitions[0]?.errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  });
+
+  it('leaves a transaction marker that it could not write to the next coordinator', async () => {
+    await createTopic(TRANSACTION_TOPIC, [1, 3]);
+    await createTopic('orders', [2]);
+    const transactionalId = 'shop';
+    const { producerId, producerEpoch } = await cluster.ask(
+      1,
+      'initProducerId',
+      { transactionalId, transactionTimeoutMs: 60_000 },
+      2,
+    );
+    const producer = { transactionalId, producerId, producerEpoch };
+    const transactions = [{ ...producer, verifyOnly: false, topics: [{ name: 'orders', partitions: [0] }] }];
+    await cluster.ask(1, 'addPartitionsToTxn', { transactions }, 4);
+    assert.equal((await cluster.ask(1, 'endTxn', { ...producer, committed: true }, 3)).errorCode, ErrorCode.NONE);
+
+    await stopDuringCall();
+    await cluster.until(() => silent.services.partitions.find('orders', 0)?.highWatermark === 1);
   });
 
   it('opens no connection afterwards', async () => {

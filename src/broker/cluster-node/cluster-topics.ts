@@ -2,8 +2,7 @@
  * Creates the topics that a broker of a cluster was started with. The topics may need more brokers
  * than have joined yet.
  */
-import { withTimeoutFallback } from '../../world/pause.ts';
-import { sleep } from '../../basics/sleep.ts';
+import { startDelay, withTimeoutFallback } from '../../world/pause.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -28,7 +27,7 @@ export interface TopicCreationOptions {
   readonly controller: Controller & Metadata;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly isStopped: () => boolean;
+  readonly stopSignal: AbortSignal;
 }
 
 /**
@@ -41,7 +40,7 @@ export async function createClusterTopics(
 ): Promise<void> {
   if (topics.length === 0) return;
 
-  const { clock, log } = options;
+  const { clock, log, stopSignal } = options;
   const creationPromise = createWithEnoughBrokers(options, topics);
   const outcome = await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late');
   if (outcome !== 'late') return;
@@ -50,11 +49,13 @@ export async function createClusterTopics(
   log.warn(
     `too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`,
   );
-  creationPromise.catch((error: unknown) => log.error(getErrorMessage(error)));
+  creationPromise.catch((error: unknown) => {
+    if (!stopSignal.aborted) log.error(getErrorMessage(error));
+  });
 }
 
 async function createWithEnoughBrokers(
-  { controller, clock, isStopped }: TopicCreationOptions,
+  { controller, clock, stopSignal }: TopicCreationOptions,
   topics: readonly TopicToCreate[],
 ): Promise<void> {
   let missingTopics = topics;
@@ -64,8 +65,11 @@ async function createWithEnoughBrokers(
     missingTopics.some(({ name }) => !controller.image.topicsByName.has(name)) &&
     [...controller.image.brokers.values()].some(({ fenced }) => fenced);
 
-  for (;;) {
-    while (shouldWaitForBrokers() && !isStopped()) await sleep(clock, RETRY_BACKOFF_MS);
+  while (!stopSignal.aborted) {
+    if (shouldWaitForBrokers()) {
+      await startDelay(clock, RETRY_BACKOFF_MS, stopSignal).promise;
+      continue;
+    }
 
     const failures = await tryCreateTopics(controller, missingTopics);
     const fatalFailure = failures.find(
@@ -75,7 +79,7 @@ async function createWithEnoughBrokers(
 
     const failedTopicNames = new Set(failures.map(({ name }) => name));
     missingTopics = missingTopics.filter(({ name }) => failedTopicNames.has(name));
-    if (missingTopics.length === 0 || isStopped()) return;
-    await sleep(clock, RETRY_BACKOFF_MS);
+    if (missingTopics.length === 0) return;
+    await startDelay(clock, RETRY_BACKOFF_MS, stopSignal).promise;
   }
 }

@@ -2,6 +2,7 @@
  * The periodic tasks of the active controller: fencing silent brokers, and electing leaders of
  * partitions.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { StorageOptions } from './cluster-node.ts';
@@ -57,7 +58,9 @@ function runPeriodically(
 
   const scheduleNext = (): void => {
     if (isStopped) return;
-    timer = clock.after(intervalMs, () => void run().then(scheduleNext, () => undefined));
+    timer = clock.after(intervalMs, () =>
+      assertNeverRejects(run().then(scheduleNext, () => undefined)),
+    );
   };
 
   scheduleNext();

@@ -2,6 +2,7 @@
  * Connects a broker to the other brokers of its cluster: for replication, transactions, share
  * groups and offsets.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
@@ -103,7 +104,9 @@ export async function createPeerServices(
 
   controller.onChange((changes) => {
     for (const change of changes) {
-      if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
+      if (change.kind === 'brokerChanged') {
+        assertNeverRejects(replication.handleBrokerChange(change.brokerId));
+      }
     }
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);

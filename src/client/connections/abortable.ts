@@ -1,4 +1,5 @@
 /** Ends the wait for a promise when a signal aborts. */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { getAbortHandlers } from '../../basics/abort-handlers.ts';
 
 /**
@@ -21,6 +22,6 @@ export function withAbortSignal<T>(
 
     if (signal.aborted) handleAbort();
     else handlers.add(handleAbort);
-    void promise.then(resolve, reject).then(() => handlers.delete(handleAbort));
+    assertNeverRejects(promise.then(resolve, reject).then(() => handlers.delete(handleAbort)));
   });
 }

@@ -3,6 +3,7 @@
  * in the same order. When the connection ends, all pending requests fail with a ConnectionFailure.
  * This class does not retry them.
  */
+import { DecodeError } from '../../wire/decode-error.ts';
 import { FrameReader } from '../../wire/frame.ts';
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -32,6 +33,11 @@ interface BrokerConnectionOptions {
   readonly name: string;
   /** Returns the reason if TLS has ended the connection. */
   readonly getTlsFailure: () => string | undefined;
+  /**
+   * If true, an invalid response closes the connection, and its request fails with a
+   * ConnectionFailure instead of a DecodeError.
+   */
+  readonly closesOnInvalidResponse: boolean;
 }
 
 /** Large enough for the largest batch and the other fields of its response. */
@@ -130,15 +136,15 @@ export class BrokerConnection {
       isApiVersions ? MAX_API_VERSIONS_BYTES : undefined,
     );
 
-    const reader = new Reader(frame);
-    // An ApiVersions response never has a flexible header, so that clients of any age can read it.
-    const hasFlexibleHeader = version >= api.flexibleFrom && !isApiVersions;
-    readResponseHeader(reader, hasFlexibleHeader ? 1 : 0);
+    try {
+      return decodeResponse(api, version, frame);
+    } catch (error) {
+      if (!(error instanceof DecodeError && this.#options.closesOnInvalidResponse)) throw error;
 
-    // Brokers respond in version 0 if they do not support the version of an ApiVersions request.
-    const isVersionUnsupported =
-      isApiVersions && frame.readInt16BE(SIZE_PREFIX_BYTES) === ErrorCode.UNSUPPORTED_VERSION;
-    return api.readResponse(reader, isVersionUnsupported ? 0 : version);
+      const reason = `its ${api.name} response is invalid: ${error.message}`;
+      this.close(reason);
+      throw new ConnectionFailure(this.name, reason);
+    }
   }
 
   /** Sends a request that has no response. Resolves when the operating system has accepted it. */
@@ -340,6 +346,24 @@ export class BrokerConnection {
     this.#unwrittenRequests.clear();
     this.#onIdle?.();
   }
+}
+
+function decodeResponse<N extends ApiName>(
+  api: Api<N>,
+  version: number,
+  frame: Buffer,
+): ApiResponse<N> {
+  const reader = new Reader(frame);
+  const isApiVersions = api.key === API_VERSIONS_KEY;
+  // An ApiVersions response never has a flexible header, so that clients of any age can read it.
+  const hasFlexibleHeader = version >= api.flexibleFrom && !isApiVersions;
+  readResponseHeader(reader, hasFlexibleHeader ? 1 : 0);
+
+  // Brokers respond in version 0 if they do not support the version of an ApiVersions request.
+  const isVersionUnsupported =
+    isApiVersions &&
+    new Reader(frame.subarray(SIZE_PREFIX_BYTES)).int16() === ErrorCode.UNSUPPORTED_VERSION;
+  return api.readResponse(reader, isVersionUnsupported ? 0 : version);
 }
 
 function withSizePrefix(data: Buffer): Buffer[] {

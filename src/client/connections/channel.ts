@@ -2,6 +2,7 @@
  * Sends requests to one address, in the order of the calls. A channel connects and authenticates on
  * the first request, renews its session, and reconnects with a backoff. It never repeats a request.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -235,7 +236,7 @@ export class Channel<Names extends ApiName> {
         reject,
       });
       // Later requests share the session that is being prepared for the first.
-      if (this.#queue.length === 1) void this.#sendQueued();
+      if (this.#queue.length === 1) assertNeverRejects(this.#sendQueued());
     });
   }
 
@@ -362,6 +363,8 @@ export class Channel<Names extends ApiName> {
         clientId,
         name,
         getTlsFailure: () => tlsFailure,
+        // Nobody awaits most requests of a node, so any other error would end its process.
+        closesOnInvalidResponse: !this.#role.isClient,
       });
     } catch (error) {
       if (this.#isStopped) {

@@ -2,6 +2,7 @@
  * The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown
  * (KIP-631, KIP-841).
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { FeatureRange, ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
@@ -231,13 +232,15 @@ export class BrokerLifecycle {
     if (this.#phase === 'gone' || this.#isHeartbeatInFlight) return;
 
     this.#isHeartbeatInFlight = true;
-    void this.#sendHeartbeat().finally(() => {
-      this.#isHeartbeatInFlight = false;
-      if (this.#phase === 'gone') return;
-      this.#timer = this.#options.clock.after(this.#computeNextDelayMs(), () =>
-        this.#runHeartbeatLoop(),
-      );
-    });
+    assertNeverRejects(
+      this.#sendHeartbeat().finally(() => {
+        this.#isHeartbeatInFlight = false;
+        if (this.#phase === 'gone') return;
+        this.#timer = this.#options.clock.after(this.#computeNextDelayMs(), () =>
+          this.#runHeartbeatLoop(),
+        );
+      }),
+    );
   }
 
   #computeNextDelayMs(): number {
@@ -336,7 +339,9 @@ export class BrokerLifecycle {
 
   async #waitUntil(isReached: () => boolean): Promise<void> {
     while (!isReached() && this.#phase !== 'gone') {
-      await new Promise<void>((resolve) => void this.#phaseWaiters.push(resolve));
+      await new Promise<void>((resolve) => {
+        this.#phaseWaiters.push(resolve);
+      });
     }
   }
 }

@@ -27,6 +27,8 @@ export interface ShareStateClientOptions {
   readonly nodeId: number;
   readonly image: MetadataImage;
   readonly localCoordinator: ShareCoordinator;
+  /** Aborted when the broker stops. */
+  readonly stopSignal: AbortSignal;
   /** Set if other brokers may lead partitions of `__share_group_state`. */
   readonly getRemotePeer?: ((brokerId: number) => ShareStatePeer) | undefined;
 }
@@ -85,7 +87,7 @@ export class ShareStateClient extends BaseSharePersister {
     operation: ShareStateOperation<P, R>,
     items: readonly KeyedRequest<P>[],
   ): Promise<readonly R[]> {
-    const { clock, localCoordinator } = this.#options;
+    const { clock, stopSignal } = this.#options;
     const responseByItem = new Map<KeyedRequest<P>, R>();
     const deadlineMs = clock.monotonic() + TIMEOUT_MS;
 
@@ -97,8 +99,10 @@ export class ShareStateClient extends BaseSharePersister {
       );
 
       if (pendingItems.length === 0) break;
-      if (localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
-      await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).promise;
+      if (stopSignal.aborted || clock.monotonic() > deadlineMs) break;
+
+      const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS);
+      await startDelay(clock, backoffMs, stopSignal).promise;
     }
 
     const exhaustedItems = new Set(pendingItems);
@@ -128,7 +132,7 @@ export class ShareStateClient extends BaseSharePersister {
     items: readonly KeyedRequest<P>[],
     responseByItem: Map<KeyedRequest<P>, R>,
   ): Promise<void> {
-    const { localCoordinator, nodeId, getRemotePeer } = this.#options;
+    const { localCoordinator, nodeId, getRemotePeer, stopSignal } = this.#options;
     const remoteItemsByLeader = new Map<number, KeyedRequest<P>[]>();
 
     const routingTasks = items.map(async (item) => {
@@ -137,6 +141,11 @@ export class ShareStateClient extends BaseSharePersister {
       );
       if (error !== ErrorCode.NONE) {
         responseByItem.set(item, buildErrorResponse(operation, item, error));
+      } else if (stopSignal.aborted) {
+        // A share partition rolls back the writes that the stop has cancelled, which may archive
+        // records without a dead letter. A later write would store that.
+        const response = buildErrorResponse(operation, item, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        responseByItem.set(item, response);
       } else if (leader === nodeId || getRemotePeer === undefined) {
         const response = await localCoordinator.perform(operation, item.key, item.partitionRequest);
         responseByItem.set(item, response);

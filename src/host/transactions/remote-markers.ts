@@ -2,6 +2,7 @@
  * Writes markers to partitions of other brokers. All markers of one turn for a broker share a
  * WriteTxnMarkers request.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
@@ -64,7 +65,7 @@ export class RemoteMarkerWriter {
       }
 
       this.#pendingMarkersByBroker.set(brokerId, [marker]);
-      this.#clock.endOfTurn(() => void this.#send(brokerId));
+      this.#clock.endOfTurn(() => assertNeverRejects(this.#send(brokerId)));
     });
   }
 

@@ -9,6 +9,7 @@
  * Source: Apache Kafka's TransactionMarkerChannelManager and
  * TransactionMarkerRequestCompletionHandler.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { type TopicPartitions, toTopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -132,7 +133,7 @@ export class TransactionMarkers {
         const writePromise = isDeleted
           ? Promise.resolve(ErrorCode.NONE)
           : this.#writeToLeader(topic, index, marker);
-        void writePromise.then((error) => handleWriteResult(partition, error));
+        assertNeverRejects(writePromise.then((error) => handleWriteResult(partition, error)));
       }
     };
 
@@ -172,9 +173,11 @@ export class TransactionMarkers {
     if (startAfter === undefined) {
       write(allPartitions);
     } else {
-      void startAfter.then(() => {
-        if (!isCancelled) write(allPartitions);
-      });
+      assertNeverRejects(
+        startAfter.then(() => {
+          if (!isCancelled) write(allPartitions);
+        }),
+      );
     }
 
     return cancel;

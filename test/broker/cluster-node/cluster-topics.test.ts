@@ -19,12 +19,13 @@ function clusterOf(clock: VirtualClock) {
       }),
   };
   const log = { warn: (text: string) => said.push(text), error: (text: string) => said.push(text) };
+  const stopController = new AbortController();
   const create = (...texts: string[]) =>
     createClusterTopics(
-      { controller, clock, log, isStopped: () => false } as never,
+      { controller, clock, log, stopSignal: stopController.signal } as never,
       texts.map((text) => parseTopicSpec(text, '--topic')),
     );
-  return { cluster, create, registered };
+  return { cluster, create, registered, stopController };
 }
 
 describe('Creating topics at startup in a cluster', () => {
@@ -63,6 +64,17 @@ describe('Creating topics at startup in a cluster', () => {
     await clock.advance(3200);
     await start;
     expect(cluster.created).to.deep.equal(['one']);
+  });
+
+  it('ends with the broker, without a timer or a further request', async () => {
+    const clock = new VirtualClock();
+    const { cluster, create, stopController } = clusterOf(clock);
+    await Promise.all([create('three:1:3'), clock.advance(10_000)]);
+    cluster.brokers = 3;
+    stopController.abort();
+    expect(clock.nextAt()).to.equal(undefined);
+    await clock.advance(200);
+    expect([cluster.created, cluster.said.length]).to.deep.equal([[], 1]);
   });
 
   it('delays startup for at most ten seconds, and then continues in the background', async () => {
