@@ -29,12 +29,20 @@ export function combineStateBatches(
   ];
   if (batches.length <= 1) return batches;
 
+  const combinedBatches: StateBatch[] = [];
+  // The usual case, which needs no sorting. One acknowledgement can have thousands of batches.
+  if (areAscendingAndDisjoint(batches)) {
+    for (const batch of batches) {
+      appendOrMergeRange(combinedBatches, batch.firstOffset, batch.lastOffset, batch);
+    }
+    return combinedBatches;
+  }
+
   batches.sort((a, b) => a.firstOffset - b.firstOffset);
   const boundaryOffsets = batches
     .flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1])
     .sort((a, b) => a - b);
 
-  const combinedBatches: StateBatch[] = [];
   let activeBatches: StateBatch[] = [];
   let nextBatchIndex = 0;
   let rangeStartOffset = Number.NEGATIVE_INFINITY;
@@ -59,6 +67,11 @@ export function combineStateBatches(
 
   return combinedBatches;
 }
+
+const areAscendingAndDisjoint = (batches: readonly StateBatch[]): boolean =>
+  batches.every(
+    ({ lastOffset }, index) => lastOffset < (batches[index + 1]?.firstOffset ?? Infinity),
+  );
 
 function trimToStartOffset(
   startOffset: number,

@@ -145,7 +145,8 @@ function acknowledgeBatch(
     }
   }
 
-  mergeAdjacentRanges(batch);
+  // Each pending change has its own range, so only renewed locks can make ranges equal.
+  if (types.includes(AcknowledgeType.RENEW)) mergeAdjacentRanges(batch);
   return undefined;
 }
 

@@ -3,6 +3,7 @@
  * rolled back.
  */
 import {
+  findOverlappingRanges,
   type InFlightBatch,
   type InFlightRecords,
   mergeAdjacentRanges,
@@ -90,17 +91,19 @@ export function commitOrRollBackChanges(
   arePersisted: boolean,
   nowMs: number,
 ): void {
+  const changedBatches = new Set<InFlightBatch>();
   for (const stateChange of changes) {
     const { firstOffset, lastOffset } = stateChange;
     for (const batch of inFlight.findOverlappingBatches(firstOffset, lastOffset)) {
-      for (const range of batch.ranges) {
+      for (const range of findOverlappingRanges(batch, firstOffset, lastOffset)) {
         if (range.pendingChange !== stateChange) continue;
         commitOrRollBackRange(range, stateChange, arePersisted, nowMs);
         if (range.state === RecordState.AVAILABLE) inFlight.markRecordsAvailable();
       }
-      if (batch.tracksStatePerRecord) mergeAdjacentRanges(batch);
+      if (batch.tracksStatePerRecord) changedBatches.add(batch);
     }
   }
+  for (const batch of changedBatches) mergeAdjacentRanges(batch);
 
   // The log may have deleted records while they were acquired. If those stayed available, fetches
   // would try to read below the log start offset.

@@ -23,7 +23,7 @@ export interface InFlightBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
   /** Together, the ranges cover the whole batch. */
-  ranges: readonly RecordRange[];
+  ranges: RecordRange[];
   /**
    * True if the state is tracked per record. This stays true even if all records have the same
    * state again.
@@ -157,7 +157,9 @@ export class InFlightRecords {
   /** Archives those records of the range that are in `state`. */
   archiveRecordsInState(firstOffset: number, lastOffset: number, state: RecordState): void {
     for (const batch of this.findOverlappingBatches(firstOffset, lastOffset)) {
-      if (!batch.ranges.some((range) => range.state === state)) continue;
+      const overlappingRanges = findOverlappingRanges(batch, firstOffset, lastOffset);
+      if (!overlappingRanges.some((range) => range.state === state)) continue;
+
       for (const range of splitAndSelectRanges(batch, firstOffset, lastOffset)) {
         if (range.state === state) unlockRangeAndSetState(range, RecordState.ARCHIVED);
       }
@@ -254,13 +256,26 @@ export function splitAndSelectRanges(
   firstOffset: number,
   lastOffset: number,
 ): readonly RecordRange[] {
-  if (firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset) return batch.ranges;
-
   splitRangeAtOffset(batch, firstOffset);
   splitRangeAtOffset(batch, lastOffset + 1);
-  return batch.ranges.filter(
-    (range) => range.firstOffset >= firstOffset && range.lastOffset <= lastOffset,
-  );
+  return findOverlappingRanges(batch, firstOffset, lastOffset);
+}
+
+/** Returns a new array, which later splits do not change. */
+export function findOverlappingRanges(
+  batch: InFlightBatch,
+  firstOffset: number,
+  lastOffset: number,
+): readonly RecordRange[] {
+  if (firstOffset > Math.min(lastOffset, batch.lastOffset)) return [];
+
+  const startIndex = Math.max(0, findRangeIndex(batch, firstOffset));
+  return batch.ranges.slice(startIndex, findRangeIndex(batch, lastOffset) + 1);
+}
+
+/** A batch can have thousands of ranges, and one request can change each of them. */
+function findRangeIndex({ ranges }: InFlightBatch, offset: number): number {
+  return findFloorIndex(ranges.length, (index) => ranges[index]?.firstOffset ?? 0, offset);
 }
 
 /**
@@ -271,21 +286,13 @@ export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   if (offset <= batch.firstOffset || offset > batch.lastOffset) return;
 
   batch.tracksStatePerRecord = true;
-  const index = batch.ranges.findIndex(
-    (range) => offset > range.firstOffset && offset <= range.lastOffset,
-  );
+  const index = findRangeIndex(batch, offset);
   const range = batch.ranges[index];
-  if (range === undefined) return;
+  if (range === undefined || range.firstOffset === offset) return;
 
-  const splitRanges = [
-    { ...range, lastOffset: offset - 1 },
-    { ...range, firstOffset: offset },
-  ];
-  batch.ranges = [
-    ...batch.ranges.slice(0, index),
-    ...splitRanges,
-    ...batch.ranges.slice(index + 1),
-  ];
+  const lowerRange = { ...range, lastOffset: offset - 1 };
+  const upperRange = { ...range, firstOffset: offset };
+  batch.ranges.splice(index, 1, lowerRange, upperRange);
 }
 
 /** Without merging, a batch that is acknowledged in many steps would keep one range per step. */
