@@ -12,21 +12,18 @@ import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
-import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { RecordStateChange } from '../../partition/share/record-state.ts';
 import type { DeadLetterOutcome, DeadLetterSource } from '../../partition/share/share-partition.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
-import { buildBatch, encodeRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
-import { parseBatches, BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
-import type { KafkaRecord } from '../../wire/record.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Controller, Metadata } from '../metadata/controller.ts';
 import { startDelay } from '../../world/pause.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
+import { buildDeadLetterBatches } from './dead-letter-batches.ts';
 
 export interface DeadLetterWriterOptions {
   readonly clock: Clock;
@@ -47,12 +44,8 @@ export interface DeadLetterWriterOptions {
   onDeadLetterFailure?(groupId: string, reason: string): void;
 }
 
-interface DeadLetterRange {
-  readonly groupId: string;
-  /** The partition of the original records. */
-  readonly partition: Partition;
-  readonly change: RecordStateChange;
-}
+/** The queue's leader has refused a batch, and would refuse it again. */
+class RefusedBatch extends Error {}
 
 const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable';
 const MAX_ATTEMPTS = 5;
@@ -83,25 +76,54 @@ export class DeadLetterWriter {
 
   readonly sendToDeadLetterQueue = async (
     source: DeadLetterSource,
-    change: RecordStateChange,
+    changes: readonly RecordStateChange[],
   ): Promise<DeadLetterOutcome> => {
-    const { groupId, partition } = source;
+    let writtenCount = 0;
     try {
-      const topic = await this.#ensureQueueTopic(groupId);
-      await this.#write({ groupId, partition, change }, topic);
-      return 'written';
+      const topic = await this.#ensureQueueTopic(source.groupId);
+      for await (const batch of this.#buildBatches(source, changes, topic)) {
+        await this.#send(topic, source.partition.index, batch.bytes);
+        writtenCount = batch.completedChangeCount;
+      }
     } catch (reason) {
       if (this.#isInterrupted(source)) return 'interrupted';
 
-      const { firstOffset, lastOffset } = change;
+      // One record may be the cause, such as a record without a key for a compacted topic.
+      const unwrittenChanges = changes.slice(writtenCount);
+      if (reason instanceof RefusedBatch && unwrittenChanges.length > 1) {
+        return this.#sendSeparately(source, unwrittenChanges);
+      }
+      await this.#reportLoss(source, unwrittenChanges, getErrorMessage(reason));
+    }
+    return 'finished';
+  };
+
+  async #sendSeparately(
+    source: DeadLetterSource,
+    changes: readonly RecordStateChange[],
+  ): Promise<DeadLetterOutcome> {
+    for (const change of changes) {
+      const outcome = await this.sendToDeadLetterQueue(source, [change]);
+      if (outcome === 'interrupted') return outcome;
+    }
+    return 'finished';
+  }
+
+  async #reportLoss(
+    { groupId, partition }: DeadLetterSource,
+    changes: readonly RecordStateChange[],
+    reason: string,
+  ): Promise<void> {
+    const timeSlicer = new ClockTimeSlicer(this.#options.clock);
+    for (const { firstOffset, lastOffset } of changes) {
       const rangeText = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
       this.#options.onDeadLetterFailure?.(
         groupId,
-        `${rangeText} are not in the dead-letter queue of ${groupId}: ${getErrorMessage(reason)}`,
+        `${rangeText} are not in the dead-letter queue of ${groupId}: ${reason}`,
       );
-      return 'failed';
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
-  };
+  }
 
   #isInterrupted({ partition, leaderEpoch }: DeadLetterSource): boolean {
     const { image, stopSignal } = this.#options;
@@ -177,47 +199,22 @@ export class DeadLetterWriter {
     return name;
   }
 
-  /** Omits the key and value of a record that is too large for the topic. */
-  async #write(range: DeadLetterRange, topic: string): Promise<void> {
-    const { configs, image } = this.#options;
-    const { groupId, partition, change } = range;
+  #buildBatches(source: DeadLetterSource, changes: readonly RecordStateChange[], topic: string) {
+    const { clock, configs, image } = this.#options;
+    const { groupId } = source;
     const topicMaxBytes = image.configsOf(ConfigResourceType.TOPIC, topic).get('max.message.bytes');
     const maxBytes =
       topicMaxBytes === undefined ? configs.int('message.max.bytes') : Number(topicMaxBytes);
     const copyConfig = this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable');
-    const shouldCopyRecords = copyConfig.toLowerCase() === 'true';
 
-    let nextOffset = change.firstOffset;
-    while (nextOffset <= change.lastOffset) {
-      const originals = shouldCopyRecords
-        ? await readOriginalRecords(partition, nextOffset, change.lastOffset, maxBytes)
-        : undefined;
-
-      const timestamp = this.#options.clock.now();
-      const records: RecordDraft[] = [];
-      let remainingBytes = maxBytes - BATCH_HEADER_BYTES;
-      const endOffset = originals?.endOffset ?? change.lastOffset + 1;
-      for (; nextOffset < endOffset; nextOffset++) {
-        const { key = null, value = null } = originals?.records.get(nextOffset) ?? {};
-        const headersOnlyRecord = {
-          key: null,
-          value: null,
-          timestamp,
-          headers: buildHeaders(range, nextOffset),
-        };
-        const fullRecord = { ...headersOnlyRecord, key, value };
-        const fitsInEmptyBatch = measureRecordBytes(fullRecord, 0) <= maxBytes - BATCH_HEADER_BYTES;
-        const record = fitsInEmptyBatch ? fullRecord : headersOnlyRecord;
-
-        const size = measureRecordBytes(record, records.length);
-        if (size > remainingBytes && records.length > 0) break;
-        records.push(record);
-        remainingBytes -= size;
-      }
-
-      const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records });
-      await this.#send(topic, partition.index, batch);
-    }
+    return buildDeadLetterBatches(source, changes, {
+      clock,
+      maxBytes,
+      shouldCopyRecords: copyConfig.toLowerCase() === 'true',
+      onMissingOriginal: () => {
+        if (this.#isInterrupted(source)) throw new Error('the next leader has to copy the record');
+      },
+    });
   }
 
   async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
@@ -230,8 +227,9 @@ export class DeadLetterWriter {
       const error = await this.#sendOnce(queue, sourceIndex % queue.partitions.size, batch);
       if (error === ErrorCode.NONE) return;
 
-      const canRetry = RETRIABLE_ERRORS.has(error) && attempt !== MAX_ATTEMPTS;
-      if (!canRetry) throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
+      const message = `${topic} returns ${ERROR_NAMES.get(error) ?? error}`;
+      if (!RETRIABLE_ERRORS.has(error)) throw new RefusedBatch(message);
+      if (attempt === MAX_ATTEMPTS) throw new Error(message);
 
       const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS);
       await startDelay(clock, backoffMs, stopSignal).promise;
@@ -265,73 +263,5 @@ export class DeadLetterWriter {
       topicData,
     });
     return response?.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.NETWORK_EXCEPTION;
-  }
-}
-
-function measureRecordBytes(record: RecordDraft, offsetDelta: number): number {
-  const writer = new Writer();
-  encodeRecord(writer, record, offsetDelta, 0);
-  return writer.size;
-}
-
-function buildHeaders(
-  { groupId, partition, change }: DeadLetterRange,
-  offset: number,
-): readonly { key: string; value: Buffer }[] {
-  const headerValues: readonly (readonly [string, string | number])[] = [
-    ['topic', partition.topic],
-    ['partition', partition.index],
-    ['offset', offset],
-    ['group', groupId],
-    ['delivery.count', change.deliveryCount],
-    ['message', change.cause ?? ''],
-  ];
-  return headerValues.map(([name, text]) => ({
-    key: `__dlq.errors.${name}`,
-    value: Buffer.from(String(text)),
-  }));
-}
-
-interface OriginalRecords {
-  readonly records: ReadonlyMap<number, KafkaRecord>;
-  /** The end of the range that was read. Some records of the range may no longer be in the log. */
-  readonly endOffset: number;
-}
-
-/**
- * Reads up to about `maxBytes`. Returns no records if the log no longer contains them or cannot be
- * read.
- */
-async function readOriginalRecords(
-  partition: Partition,
-  offset: number,
-  lastOffset: number,
-  maxBytes: number,
-): Promise<OriginalRecords> {
-  const records = new Map<number, KafkaRecord>();
-  try {
-    const readResult = await partition.log.read(offset, {
-      maxBytes,
-      minOneBatch: true,
-      readBound: 'highWatermark',
-    });
-
-    const chunks = Buffer.isBuffer(readResult.records) ? [readResult.records] : readResult.records;
-    for (const batch of chunks.flatMap(parseBatches)) {
-      for (const record of await partition.log.decodeRecords(batch)) {
-        if (record.offset >= offset && record.offset <= lastOffset) {
-          records.set(record.offset, record);
-        }
-      }
-    }
-
-    // After a read without progress, the rest gets no copies. The caller would otherwise loop for
-    // ever.
-    const { nextOffset } = readResult;
-    const endOffset = nextOffset > offset ? Math.min(nextOffset, lastOffset + 1) : lastOffset + 1;
-    return { records, endOffset };
-  } catch {
-    // The dead letters are written without copies. Their headers still identify the records.
-    return { records: new Map(), endOffset: lastOffset + 1 };
   }
 }

@@ -5,6 +5,7 @@
  *
  * Source: Apache Kafka's ShareCoordinatorService; KIP-932.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type { ShareEffect, ShareInput, ShareReply } from '../../machine/share/input.ts';
 import { ShareMachine } from '../../machine/share/share-machine.ts';
@@ -84,14 +85,18 @@ export class ShareCoordinator extends BaseSharePersister {
       writeRecord,
       codec: this.#settings.codec,
       writeTimeoutMs: this.#settings.writeTimeoutMs,
-      runEffect: ({ offset }) => void partition.deleteRecordsBefore(offset),
+      runEffect: ({ offset }) => {
+        partition.deleteRecordsBefore(offset);
+      },
       onLoadFailure: (failure) => this.#options.onLoadFailure?.(partition, failure),
     });
   }
 
   /** Deletes the state of topics that are no longer in the image. */
   onTopicsDeleted(): void {
-    for (const host of this.topic.listPartitionHosts()) void host.submit({ kind: 'topicsDeleted' });
+    for (const host of this.topic.listPartitionHosts()) {
+      assertNeverRejects(host.submit({ kind: 'topicsDeleted' }));
+    }
   }
 
   stop(): void {

@@ -2,6 +2,7 @@
  * Share groups (KIP-932) at this broker's group coordinator, and their offsets at the share
  * coordinator.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type {
   PartitionsByTopicId,
@@ -45,7 +46,7 @@ export class ShareGroups {
     { request }: InitializeShareStateEffect,
     submit: (input: GroupInput) => Promise<unknown>,
   ): void {
-    void this.#initialize(request, (input) => submit({ kind: 'share', input }));
+    assertNeverRejects(this.#initialize(request, (input) => submit({ kind: 'share', input })));
   }
 
   async #initialize(

@@ -4,6 +4,7 @@
 import type { LogReadResult } from '../../log/log-contract.ts';
 import { readLastOffset } from '../../log/segments/batch-header.ts';
 import { readControlRecordKind } from '../../wire/control-record.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
 import { retainOrCopyBuffer, releaseBuffer } from '../../wire/recycled-memory.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
@@ -78,6 +79,33 @@ export function sliceAcquiredBatches(
 }
 
 /**
+ * Members check the batches that they receive, but only the broker reads the markers. If it missed
+ * the end of an aborted transaction, it would archive the producer's committed records.
+ */
+export function findDamagedMarker(
+  batches: readonly ReadBatch[],
+  { abortedTransactions = [] }: LogReadResult,
+): LogBatch | undefined {
+  if (abortedTransactions.length === 0) return undefined;
+
+  return batches.find(({ chunk, position }) => {
+    const batch = new RecordBatch(chunk, position);
+    return batch.isControl && (!batch.isValid || isAbortMarker(batch) === undefined);
+  });
+}
+
+/** Undefined if the marker cannot be decoded. */
+function isAbortMarker(batch: RecordBatch): boolean | undefined {
+  try {
+    const key = decodeBatchRecords(batch)[0]?.key ?? null;
+    return key !== null && readControlRecordKind(key) === 'Abort';
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+/**
  * Returns the batches of aborted transactions. Does not include their markers, which are delivered
  * because members skip them.
  */
@@ -100,10 +128,7 @@ export function findAbortedBatches(
     }
     if (!batch.isControl) return batch.isTransactional && abortedProducerIds.has(producerId);
 
-    const [marker] = decodeBatchRecords(batch);
-    const isAbort =
-      marker !== undefined && marker.key !== null && readControlRecordKind(marker.key) === 'Abort';
-    if (isAbort) abortedProducerIds.delete(producerId);
+    if (isAbortMarker(batch)) abortedProducerIds.delete(producerId);
     return abortedProducerIds.has(producerId);
   });
 }

@@ -5,6 +5,7 @@
  * Invariants: a fetch completes exactly once, or is dropped when its connection closes; no records
  * are acquired for a closed connection; no partition wakes a completed fetch.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Deadline, DeadlineQueue } from '../deadlines.ts';
@@ -12,7 +13,12 @@ import type { ClosableConnection } from '../delayed-fetch.ts';
 import type { WaitingFetch } from '../partition.ts';
 import { toReadErrorCode } from '../partition-read.ts';
 import type { AcquiredRecords } from './acquire.ts';
-import { findAbortedBatches, parseLogBatches, sliceAcquiredBatches } from './log-batches.ts';
+import {
+  findAbortedBatches,
+  findDamagedMarker,
+  parseLogBatches,
+  sliceAcquiredBatches,
+} from './log-batches.ts';
 import { readRecords } from './read-records.ts';
 import type { SharePartition } from './share-partition.ts';
 
@@ -107,10 +113,11 @@ class ShareFetch implements WaitingFetch {
     if (this.#isCheckScheduled) return;
 
     this.#isCheckScheduled = true;
-    void RESOLVED_PROMISE.then(() => {
+    const check = RESOLVED_PROMISE.then(() => {
       this.#isCheckScheduled = false;
       this.#tryComplete(false);
     });
+    assertNeverRejects(check);
   }
 
   #tryComplete(isDeadlineReached: boolean): void {
@@ -212,7 +219,19 @@ class ShareFetch implements WaitingFetch {
     }
 
     const acquireFromRead = (logRead: LogReadResult): SharePartitionFetchResult => {
+      // After a read from the disk, a successor may be delivering the same records to others.
+      if (!sharePartition.isLeadershipUnchanged) {
+        return buildEmptyResult(sharePartition, checkPartition(sharePartition));
+      }
+
       const logBatches = parseLogBatches(logRead);
+      const damagedMarker = findDamagedMarker(logBatches, logRead);
+      if (damagedMarker !== undefined) {
+        const { log } = sharePartition.partition;
+        log.reportDamage(damagedMarker.baseOffset, 'the transaction marker is damaged');
+        return buildEmptyResult(sharePartition, ErrorCode.CORRUPT_MESSAGE);
+      }
+
       const { memberId, isRecordLimitStrict, batchSize, connection } = this.#options;
       const abortedBatches = findAbortedBatches(logBatches, logRead);
       const acquireOptions = {

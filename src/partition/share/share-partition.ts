@@ -9,9 +9,11 @@
  * again when it is released or its lock expires, and goes to the dead-letter queue at the delivery
  * limit (`host/share/dead-letters.ts`).
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
+import { hasEnoughItemsToYield, yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { Deadline, DeadlineQueue } from '../deadlines.ts';
 import type { WaitingFetch, Partition } from '../partition.ts';
 import {
@@ -53,8 +55,11 @@ export interface ShareConfigs {
 /** The share partition whose records go to a dead-letter queue. */
 export type DeadLetterSource = Pick<SharePartition, 'groupId' | 'partition' | 'leaderEpoch'>;
 
-/** A write is interrupted if it has not succeeded, and the broker stops or no longer leads. */
-export type DeadLetterOutcome = 'written' | 'failed' | 'interrupted';
+/**
+ * A finished write has succeeded or failed. A write is interrupted if it has not succeeded, and the
+ * broker stops or no longer leads.
+ */
+export type DeadLetterOutcome = 'finished' | 'interrupted';
 
 export interface SharePartitionOptions {
   readonly groupId: string;
@@ -66,7 +71,7 @@ export interface SharePartitionOptions {
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
   sendToDeadLetterQueue(
     source: DeadLetterSource,
-    change: RecordStateChange,
+    changes: readonly RecordStateChange[],
   ): Promise<DeadLetterOutcome>;
   /** Holds each write to a dead-letter queue until its records are archived. */
   readonly pendingDeadLetterWrites?: Set<Promise<unknown>>;
@@ -78,6 +83,9 @@ const START_OFFSET_UNAVAILABLE = {
   message: 'No controller is available to determine the start offset of the group.',
 };
 
+/** A change of state costs about as much as this many of the cheapest items of a slice. */
+const SLICE_ITEMS_PER_CHANGE = 4;
+
 export class SharePartition {
   readonly groupId: string;
   readonly partition: Partition;
@@ -87,6 +95,8 @@ export class SharePartition {
   readonly #options: SharePartitionOptions;
   readonly #writer: StateWriter;
   readonly #waitingFetches = new Set<WaitingFetch>();
+  readonly #queuedDeadLetters: RecordStateChange[] = [];
+  #lastDeadLetterWrite = Promise.resolve();
   #inFlight = new InFlightRecords(0);
   #stateEpoch = 0;
   #isLoaded = false;
@@ -165,6 +175,9 @@ export class SharePartition {
         : storedStartOffset;
     if (typeof startOffsetOrFailure !== 'number') return startOffsetOrFailure;
 
+    // Its successor loads the same state, so both would repeat the interrupted dead letters.
+    if (!this.isLeadershipUnchanged) return undefined;
+
     const batches = state.stateBatches.map((batch) => ({
       ...batch,
       firstOffset: Number(batch.firstOffset),
@@ -203,10 +216,12 @@ export class SharePartition {
       if (latestOffset !== undefined) return latestOffset;
     }
 
+    // The search does not see the records that arrive during it, and the group must not skip them.
+    const { highWatermark } = this.partition;
     const lookupResult = await this.partition.lookUpOffset(timestamp, 'highWatermark');
     if ('error' in lookupResult) return { error: lookupResult.error, message: null };
     // All records are older than the timestamp, so the group starts at the end of the log.
-    return lookupResult.offset < 0 ? this.partition.highWatermark : lookupResult.offset;
+    return lookupResult.offset < 0 ? highWatermark : lookupResult.offset;
   }
 
   /**
@@ -304,7 +319,7 @@ export class SharePartition {
     const changes = expireAcquisitionLocks(this.#inFlight, nowMs, this.limits);
     // The records are already available again. If this write fails, only their delivery counts are
     // lost.
-    void this.#persistChanges(changes, true);
+    assertNeverRejects(this.#persistChanges(changes, true));
 
     this.#scheduleLockExpiry(this.#inFlight.findNextLockExpiryMs(nowMs));
     if (changes.length > 0) this.#wakeWaitingFetches();
@@ -341,24 +356,39 @@ export class SharePartition {
     if (this.#waitingFetches.size > 0) this.#wakeWaitingFetches();
   }
 
+  /** There is one write at a time, with all changes that were made during the previous one. */
   #sendToDeadLetterQueue(change: RecordStateChange): void {
+    this.#queuedDeadLetters.push(change);
+    if (this.#queuedDeadLetters.length > 1) return;
+
+    const write = this.#lastDeadLetterWrite.then(() => this.#writeQueuedDeadLetters());
+    this.#lastDeadLetterWrite = write;
+
     const { pendingDeadLetterWrites } = this.#options;
-    const deadLetterWrite = this.#options.sendToDeadLetterQueue(this, change).then((outcome) => {
-      // The stored state stays ARCHIVING, so the next leader repeats the write. Archiving the
-      // records would lose them.
-      if (outcome === 'interrupted') return undefined;
+    pendingDeadLetterWrites?.add(write);
+    assertNeverRejects(write.then(() => pendingDeadLetterWrites?.delete(write)));
+  }
 
-      completeArchiving(this.#inFlight, change);
-      return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
-    });
+  async #writeQueuedDeadLetters(): Promise<void> {
+    const changes = this.#queuedDeadLetters.splice(0);
+    const outcome = await this.#options.sendToDeadLetterQueue(this, changes);
+    // The stored state stays ARCHIVING, so the next leader repeats the write. Archiving the records
+    // would lose them.
+    if (outcome === 'interrupted') return;
 
-    pendingDeadLetterWrites?.add(deadLetterWrite);
-    void deadLetterWrite.then(() => pendingDeadLetterWrites?.delete(deadLetterWrite));
+    for (const change of changes) completeArchiving(this.#inFlight, change);
+    const archivedChanges = changes.map((change) => ({ ...change, state: RecordState.ARCHIVED }));
+    await this.#persistChanges(archivedChanges, false);
   }
 
   async #sendStateWrite(
     changes: readonly RecordStateChange[],
   ): Promise<SharePartitionFailure | undefined> {
+    // With a local coordinator, the changes would be made, stored and committed in a single turn.
+    const { clock } = this.#options;
+    const shouldYield = hasEnoughItemsToYield(clock, changes.length * SLICE_ITEMS_PER_CHANGE);
+    if (shouldYield) await yieldToEventLoopFairly(clock);
+
     const { partition, groupId, leaderEpoch } = this;
     const partitionState = {
       partition: partition.index,
@@ -373,6 +403,7 @@ export class SharePartition {
       groupId,
       topics: [{ topicId: partition.topicId, partitions: [partitionState] }],
     });
+    if (shouldYield) await yieldToEventLoopFairly(clock);
     return toSharePartitionFailure(response.results[0]?.partitions[0]);
   }
 }

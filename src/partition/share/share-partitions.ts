@@ -7,6 +7,7 @@
  * broker leads the partition and a member of the group is connected. A new share partition is
  * loaded only after the previous one has completed all writes.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
@@ -174,7 +175,7 @@ export class SharePartitions {
   }
 
   #handleSessionDisconnect(session: ShareSession): void {
-    void this.#release(session);
+    assertNeverRejects(this.#release(session));
     if (!this.sessions.hasMemberOf(session.groupId)) this.#removeGroup(session.groupId);
   }
 
@@ -231,9 +232,10 @@ export class SharePartitions {
 
     // A state that is loaded before these writes would deliver acknowledged records again.
     const predecessorWrites = this.#predecessorWritesByKey.get(toGroupPartitionKey(sharePartition));
-    void sharePartition.load(predecessorWrites).then((failure) => {
+    const load = sharePartition.load(predecessorWrites).then((failure) => {
       if (failure !== undefined) this.#remove(sharePartition);
     });
+    assertNeverRejects(load);
     return sharePartition;
   }
 

@@ -1,12 +1,16 @@
 import { expect } from 'chai';
+import { RecordState } from '../../../src/partition/share/record-state.ts';
+import { ZSTD } from '../../../src/wire/compression/codec.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
-import { changeLeadership } from '../../partition/replica-fixture.ts';
+import { changeLeadership, DISK_FAILURE } from '../../partition/replica-fixture.ts';
 import { acquiredIn, ShareBroker, ShareMember } from '../../support/share-group.ts';
+import { batchOf } from '../../support/small-broker.ts';
 
+const ACCEPT = 1;
 const REJECT = 3;
 
 describe('dead-letter queues', () => {
@@ -119,6 +123,113 @@ describe('dead-letter queues', () => {
     await broker.advance(30_000);
     expect(broker.lost).to.deep.equal([]);
     expect(broker.producedElsewhere).to.have.length(1);
+  });
+
+  describe('with copies', () => {
+    const listValues = async (): Promise<string[]> => (await queued()).map(({ value }) => value);
+
+    async function createQueue(config: Parameters<ShareBroker['createTopic']>[2] = {}): Promise<void> {
+      await broker.createTopic('dlq-orders', 1, config);
+      await broker.configure('dlq-orders', 'errors.deadletterqueue.group.enable', 'true', ConfigResourceType.TOPIC);
+      await broker.configure('workers', 'errors.deadletterqueue.copy.record.enable', 'true');
+    }
+
+    async function appendAndAcquire(...sourceBatches: Buffer[]): Promise<void> {
+      for (const batch of sourceBatches) broker.partition('orders').append(batch, { requiredAcks: -1, origin: 'client' });
+      await broker.turn();
+      anna.fetch({ maxRecords: 2000, batchSize: 2000 });
+      await broker.turn();
+    }
+
+    const acknowledge = (acknowledgeTypes: number[], firstOffset = 0) =>
+      anna.acknowledge([{ firstOffset, lastOffset: firstOffset + acknowledgeTypes.length - 1, acknowledgeTypes }]);
+
+    it('decode only the batches of the rejected records, and each of them once', async () => {
+      await createQueue();
+      const values = Array.from({ length: 3000 }, (_, offset) => String(offset));
+      const records = values.map((value) => ({ key: null, value: Buffer.from(value), timestamp: 0 }));
+      const header = { baseOffset: 0, partitionLeaderEpoch: -1, codec: ZSTD } as const;
+      await appendAndAcquire(
+        ...[0, 1000, 2000].map((offset) => buildBatch({ ...header, records: records.slice(offset, offset + 1000) })),
+      );
+      const { log } = broker.partition('orders');
+      const decodeRecords = log.decodeRecords.bind(log);
+      let decodedCount = 0;
+      log.decodeRecords = (batch) => {
+        decodedCount++;
+        return decodeRecords(batch);
+      };
+
+      acknowledge(values.slice(0, 2000).map((_, offset) => (offset % 2 === 0 ? REJECT : ACCEPT)));
+      expect(await listValues()).to.deep.equal(values.slice(0, 2000).filter((_, offset) => offset % 2 === 0));
+      expect(decodedCount).to.equal(2);
+    });
+
+    it('keep the order of the rejections', async () => {
+      await createQueue();
+      await appendAndAcquire(batchOf(['a', 'b', 'c', 'd']));
+      for (const offset of [2, 3, 0, 1]) acknowledge([REJECT], offset);
+      expect(await listValues()).to.deep.equal(['c', 'd', 'a', 'b']);
+    });
+
+    it('lose no other range with one that the topic refuses', async () => {
+      await createQueue({ cleanupPolicy: ['compact'] });
+      const records = [null, null, Buffer.from('key')].map((key) => ({ key, value: Buffer.from('a'), timestamp: 0 }));
+      await appendAndAcquire(buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }));
+      acknowledge([REJECT, ACCEPT, REJECT]);
+      expect(await listValues()).to.deep.equal(['a']);
+      expect(broker.lost).to.deep.equal([
+        'records 0 to 0 of orders-0 are not in the dead-letter queue of workers: dlq-orders returns INVALID_RECORD',
+      ]);
+    });
+
+    it('copy the records that follow a deleted one', async () => {
+      await createQueue();
+      await appendAndAcquire(batchOf(['a']), batchOf(['b']));
+      broker.partition('orders').deleteRecordsBefore(1);
+      acknowledge([REJECT, REJECT]);
+      expect(await listValues()).to.deep.equal(['null', 'b']);
+    });
+
+    it('copy records above the high watermark of a new leader', async () => {
+      await createQueue();
+      await broker.createTopic('replicated', 1, {}, [1, 2]);
+      await broker.append('replicated', ['a']);
+      const { topicId, highWatermark } = broker.partition('replicated');
+      const stateBatches = [{ firstOffset: 0, lastOffset: 0, deliveryState: RecordState.ARCHIVING, deliveryCount: 1 }];
+      const partitions = [{ partition: 0, stateEpoch: 1, leaderEpoch: 0, startOffset: 0, stateBatches }];
+      await broker.stored.write({ groupId: 'workers', topics: [{ topicId, partitions }] });
+      new ShareMember(broker, 'ben', 'replicated').fetch();
+      expect([highWatermark, await listValues()]).to.deep.equal([0, ['a']]);
+    });
+
+    it('do not copy from a damaged batch', async () => {
+      await createQueue();
+      await appendAndAcquire(batchOf(['first']), batchOf(['second']));
+      const { log } = broker.partition('orders');
+      const read = log.read.bind(log);
+      log.read = async (offset, options) => {
+        const result = await read(offset, options);
+        const text = Buffer.concat([result.records].flat()).toString('latin1');
+        return { ...result, records: Buffer.from(text.replace('first', 'firsT'), 'latin1') };
+      };
+      const reportedOffsets: number[] = [];
+      log.reportDamage = (offset) => void reportedOffsets.push(offset);
+
+      acknowledge([REJECT, REJECT]);
+      expect([await listValues(), reportedOffsets]).to.deep.equal([['null', 'second'], [0]]);
+    });
+
+    it('leave the records that a former leader cannot read to the next one', async () => {
+      await createQueue();
+      await appendAndAcquire(batchOf(['a']));
+      broker.partition('orders').log.read = () => {
+        changeLeadership(broker.partition('orders'), { leader: 2 });
+        return Promise.reject(DISK_FAILURE);
+      };
+      acknowledge([REJECT]);
+      expect([await listValues(), broker.stored.writes]).to.deep.equal([[], 1]);
+    });
   });
 
   describe('receive a record from the next leader', () => {

@@ -5,6 +5,9 @@ import type { OffsetReset } from '../../../src/partition/share/share-partition.t
 import { type GroupFetchOptions, SharePartitions } from '../../../src/partition/share/share-partitions.ts';
 import type { ShareStatePersister } from '../../../src/partition/share/state-store.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
+import { BATCH_HEADER_BYTES } from '../../../src/wire/record-batch.ts';
+import { withinCpuTime } from '../../support/cpu-time.ts';
 import { batchOf, FakeConnection, idOf, SmallBroker } from '../../support/small-broker.ts';
 import { BATCH_BYTES, changeLeadership, DISK_FAILURE, observe, readFromDisk } from '../replica-fixture.ts';
 import { formatAcquired, formatRun, LIMITS, LOCK_MS, parseRange, parseRun } from './in-flight-fixture.ts';
@@ -75,9 +78,9 @@ class Group {
       latestOffsetOf: () => this.latestOffset,
       isReadCommitted: () => this.isReadCommitted,
     },
-    sendToDeadLetterQueue: async (_source, { firstOffset }) => {
-      this.deadLetters.push(firstOffset);
-      return 'written';
+    sendToDeadLetterQueue: async (_source, changes) => {
+      this.deadLetters.push(...changes.map(({ firstOffset }) => firstOffset));
+      return 'finished';
     },
   });
 
@@ -182,6 +185,26 @@ describe('A share partition', () => {
       group.reset = 'latest';
       broker.partition('orders').log.offsetForTimestamp = () => Promise.reject(DISK_FAILURE);
       assert.deepEqual(await group.fetch({ minBytes: 0 }), ['']);
+    });
+
+    it('with a record that arrives during the search for its first offset', async () => {
+      group.reset = { timestamp: 4000 };
+      let endSearch = (): void => {};
+      broker.partition('orders').log.offsetForTimestamp = () => new Promise((resolve) => (endSearch = () => resolve(undefined)));
+      const fetch = await group.startFetch();
+      await broker.append('orders', ['a'], 0, 5000);
+      endSearch();
+      await broker.turn();
+      assert.deepEqual(fetch.value, ['3-3#1']);
+    });
+
+    it('no write to the dead-letter queue if it is removed while it loads', async () => {
+      Object.assign(group.coordinator, { startOffset: 0, batches: ['0-0 archiving 1'] });
+      const fetching = group.fetch();
+      group.shares.clear();
+      await fetching;
+      await group.fetch();
+      assert.deepEqual(group.deadLetters, [0]);
     });
 
     it('not if the search for its first offset fails', async () => {
@@ -377,6 +400,38 @@ describe('A share partition', () => {
       assert.deepEqual(await Promise.all(fetches), [['0-0#1'], ['1-1#1']]);
     });
 
+    for (const [event, interfere, expected] of [
+      ['its leader changes', () => changeLeadership(broker.partition('orders'), { leader: 2 }), NOT_LEADER_OR_FOLLOWER],
+      ['its leader epoch changes', () => changeLeadership(broker.partition('orders'), { leaderEpoch: 1 }), ''],
+      ['it is removed', () => group.shares.clear(), ''],
+    ] as const) {
+      it(`without records if ${event} during a read from the disk`, async () => {
+        await group.fetch({ maxWaitMs: 0 });
+        readFromDisk(broker.partition('orders').log);
+        const fetching = group.fetch();
+        interfere();
+        assert.deepEqual([await fetching, broker.partitions.deadlines.size], [[expected], 0]);
+      });
+    }
+
+    for (const isOnDisk of [false, true]) {
+      it(`with the other partitions if a transaction marker ${isOnDisk ? 'on the disk' : 'in memory'} is damaged`, async () => {
+        const abort = { key: Buffer.alloc(4), value: Buffer.alloc(6), timestamp: 0 };
+        const records = buildBatch({ baseOffset: 2, partitionLeaderEpoch: 0, producerId: 7, control: true, records: [abort] });
+        records.fill(0xff, BATCH_HEADER_BYTES);
+        const { log } = broker.partition('orders');
+        const abortedTransactions = [{ producerId: 7, firstOffset: 0 }];
+        log.read = () => ({ records, sizeInBytes: records.length, nextOffset: 3, abortedTransactions });
+        if (isOnDisk) readFromDisk(log);
+        const reportedOffsets: number[] = [];
+        log.reportDamage = (offset) => void reportedOffsets.push(offset);
+        await broker.append('orders', ['a'], 1);
+
+        await group.fetch({ partitions: BOTH, maxWaitMs: 0 });
+        assert.deepEqual([await group.fetch({ partitions: BOTH }), reportedOffsets], [[ErrorCode.CORRUPT_MESSAGE, '0-0#1'], [2]]);
+      });
+    }
+
     it('with the error of a read, unless the log was only truncated', async () => {
       const { log } = broker.partition('orders');
       const read = log.read.bind(log);
@@ -472,6 +527,25 @@ describe('A share partition', () => {
     assert.equal(await group.acknowledge('0-1', RELEASE), NONE);
     assert.deepEqual(await group.fetch(), ['0-1#2']);
   });
+
+  it(
+    'takes no quadratic time for alternating acknowledgements',
+    withinCpuTime(4000, async () => {
+      const count = 10_000;
+      Object.assign(group.limits, { hasDeadLetterQueue: true, maxRecordLocks: count });
+      await broker.append(
+        'orders',
+        Array.from({ length: count }, () => ''),
+      );
+      await group.fetch({ maxRecords: count, batchSize: count, isRecordLimitStrict: true });
+
+      const acknowledgements = Array.from({ length: count }, (_, offset) => {
+        return { firstOffset: offset, lastOffset: offset, types: [offset % 2 === 0 ? REJECT : ACCEPT] };
+      });
+      await Promise.all([group.shares.acknowledge('group', 'anna', placeOf(0), acknowledgements), broker.turn()]);
+      assert.equal(group.deadLetters.length, count / 2);
+    }),
+  );
 
   describe('sends to the dead-letter queue', () => {
     beforeEach(async () => {
