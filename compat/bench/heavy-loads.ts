@@ -4,6 +4,7 @@ import { pause } from '../until.ts';
 import type { BenchedBroker } from './brokers.ts';
 import type { Figures } from './clients.ts';
 import { scaled } from './options.ts';
+import { rejectRecords } from './rejections.ts';
 
 export interface Target {
   readonly broker: BenchedBroker;
@@ -138,6 +139,11 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
       if (!answer.is_compatible) throw new Error(`the schemas differ only in descriptions, but: ${JSON.stringify(answer)}`);
       return {};
     },
+  },
+  {
+    name: 'copying 1,000 rejected records to a dead-letter queue',
+    hasLoopTime: true,
+    run: async ({ broker }) => ({ from: await rejectRecords(broker.address) }),
   },
   { name: 'creating 2,000 partitions', run: (target) => create(target, FEW) },
   {
