@@ -279,7 +279,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
       const assembleBroker: AssembleBroker = (extraSources = []) =>
         composeBroker({
-          world: { ...world, network: createNetwork(settings, options) },
+          world: { ...world, network: createNetwork(settings, options, log) },
           settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
           loggers,
           shutdownGraceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,

@@ -43,9 +43,9 @@ export interface ControlOptions extends RegistryConfig {
 
 export interface BrokerOptions {
   /**
-   * Port of the first listener, on 127.0.0.1 unless `settings` specify another address. 0 selects a
-   * free port, and `broker.bootstrapServers` contains the address. Default: 9092, or the port in
-   * `listeners`.
+   * Port of the first listener, on 127.0.0.1 and ::1 unless `settings` specify an address. 0
+   * selects a free port, and `broker.bootstrapServers` contains the address. Default: 9092, or the
+   * port in `listeners`.
    */
   readonly port?: number | string;
   /**
@@ -158,6 +158,8 @@ export interface BrokerSources
   readonly sources: readonly SettingsSource[];
   /** @internal Settings that yield to a profile and to the worst case, unlike `sources`. */
   readonly baseSources?: readonly SettingsSource[];
+  /** @internal True if a fixture or `blumfeld run` has set the listeners' host, and not the user. */
+  readonly hasDefaultHost?: boolean;
   /** Undefined: no control interface. */
   readonly control?: ControlConfig;
   /** Undefined: the broker has no schema registry of its own. */

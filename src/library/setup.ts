@@ -20,8 +20,9 @@ import type { AutoSecurity } from './auto-security.ts';
 import { createDataDirSource } from '../broker/storage/data-dir-option.ts';
 import { resolveClockOption } from './laboratory/clock-option.ts';
 import { isWildcardHost } from '../server/listener-config.ts';
-import { createLogger } from '../server/logger.ts';
+import { createLogger, type Logger } from '../server/logger.ts';
 import { Loggers } from '../broker/loggers.ts';
+import { createIpv6LoopbackOption } from './default-host.ts';
 import type { BrokerSources } from './options.ts';
 import type { Settings, SettingsSource } from '../broker/settings/settings.ts';
 import { createWorkerThreads } from '../broker/storage/worker-threads.ts';
@@ -55,15 +56,14 @@ export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): L
  * Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts
  * all connections.
  */
-export function createNetwork(
-  settings: Settings,
-  { world, published: publishedAddress }: BrokerSources,
-): Network {
+export function createNetwork(settings: Settings, options: BrokerSources, log: Logger): Network {
+  const { world, published: publishedAddress } = options;
   if (world?.network) return adaptCustomNetwork(world.network);
 
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
     publishedAddress,
+    ipv6Loopback: createIpv6LoopbackOption(options, log),
     ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
   });
 }

@@ -11,19 +11,27 @@ const ADDRESS_UNAVAILABLE_CODES = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EIN
 
 export type ListeningSocketOpener = (address: string, port: number) => Promise<ListeningSocket>;
 
+/** One of the addresses, but not the first. Nobody has asked for it, so it may fail. */
+export interface OptionalAddress {
+  readonly address: string;
+  onPortInUse(port: number): void;
+}
+
 /**
  * Opens the same port on all addresses. Skips an address that the machine does not have, for
  * instance because IPv6 is disabled, unless it is the only address. Any other error, such as a port
- * in use, fails the whole call: otherwise some clients would not reach this process.
+ * in use, fails the whole call, except on the optional address: otherwise some clients would not
+ * reach this process.
  */
 export async function listenOnAllAddresses(
   addresses: readonly string[],
   port: number,
   openSocket: ListeningSocketOpener,
+  optional?: OptionalAddress,
 ): Promise<ListeningSocket> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await openAll(addresses, port, openSocket);
+      return await openAll(addresses, port, openSocket, optional);
     } catch (error) {
       // The system chose a port that is free on the first address, but it may be taken on another.
       const canRetry = port === 0 && attempt < MAX_ATTEMPTS && isPortInUse(error);
@@ -36,6 +44,7 @@ async function openAll(
   addresses: readonly string[],
   port: number,
   openSocket: ListeningSocketOpener,
+  optional: OptionalAddress | undefined,
 ): Promise<ListeningSocket> {
   const sockets: ListeningSocket[] = [];
   const close = async (): Promise<void> => {
@@ -44,13 +53,23 @@ async function openAll(
 
   let unavailableError: unknown;
   for (const address of addresses) {
+    const isOptional = address === optional?.address;
+    // Clients are sent to another address, so this one is useless alone.
+    if (isOptional && sockets.length === 0) continue;
+
     try {
       sockets.push(await openSocket(address, sockets[0]?.port ?? port));
     } catch (error) {
-      if (!ADDRESS_UNAVAILABLE_CODES.has(errorCodeOf(error))) {
+      const needsOtherPort = port === 0 && isPortInUse(error);
+      const canSkip = isOptional
+        ? !needsOtherPort
+        : ADDRESS_UNAVAILABLE_CODES.has(errorCodeOf(error));
+      if (!canSkip) {
         await close();
         throw error;
       }
+
+      if (isPortInUse(error)) optional?.onPortInUse(port);
       unavailableError ??= error;
     }
   }

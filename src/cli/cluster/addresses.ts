@@ -77,7 +77,9 @@ async function probePort(
   ownerLabel: string,
 ): Promise<ListeningSocket> {
   try {
-    if (port === 0) return await reserveFreePort(network, host);
+    // The broker or its schema registry may open a port of 127.0.0.1 on ::1, too.
+    const reservedHost = host === '127.0.0.1' ? 'localhost' : host;
+    if (port === 0) return await reserveFreePort(network, reservedHost);
 
     // Clients of an earlier run may know this port, so it must not stay open while the other ports
     // are checked.

@@ -103,7 +103,10 @@ export class ClusterControl implements RestorableKafka {
     const file = getPropertiesPath(this.#options, id);
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
-    await writeNodeControlFile(files, file, { token: this.#token });
+    await writeNodeControlFile(files, file, {
+      token: this.#token,
+      hasDefaultHost: this.#options.hasDefaultHost,
+    });
     return file;
   }
 

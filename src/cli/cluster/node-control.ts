@@ -9,6 +9,8 @@ export interface NodeControlEndpoint {
   readonly token: string;
   /** Absent until the node is restarted manually. */
   readonly url?: string | undefined;
+  /** As in BrokerSources. No setting says this, and a manual restart must not lose it. */
+  readonly hasDefaultHost?: boolean | undefined;
 }
 
 const getControlFilePath = (propertiesPath: string): string =>

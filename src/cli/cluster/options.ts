@@ -32,6 +32,7 @@ import {
   parseNodeOptions,
   parseSettingFlags,
 } from '../start/options.ts';
+import { DEFAULT_HOST_VARIABLE } from '../../library/default-host.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import type { BrokerSources } from '../../library/options.ts';
 
@@ -73,6 +74,8 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly port: number;
   /** An address or name of this machine. The controllers always listen on localhost. */
   readonly host: string;
+  /** True if a fixture or `blumfeld run` has set `host`, and not the user. */
+  readonly hasDefaultHost: boolean;
   readonly dataDir: string;
   readonly stopAtEof: boolean;
   /** The topics to create, in the format of `blumfeld start --topic`. */
@@ -147,6 +150,7 @@ export async function parseClusterOptions({
     controllers,
     port,
     host,
+    hasDefaultHost: process.env[DEFAULT_HOST_VARIABLE] === 'true',
     dataDir,
     stopAtEof: values['stop-at-eof'],
     topics,

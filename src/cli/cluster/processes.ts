@@ -18,6 +18,7 @@ import {
   buildNodeSettings,
   describeNodeIds,
 } from '../../library/cluster/cluster-settings.ts';
+import { IPV6_PORT_IN_USE_TEXT } from '../../library/default-host.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
@@ -283,9 +284,10 @@ export class ClusterProcesses {
         const printNodeLine = (line: string): void =>
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node
-        // sees the data.
+        // sees the data and opens its port on ::1.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
+          line.includes(IPV6_PORT_IN_USE_TEXT) ||
           line.includes(` profile ${options.nodeOptions.like}: `);
         const start = (brokerCount = 0): ChildHandle =>
           startChild(

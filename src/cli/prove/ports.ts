@@ -27,7 +27,7 @@ export async function planRunPorts({
   const portCount = INSTANCE_NUMBERS.length + 1 + dependencies.length;
   const [firstPort = 0, secondPort = 0, callerPort = 0, ...dependencyPorts] = await findFreePorts(
     network,
-    '127.0.0.1',
+    'localhost',
     portCount,
   );
   const servicePort = fixedServicePort ?? firstPort;

@@ -38,7 +38,7 @@ export async function startCluster(
   };
 
   const options = await parseClusterOptions({ ...fixedArguments, values });
-  const processes = await ClusterProcesses.start(options);
+  const processes = await ClusterProcesses.start({ ...options, hasDefaultHost: true });
   try {
     await processes.ready;
   } catch (error) {

@@ -20,6 +20,7 @@ import {
 import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
 import { withContainerImageSecurity } from '../../broker/security/image-security.ts';
 import { LOG_LEVELS } from '../../server/logger.ts';
+import { DEFAULT_HOST_VARIABLE } from '../../library/default-host.ts';
 import { isLoopback } from '../../server/listener-config.ts';
 import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
@@ -251,6 +252,8 @@ export function parseStartOptions(
   const needsToken = control !== undefined && control.token === undefined;
   const usesClusterToken = needsToken && nodeControl !== undefined;
   const effectiveControl = usesClusterToken ? { ...control, token: nodeControl.token } : control;
+  const hasDefaultHost =
+    nodeControl?.hasDefaultHost ?? environment[DEFAULT_HOST_VARIABLE] === 'true';
 
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
@@ -273,6 +276,7 @@ export function parseStartOptions(
     }),
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
+    ...(hasDefaultHost ? { hasDefaultHost } : {}),
     ...(effectiveControl === undefined ? {} : { control: effectiveControl }),
     clusterNodePropertiesFile: usesClusterToken ? propertiesFile : undefined,
     ...(clusterId === undefined ? {} : { clusterId }),

@@ -108,7 +108,11 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   const { readyFile, isInContainer, clock, tls, users, clusterNodePropertiesFile } = options;
   const { controlUrl: url, controlToken: token } = broker;
   if (clusterNodePropertiesFile !== undefined && token !== undefined) {
-    await writeNodeControlFile(new NodeFiles(), clusterNodePropertiesFile, { token, url });
+    await writeNodeControlFile(new NodeFiles(), clusterNodePropertiesFile, {
+      token,
+      url,
+      hasDefaultHost: options.hasDefaultHost,
+    });
   }
   await writeReadyFile(readyFile, broker.bootstrapServers);
 

@@ -2,7 +2,9 @@
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 
-export const LOOPBACK_ADDRESSES: readonly string[] = ['127.0.0.1', '::1'];
+export const IPV4_LOOPBACK = '127.0.0.1';
+export const IPV6_LOOPBACK = '::1';
+export const LOOPBACK_ADDRESSES: readonly string[] = [IPV4_LOOPBACK, IPV6_LOOPBACK];
 
 /**
  * All addresses of a machine, by family. A single IPv6 socket could serve both families, as in

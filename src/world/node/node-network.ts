@@ -3,7 +3,7 @@
  * receive these addresses.
  */
 import { createServer, isIP, type LookupFunction, Socket } from 'node:net';
-import { listenOnAllAddresses, assertPortFree } from '../joint-listening.ts';
+import { listenOnAllAddresses, assertPortFree, type OptionalAddress } from '../joint-listening.ts';
 import type {
   Connection,
   ListeningSocket,
@@ -18,6 +18,8 @@ import {
   resolveFirstAddress,
   isWildcardHost,
   WILDCARD_ADDRESSES,
+  IPV4_LOOPBACK,
+  IPV6_LOOPBACK,
   LOOPBACK_ADDRESSES,
   type PublishedAddress,
 } from './node-addresses.ts';
@@ -41,6 +43,16 @@ const createPlaintextConnection = (
 ): Connection => new NodeConnection(socket, connectionAddresses);
 
 /**
+ * A client of `localhost` may pick either address. That must change neither the advertised address,
+ * nor the ACLs and limits that apply to the client.
+ */
+const mapToIpv4Loopback = (addresses: ConnectionAddresses): ConnectionAddresses => ({
+  ...addresses,
+  localHost: IPV4_LOOPBACK,
+  remoteHost: addresses.remoteHost === IPV6_LOOPBACK ? IPV4_LOOPBACK : addresses.remoteHost,
+});
+
+/**
  * Gives node:net addresses that are known already. It still tries both families, unless that is
  * switched off.
  */
@@ -59,6 +71,8 @@ export interface NodeNetworkOptions {
   readonly backlog?: number;
   /** In a container: the address for clients that connect through a published port. */
   readonly publishedAddress?: PublishedAddress | undefined;
+  /** If it is set, a port of 127.0.0.1 is opened on ::1 as well, where that is possible. */
+  readonly ipv6Loopback?: Pick<OptionalAddress, 'onPortInUse'> | undefined;
 }
 
 export class NodeNetwork implements Network {
@@ -69,10 +83,15 @@ export class NodeNetwork implements Network {
   };
   readonly #backlog: number;
   readonly #publishedAddress: PublishedAddress | undefined;
+  readonly #ipv6Loopback: OptionalAddress | undefined;
 
   constructor(options: NodeNetworkOptions = {}) {
     this.#backlog = options.backlog ?? 511;
     this.#publishedAddress = options.publishedAddress;
+    this.#ipv6Loopback = options.ipv6Loopback && {
+      ...options.ipv6Loopback,
+      address: IPV6_LOOPBACK,
+    };
   }
 
   async listen(
@@ -87,10 +106,17 @@ export class NodeNetwork implements Network {
       createConnection = createTlsAcceptor(tls);
     }
 
+    const addsIpv6Loopback = host === IPV4_LOOPBACK && this.#ipv6Loopback !== undefined;
     const open = (address: string, requestedPort: number): Promise<ListeningSocket> =>
-      this.#open(address, requestedPort, (socket, connectionAddresses) =>
-        accept(createConnection(socket, connectionAddresses)),
+      this.#open(address, requestedPort, (socket, addresses) =>
+        accept(
+          createConnection(socket, addsIpv6Loopback ? mapToIpv4Loopback(addresses) : addresses),
+        ),
       );
+
+    if (addsIpv6Loopback) {
+      return listenOnAllAddresses(LOOPBACK_ADDRESSES, port, open, this.#ipv6Loopback);
+    }
     if (!isWildcardHost(host)) {
       return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
     }

@@ -101,7 +101,9 @@ class Blumfeld:
         self._launch(["start", *self._options.flags()])
 
     def _launch(self, arguments: Sequence[str]) -> None:
-        self._server: Server = start_server(arguments, self._options.passwords())
+        # The broker then also listens on ::1, the other address of localhost.
+        variables = {"BLUMFELD_HAS_DEFAULT_HOST": "true", **self._options.passwords()}
+        self._server: Server = start_server(arguments, variables)
         self._arguments = arguments
         self._owner_pid = os.getpid()
         self._is_stopped = False

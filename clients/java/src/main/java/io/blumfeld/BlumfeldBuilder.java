@@ -28,6 +28,8 @@ public final class BlumfeldBuilder {
     BlumfeldBuilder(String... command) {
         this.command.addAll(List.of(command));
         flags("--host", "127.0.0.1", "--port", "0", "--control", "0", "--schema-registry", "0", "--requests");
+        // The broker then also listens on ::1, the other address of localhost.
+        variables.put("BLUMFELD_HAS_DEFAULT_HOST", "true");
     }
 
     /** A running broker keeps a copy, so that its user may change this builder, and start other brokers with it. */

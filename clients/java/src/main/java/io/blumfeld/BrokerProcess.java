@@ -25,8 +25,9 @@ final class BrokerProcess implements Server {
     private static final int LOG_LINES = 1000;
     /** Before the reason why the command cannot start the broker. */
     private static final String REASON = "blumfeld: ";
-    /** Finds the warnings about settings and profiles. Users have to see these even if all tests pass. */
-    private static final Pattern SHOWN_WARNING = Pattern.compile(" warn (.* (no|without) effect| *profile )");
+    /** Finds the warnings about settings, profiles and ports. Users have to see these even if all tests pass. */
+    private static final Pattern SHOWN_WARNING =
+            Pattern.compile(" warn (.* (no|without) effect| *profile |.* is in use by another process on ::1)");
 
     private static final String[] CLIENT_CLASSES = {
         "org.apache.kafka.common.protocol.ApiKeys", "org.apache.kafka.clients.producer.ProducerConfig",
