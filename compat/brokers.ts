@@ -12,6 +12,7 @@ import { endsWithThis } from '../test/support/own-children.ts';
 import { type Address, NoAnswer, PlainClient } from '../test/support/plain-client.ts';
 import { flagsFor, java, serverFlagsFor } from './apache-kafka/java.ts';
 import { freePort } from './free-port.ts';
+import { keepFile, keepStream } from './suite-logs.ts';
 import { lastAnswer } from './until.ts';
 
 const PATIENCE_MS = 90_000;
@@ -102,6 +103,7 @@ export class Broker {
     const begun = performance.now();
     const started = this.#launch();
     this.#running = started;
+    keepStream(`${this.#name}-${port}.log`, started.process.stderr);
     const isOver = (isReady: boolean): boolean => isReady || started.process.exitCode !== null || this.#running !== started;
     if (await lastAnswer(() => answers({ host, port }), isOver, patienceMs)) {
       this.startMs = performance.now() - begun;
@@ -187,6 +189,7 @@ export function apacheKafka(directory: Directory, jars: string, options: KafkaOp
   const flags = [...(options.isServer === true ? serverFlagsFor(jars) : flagsFor(jars)), ...(options.flags ?? [])];
   return new Broker('Apache Kafka', directory, () => {
     const log = openSync(join(folder, KAFKA_LOG), 'a');
+    keepFile(`apache-kafka-${directory.host ?? '127.0.0.1'}-${directory.port}.log`, join(folder, KAFKA_LOG));
     const [program, ...args] = [...(options.within ?? []), 'java', ...flags, 'kafka.Kafka', properties];
     const child = spawn(program, args, {
       stdio: ['ignore', 'ignore', isShown() ? 'inherit' : log],

@@ -6,9 +6,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { endsWithThis } from '../../test/support/own-children.ts';
+import { keepStream } from '../suite-logs.ts';
 import { isAcknowledged, type Line } from './history.ts';
 
 const END_PATIENCE_MS = 20_000;
+/** The lines of librdkafka from "error" to "debug". Each restart causes hundreds, so only the client's log has them. */
+const ROUTINE_LOG_PATTERN = /^%[3-7]\|/;
 
 /** Returns the command of each client in the output of `compat/failover/programs`. ONLY selects one client. */
 export function commandsIn(programs: string): Map<string, readonly string[]> {
@@ -32,7 +35,7 @@ export class Client {
   readonly name: string;
   /** The events that the client has printed. The test run adds its own events. */
   readonly lines: Line[] = [];
-  readonly #process: ChildProcessByStdio<Writable, Readable, null>;
+  readonly #process: ChildProcessByStdio<Writable, Readable, Readable>;
   readonly #ended: Promise<unknown>;
 
   /**
@@ -51,7 +54,12 @@ export class Client {
       IN_FLIGHT: String(inFlight),
       PARTITIONS: partitions?.toString(),
     };
-    this.#process = endsWithThis(spawn(program, [...args, ...roles], { env: environment, stdio: ['pipe', 'pipe', 'inherit'] }));
+    this.#process = endsWithThis(spawn(program, [...args, ...roles], { env: environment, stdio: 'pipe' }));
+    keepStream(`${name}.jsonl`, this.#process.stdout);
+    keepStream(`${name}.log`, this.#process.stderr);
+    createInterface({ input: this.#process.stderr }).on('line', (text) => {
+      if (!ROUTINE_LOG_PATTERN.test(text)) console.error(`${name}: ${text}`);
+    });
     this.#process.stdin.on('error', () => undefined);
     this.#ended = once(this.#process, 'close');
     createInterface({ input: this.#process.stdout }).on('line', (text) => {

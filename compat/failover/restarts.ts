@@ -6,25 +6,27 @@
  * PROGRAMS is the output of `compat/failover/programs`. With JARS, the nodes run Apache Kafka. KIND selects the kinds of restart
  * whose names contain it. The last line is `N passed, N failed`.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type End, THREE_BROKERS } from '../brokers.ts';
+import { type End, runBlumfeld, THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { Nodes } from '../nodes.ts';
 import { pause, until } from '../until.ts';
 import { Client, commandsIn } from './client.ts';
 import { isAcknowledged, isCommitted } from './history.ts';
 import { faultsOfSends, faultsOfTransactions, faultsOfWrites } from './judge.ts';
-import { allInSync, createTopics, logsOf, placesOf, SESSION } from './questions.ts';
+import { allInSync, createTopics, logsOf, placesOf } from './questions.ts';
 
 const IN_FLIGHT = 5;
+/**
+ * Apache Kafka's default timeout. On a busy machine, shorter sessions can all expire at once. Metadata responses then have no
+ * brokers, which can silence librdkafka: see FINDINGS.md.
+ */
+const SESSION = ['broker.session.timeout.ms=9000', 'broker.heartbeat.interval.ms=400'];
 /** A new segment writes a producer snapshot, so a start after SIGKILL reads one, too. */
 const SETTINGS = [...THREE_BROKERS, ...SESSION, 'log.roll.ms=5000'];
 /** The producers send more than five batches in this time, and the session of the dead node lasts longer. */
 const DEAD_FOLLOWER_MS = 500;
 /** Each client tries the first node several times in this time, and the node reports that it has no majority. */
 const HEAD_START_MS = 6000;
-const KEPT = join('build', 'failover', 'restarts');
 
 interface Workload {
   readonly program: string;
@@ -107,7 +109,7 @@ async function recovery(nodes: Nodes, producers: readonly Producer[]): Promise<v
   );
   await allInSync(nodes);
   const crashedIds = nodes.ids.filter((id) => nodes.processOf(id).hasCrashed);
-  if (crashedIds.length > 0) throw new Error(`these nodes have crashed: ${crashedIds.join()}; their logs are in ${KEPT}`);
+  if (crashedIds.length > 0) throw new Error(`these nodes have crashed: ${crashedIds.join()}`);
 }
 
 async function restartOften(nodes: Nodes, producers: readonly Producer[], count: number): Promise<void> {
@@ -153,6 +155,7 @@ async function run(checks: Checks, folder: string, programs: string, count: numb
     isCombined: true,
     hasListedVoters: true,
     settingsOf: () => SETTINGS,
+    run: (args) => runBlumfeld([...args, '--log-level', 'info']),
   }).open();
   const producers: Producer[] = [];
   try {
@@ -174,9 +177,6 @@ async function run(checks: Checks, folder: string, programs: string, count: numb
   } finally {
     await Promise.all(producers.map(({ client }) => client.end()));
     await nodes.end();
-    mkdirSync(KEPT, { recursive: true });
-    for (const { client } of producers) client.saveHistory(KEPT);
-    for (const id of nodes.ids) writeFileSync(join(KEPT, `node-${id}.log`), nodes.saidBy(id));
   }
 }
 

@@ -38,8 +38,8 @@ def new_producer(in_flight, more):
             "enable.idempotence": True,
             "max.in.flight.requests.per.connection": in_flight,
             "error_cb": lambda error: say("error", error, by="writer"),
-            # The history has the errors.
-            "log_level": 2,
+            # Only these lines show that a silent producer has forgotten its brokers.
+            "debug": "broker,metadata",
             **more,
         }
     )

@@ -14,7 +14,7 @@ const SUITES = `optional=('*')
 suite() {
   echo "$1" >> build/started
   case $1 in
-    broken) [ -e build/mended ] || { echo 'the cause'; exit 1; } ;;
+    broken) [ -e build/mended ] || { echo 'the cause'; echo 'a warning' > "$COMPAT_LOGS/node.log"; exit 1; } ;;
     impossible) echo '0 passed, 0 failed'; return ;;
     editing) mkdir src; echo edit > src/log ;;
     reporting) echo figure >> RESULTS.md ;;
@@ -102,6 +102,16 @@ describe('compat/run release', function () {
     append('src/log');
     commit();
     expect(run('list release').output).to.match(/^outdated .* small\/log; src\/log has changed.*\nfailed .* small\/broken/m);
+  });
+
+  it('keeps the logs of a failed suite, also after a later pass', () => {
+    commitPlan('small broken 1 1 api');
+    const [, folder = ''] = /The logs of compat\/small broken are in (.*)/.exec(run('small broken').output) ?? [];
+
+    append('build/mended');
+    expect(run('small broken').output).not.to.include('The logs');
+    expect(readFileSync(join(folder, 'node.log'), 'utf8')).to.equal('a warning\n');
+    expect(readFileSync(join(folder, 'suite.log'), 'utf8')).to.include('the cause');
   });
 
   it('counts the passes of CI, except those of a short form', () => {
