@@ -5,7 +5,7 @@
 import { expect } from 'chai';
 import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { BATCH_HEADER_BYTES, MAGIC_POSITION, parseBatches } from '../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES, LENGTH_POSITION, MAGIC_POSITION, parseBatches } from '../../src/wire/record-batch.ts';
 import { errorCodeOf } from '../../src/wire/refusal.ts';
 import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
@@ -148,8 +148,9 @@ describe('stored batches under a running broker', function () {
     await reloadCoordinators(world);
     flipBit(world.files, flip);
 
-    // No checksum covers the fields before the magic.
-    const isDetectable = fieldPosition >= MAGIC_POSITION;
+    // A wrong base offset can look like a gap, and these readers ignore the leader epoch.
+    const isInLength = fieldPosition >= LENGTH_POSITION && fieldPosition < LENGTH_POSITION + 4;
+    const isDetectable = isInLength || fieldPosition >= MAGIC_POSITION;
     const damagedName = path.split('/')[2] ?? '';
     const expectAnswers = async (expectedAnswers: Map<string, unknown>): Promise<void> => {
       for (const [name, answer] of await readPartitions(world)) {

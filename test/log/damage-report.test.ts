@@ -43,6 +43,12 @@ describe('A damaged batch', () => {
     assert.deepEqual(reports, [REPORT]);
   });
 
+  it('fails a scan that begins with it, although a read skips it', async () => {
+    const { log, reports } = await openDamagedLog(LENGTH_POSITION, TOO_LONG);
+    await assert.rejects(log.readBatches(1)[Symbol.asyncIterator]().next(), CorruptBatch);
+    assert.deepEqual(reports, [REPORT]);
+  });
+
   it('fails a truncation before that changes the log', async () => {
     const { log, reports } = await openDamagedLog(LENGTH_POSITION, NEGATIVE);
     await assert.rejects(log.truncateTo(2), CorruptBatch);

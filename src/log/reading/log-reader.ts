@@ -157,13 +157,27 @@ export class LogReader {
     return undefined;
   }
 
-  /** As in Apache Kafka, a length beyond the file ends the segment for its readers. */
-  #reportIfTorn(segment: Segment, offset: number): void {
+  /** Less than the written size if a length beyond the file hides the batches from `offset` on. */
+  #findEndOfReachableBatches(segment: Segment, offset: number): number {
     const size = this.#getWrittenSize(segment);
     const startPosition = segment.findScanStartPosition(offset, size);
     const file = segment.handles.getFile(segment.path);
-    const position = findEndOfCompleteBatchesInFile(file, startPosition, size);
-    if (position === size) return;
+    return findEndOfCompleteBatchesInFile(file, startPosition, size);
+  }
+
+  /** A search passes over a damaged length or base offset, but a replay has to meet it. */
+  #findScanPosition(segment: Segment, offset: number): number {
+    if (offset === segment.baseOffset) return 0;
+
+    const size = this.#getWrittenSize(segment);
+    const position = segment.findPositionOfOffset(offset, size, this.#getSegmentEndOffset(segment));
+    return position < size ? position : this.#findEndOfReachableBatches(segment, offset);
+  }
+
+  /** As in Apache Kafka, a length beyond the file ends the segment for its readers. */
+  #reportIfTorn(segment: Segment, offset: number): void {
+    const position = this.#findEndOfReachableBatches(segment, offset);
+    if (position === this.#getWrittenSize(segment)) return;
 
     reportDamageAtPosition(this.#options.onDamage, segment, { position, reason: TORN_REASON });
   }
@@ -616,7 +630,7 @@ export class LogReader {
     const size = this.#getWrittenSize(segment);
     const endOffset = this.#getSegmentEndOffset(segment);
     let nextOffset = Math.max(fromOffset, segment.baseOffset);
-    let endPosition = segment.findPositionOfOffset(nextOffset, size);
+    let endPosition = this.#findScanPosition(segment, nextOffset);
 
     for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
       if (generation !== this.generation) break;
