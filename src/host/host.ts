@@ -8,13 +8,14 @@
  *   that could be lost.
  * - Each request gets exactly one answer: the machine's reply, or the error that prevented one.
  * - After a failed commit the machine is discarded and, if this broker still leads, loaded again.
- * - A damaged batch fails the load. Skipping it or using it would give clients wrong offsets.
+ * - As in Apache Kafka, the replay uses a damaged batch if it can decode it. An error of the
+ *   machine then closes this host, and does not end the process.
  */
 import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/producers/verification.ts';
-import { readIntactBatches } from '../log/reading/intact-batches.ts';
+import { readCheckedBatches } from '../log/reading/intact-batches.ts';
 import type { Instant, Machine, MachineStep } from '../machine/machine.ts';
 import type { Partition } from '../partition/partition.ts';
 import { appendEndMarker, type EndTransactionMarker } from '../partition/transaction-end.ts';
@@ -101,6 +102,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
    * ignored.
    */
   #incarnation = 0;
+  #hasReplayedDamage = false;
   #nextRequestId = 0;
   readonly #resolverByRequestId = new Map<number, (result: HostResult<Reply>) => void>();
   #uncommittedAppends: UncommittedAppend<Reply, CommitAction, Effect>[] = [];
@@ -133,7 +135,11 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const requestId = this.#nextRequestId++;
     return new Promise((resolve) => {
       this.#resolverByRequestId.set(requestId, resolve);
-      this.#applyStep(this.#machine.step(requestId, input, this.#now()), requestId, transaction);
+      try {
+        this.#applyStep(this.#machine.step(requestId, input, this.#now()), requestId, transaction);
+      } catch (failure) {
+        this.#failIfDamaged(failure);
+      }
     });
   }
 
@@ -207,9 +213,19 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
       }
 
-      this.close(ErrorCode.NOT_COORDINATOR);
-      this.#options.onLoadFailure(failure);
+      this.#fail(failure);
     });
+  }
+
+  #fail(failure: unknown): void {
+    this.close(ErrorCode.NOT_COORDINATOR);
+    this.#options.onLoadFailure(failure);
+  }
+
+  /** Damaged records may violate any invariant of the machine. Without them, the error is a bug. */
+  #failIfDamaged(failure: unknown): void {
+    if (!this.#hasReplayedDamage) throw failure;
+    this.#fail(failure);
   }
 
   /**
@@ -218,10 +234,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
    */
   async #replayAndActivate(incarnation: number, log: Log): Promise<void> {
     const slicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
-    const createError = (offset: number, reason: string): Error =>
-      new Error(`the batch at offset ${offset} cannot be replayed: ${reason}`);
 
-    for await (const batch of readIntactBatches(log, log.logStartOffset, createError)) {
+    for await (const { batch, damage } of readCheckedBatches(log, log.logStartOffset)) {
+      if (damage !== undefined) this.#hasReplayedDamage = true;
+
       try {
         const records = decodeBatchRecords(batch);
         for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
@@ -230,7 +246,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
           if (slicer.shouldYield()) await slicer.yieldToEventLoop();
         }
       } catch (error) {
-        log.reportDamage(batch.baseOffset, getErrorMessage(error));
+        if (damage === undefined) log.reportDamage(batch.baseOffset, getErrorMessage(error));
         throw error;
       }
     }
@@ -379,8 +395,13 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const incarnation = this.#incarnation;
     this.#options.partition.onCommitted(offset, (failure) => {
       if (incarnation !== this.#incarnation) return;
-      if (failure === ErrorCode.NONE) this.#handleCommitted(entry);
-      else this.#handleCommitFailure(failure);
+      if (failure !== ErrorCode.NONE) return this.#handleCommitFailure(failure);
+
+      try {
+        this.#handleCommitted(entry);
+      } catch (error) {
+        this.#failIfDamaged(error);
+      }
     });
   }
 
@@ -508,10 +529,12 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       }
     }
 
-    if (this.#wakeAtMs <= now.monotonicMs) {
+    if (this.#wakeAtMs > now.monotonicMs) return this.#scheduleTimer();
+
+    try {
       this.#applyStep(this.#machine.onDeadline(now), undefined);
-    } else {
-      this.#scheduleTimer();
+    } catch (failure) {
+      this.#failIfDamaged(failure);
     }
   }
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { Host, type HostResult } from '../../src/host/host.ts';
 import type { Machine, MachineStep } from '../../src/machine/machine.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { flipBits } from '../log/log-fixture.ts';
 import { SmallBroker } from '../support/small-broker.ts';
 
 /**
@@ -62,11 +63,11 @@ async function hosted(replicas: readonly number[] = [1]) {
   const broker = new SmallBroker();
   await broker.createTopic('sums', 1, {}, replicas);
   const heard: string[] = [];
-  const open = (): Host<number, number, number, string> =>
+  const open = (overrides: Partial<Sums> = {}): Host<number, number, number, string> =>
     new Host({
       clock: broker.clock,
       partition: broker.partition('sums'),
-      createMachine: () => new Sums(heard),
+      createMachine: () => Object.assign(new Sums(heard), overrides),
       readRecord: (_, value) => Number(value),
       writeRecord: (record) => ({ key: Buffer.from('k'), value: Buffer.from(String(record)) }),
       codec: 0,
@@ -114,6 +115,32 @@ describe('Host', () => {
 
     expect(heard.at(-1)).to.equal('Error: no sum');
     expect(await host.submit(-1)).to.deep.equal({ ok: false, error: ErrorCode.NOT_COORDINATOR });
+  });
+
+  const violateInvariant = (): never => {
+    throw new Error('impossible state');
+  };
+
+  for (const method of ['step', 'onStored', 'onDeadline']) {
+    it(`closes if ${method} throws after the replay of a damaged batch`, async () => {
+      const { broker, heard, open } = await hosted();
+      void open({ onDeadline: () => new Sums([]).onLoaded() }).submit(4);
+      await broker.turn();
+      for (const { files, path, size } of broker.partition('sums').log.segmentList()) flipBits(files, path, size - 2, 1);
+
+      const host = open({ [method]: violateInvariant });
+      while (host.state === 'loading') await broker.turn();
+      expect(heard.at(-1)).to.equal('loaded 5');
+
+      void host.submit(1);
+      await broker.advance(100);
+      expect([host.state, heard.at(-1)]).to.deep.equal(['closed', 'Error: impossible state']);
+    });
+  }
+
+  it('passes on an error of a machine that has replayed no damage', async () => {
+    const { open } = await hosted();
+    expect(await open({ step: violateInvariant }).submit(1).catch(String)).to.equal('Error: impossible state');
   });
 
   it('yields to other requests while it loads a large batch', async () => {

@@ -8,6 +8,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { BATCH_HEADER_BYTES, LENGTH_POSITION, MAGIC_POSITION, parseBatches } from '../../src/wire/record-batch.ts';
 import { errorCodeOf } from '../../src/wire/refusal.ts';
 import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
+import { flipBits } from '../log/log-fixture.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { filesBelow, GOLDEN_NOW, goldenDisk } from '../support/golden-disk.ts';
@@ -118,11 +119,7 @@ function drawFlip(disk: FakeFiles, topic: string, caseIndex: number, random: See
 
 type Flip = ReturnType<typeof drawFlip>;
 
-function flipBit(files: FakeFiles, { path, position, bit }: Flip): void {
-  const file = files.open(path, 'write');
-  file.write([Buffer.of(files.readFile(path).readUInt8(position) ^ (1 << bit))], position);
-  file.close();
-}
+const flipBit = (files: FakeFiles, { path, position, bit }: Flip): void => flipBits(files, path, position, 1 << bit);
 
 describe('stored batches under a running broker', function () {
   this.timeout(600_000);
@@ -155,7 +152,7 @@ describe('stored batches under a running broker', function () {
     const expectAnswers = async (expectedAnswers: Map<string, unknown>): Promise<void> => {
       for (const [name, answer] of await readPartitions(world)) {
         if (name !== damagedName) expect(answer, name).to.deep.equal(expectedAnswers.get(name));
-        else if (isDetectable) expect(answer, name).to.equal(REFUSED);
+        else if (isDetectable && USER_TOPICS.includes(topic)) expect(answer, name).to.equal(REFUSED);
       }
     };
 
@@ -164,6 +161,8 @@ describe('stored batches under a running broker', function () {
     await expectAnswers(compactedAnswers);
     if (isDetectable) expect(world.errors.filter((line) => line.includes(`offset ${offset} of ${path}`))).to.have.length(1);
 
+    // The coordinators' timers run on what they could decode.
+    await within(world.clock.advance(70_000), 'time');
     await expectResponses(world, topic, Number(damagedName.slice(topic.length + 1)));
     await world.stop();
 
@@ -184,6 +183,17 @@ describe('stored batches under a running broker', function () {
       }
     });
   }
+
+  it('give a group its offsets despite a wrong checksum, as in Apache Kafka 4.4, and log the damage', async () => {
+    const world = await startWorld(disk.copy());
+    const folder = `${DATA}/${OFFSETS_TOPIC}-${world.broker.services.groups.topic.partitionOf('classic-group')}`;
+    const path = `${folder}/${'0'.repeat(20)}.log`;
+    flipBits(world.files, path, MAGIC_POSITION + 1, 1);
+
+    expect(await readPartitions(world)).to.deep.equal(intactAnswers);
+    expect(world.errors.join()).to.contain(`offset 0 of ${path}`);
+    await world.stop();
+  });
 
   it('let the broker start with its metadata up to a flipped bit, or refuse with the place and a remedy', async () => {
     const random = new SeededRandom(SEED);

@@ -9,7 +9,7 @@ import { formatOffsetAsFileNamePrefix } from '../../src/log/segments/segment-nam
 import { Segment } from '../../src/log/segments/segment.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
-import type { OpenFile } from '../../src/world/files.ts';
+import type { Files, OpenFile } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -183,8 +183,8 @@ export const foldersIn = (files: FakeFiles): string[] =>
     .flatMap(({ name, directory }) => (directory ? name.replace(/\.\w{32}/, '') : []))
     .sort();
 
-export function flipBits(files: FakeFiles, path: string, position: number, mask: number): void {
-  const bytes = files.readFile(path);
-  bytes.writeUInt8(bytes.readUInt8(position) ^ mask, position);
-  files.writeFile(path, bytes);
+export function flipBits(files: Files, path: string, position: number, mask: number): void {
+  const file = files.open(path, 'write');
+  file.write([Buffer.of(files.readFile(path).readUInt8(position) ^ mask)], position);
+  file.close();
 }

@@ -78,7 +78,7 @@ export async function openStorage(
         ),
       onDamage: (path, offset, reason) =>
         getLogManagerLogger(options).error(
-          `the batch at offset ${offset} of ${path} cannot be used: ${reason}; ` +
+          `the batch at offset ${offset} of ${path} is invalid: ${reason}; ` +
             'see docs/troubleshooting.md#a-damaged-batch',
         ),
     },

@@ -22,9 +22,29 @@ export function findBatchDamage(
   return isInOrder ? undefined : OUT_OF_ORDER_REASON;
 }
 
+/** Like `log.readBatches`, but says what is wrong with each damaged batch, and reports it. */
+export async function* readCheckedBatches(
+  log: Log,
+  fromOffset: number,
+): AsyncGenerator<{ readonly batch: RecordBatch; readonly damage: string | undefined }> {
+  let nextOffset = fromOffset;
+  let endOffset = log.logEndOffset;
+
+  for await (const batch of log.readBatches(fromOffset)) {
+    // A truncation during the read is no damage. It lowers the log end offset, and the next batch
+    // may then begin before `nextOffset`, as the first one may.
+    endOffset = Math.max(endOffset, log.logEndOffset);
+    const damage = findBatchDamage(batch, nextOffset - batch.lastOffsetDelta, endOffset);
+    if (damage === undefined) nextOffset = batch.lastOffset + 1;
+    else log.reportDamage(nextOffset, damage);
+
+    yield { batch, damage };
+  }
+}
+
 /**
- * Like `log.readBatches`, but reports the first damaged batch, and throws the result of
- * `createError`. `offset` is the first offset that was not read: the batch's own may be wrong.
+ * Throws the result of `createError` at the first damaged batch. `offset` is the first offset that
+ * was not read: the batch's own may be wrong.
  */
 export async function* readIntactBatches(
   log: Log,
@@ -32,24 +52,14 @@ export async function* readIntactBatches(
   createError: (offset: number, reason: string) => Error,
 ): AsyncGenerator<RecordBatch> {
   let nextOffset = fromOffset;
-  let endOffset = log.logEndOffset;
-
   try {
-    for await (const batch of log.readBatches(fromOffset)) {
-      // A truncation during the read is no damage. It lowers the log end offset, and the next batch
-      // may then begin before `nextOffset`, as the first one may.
-      endOffset = Math.max(endOffset, log.logEndOffset);
-      const damage = findBatchDamage(batch, nextOffset - batch.lastOffsetDelta, endOffset);
-      if (damage !== undefined) {
-        log.reportDamage(nextOffset, damage);
-        throw createError(nextOffset, damage);
-      }
+    for await (const { batch, damage } of readCheckedBatches(log, fromOffset)) {
+      if (damage !== undefined) throw createError(nextOffset, damage);
 
       nextOffset = batch.lastOffset + 1;
       yield batch;
     }
   } catch (error) {
-    // The log itself reports a CorruptBatch.
     throw error instanceof CorruptBatch ? createError(nextOffset, error.reason) : error;
   }
 }
