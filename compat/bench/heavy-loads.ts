@@ -142,6 +142,7 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
   },
   {
     name: 'copying 1,000 rejected records to a dead-letter queue',
+    kafkaRounds: 1,
     hasLoopTime: true,
     run: async ({ broker }) => ({ from: await rejectRecords(broker.address) }),
   },
