@@ -218,6 +218,7 @@ class ShareFetch implements WaitingFetch {
       return buildEmptyResult(sharePartition, ErrorCode.NONE);
     }
 
+    const { log } = sharePartition.partition;
     const acquireFromRead = (logRead: LogReadResult): SharePartitionFetchResult => {
       // After a read from the disk, a successor may be delivering the same records to others.
       if (!sharePartition.isLeadershipUnchanged) {
@@ -227,9 +228,9 @@ class ShareFetch implements WaitingFetch {
       const logBatches = parseLogBatches(logRead);
       const damagedMarker = findDamagedMarker(logBatches, logRead);
       if (damagedMarker !== undefined) {
-        const { log } = sharePartition.partition;
         log.reportDamage(damagedMarker.baseOffset, 'the transaction marker is damaged');
-        return buildEmptyResult(sharePartition, ErrorCode.CORRUPT_MESSAGE);
+        // Apache Kafka does not return CORRUPT_MESSAGE here either.
+        return buildEmptyResult(sharePartition, ErrorCode.UNKNOWN_SERVER_ERROR);
       }
 
       const { memberId, isRecordLimitStrict, batchSize, connection } = this.#options;
@@ -255,7 +256,7 @@ class ShareFetch implements WaitingFetch {
     };
 
     try {
-      const logRead = readRecords(sharePartition.partition.log, {
+      const logRead = readRecords(log, {
         fetchOffset,
         maxBytes: Math.min(remainingBudget.bytes, this.#maxBytesPerPartition),
         minOneBatch: remainingBudget.bytes === this.#options.maxBytes,
@@ -271,9 +272,12 @@ class ShareFetch implements WaitingFetch {
       // Otherwise other members would read the same records from the disk, and find them acquired.
       sharePartition.isReading = true;
       return logRead
-        .then(acquireFromRead, (reason: unknown) =>
-          buildEmptyResult(sharePartition, toShareReadErrorCode(reason)),
-        )
+        .then(acquireFromRead, (reason: unknown) => {
+          // A move to another log directory deletes these files. The next fetch reads the copy.
+          const hasMoved = sharePartition.partition.log !== log;
+          const readError = hasMoved ? ErrorCode.NONE : toShareReadErrorCode(reason);
+          return buildEmptyResult(sharePartition, readError);
+        })
         .finally(() => sharePartition.finishRead());
     } catch (reason) {
       return buildEmptyResult(sharePartition, toShareReadErrorCode(reason));

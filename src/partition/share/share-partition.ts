@@ -13,7 +13,11 @@ import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import { hasEnoughItemsToYield, yieldToEventLoopFairly } from '../../world/slices.ts';
+import {
+  hasEnoughItemsToYield,
+  waitForEndOfTurn,
+  yieldToEventLoopFairly,
+} from '../../world/slices.ts';
 import type { Deadline, DeadlineQueue } from '../deadlines.ts';
 import type { WaitingFetch, Partition } from '../partition.ts';
 import {
@@ -387,7 +391,11 @@ export class SharePartition {
     // With a local coordinator, the changes would be made, stored and committed in a single turn.
     const { clock } = this.#options;
     const shouldYield = hasEnoughItemsToYield(clock, changes.length * SLICE_ITEMS_PER_CHANGE);
-    if (shouldYield) await yieldToEventLoopFairly(clock);
+    if (shouldYield) {
+      // Work that yields during a request would still continue in the turn of that request.
+      await waitForEndOfTurn(clock);
+      await yieldToEventLoopFairly(clock);
+    }
 
     const { partition, groupId, leaderEpoch } = this;
     const partitionState = {

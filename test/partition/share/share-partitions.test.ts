@@ -428,9 +428,18 @@ describe('A share partition', () => {
         await broker.append('orders', ['a'], 1);
 
         await group.fetch({ partitions: BOTH, maxWaitMs: 0 });
-        assert.deepEqual([await group.fetch({ partitions: BOTH }), reportedOffsets], [[ErrorCode.CORRUPT_MESSAGE, '0-0#1'], [2]]);
+        assert.deepEqual([await group.fetch({ partitions: BOTH }), reportedOffsets], [[UNKNOWN_SERVER_ERROR, '0-0#1'], [2]]);
       });
     }
+
+    it('without an error if its log moves to another directory during the read', async () => {
+      const partition = broker.partition('orders');
+      partition.log.read = () => {
+        Object.defineProperty(partition, 'log', { value: broker.partition('orders', 1).log });
+        return Promise.reject(DISK_FAILURE);
+      };
+      assert.deepEqual(await group.fetch(), ['']);
+    });
 
     it('with the error of a read, unless the log was only truncated', async () => {
       const { log } = broker.partition('orders');
