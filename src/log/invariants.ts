@@ -24,9 +24,10 @@ interface SegmentContent {
 
 /**
  * Throws an Error that names the broken invariant. Queued bytes that are not written yet are not
- * checked.
+ * checked. `leaderStartOffset`: a leader that has deleted the point of divergence names its log
+ * start offset instead. As in Apache Kafka, the follower then ends there, even within a batch.
  */
-export function checkLogInvariants(log: Log): void {
+export function checkLogInvariants(log: Log, leaderStartOffset = 0): void {
   if (log.isDormant) return;
 
   const fail = (message: string): never => {
@@ -69,7 +70,7 @@ export function checkLogInvariants(log: Log): void {
   if (log.failure === undefined && offset > logEndOffset) {
     fail(`the files end at ${offset}, beyond ${logEndOffset}`);
   }
-  if (log.failure === undefined && offset < Math.min(writtenOffset, logEndOffset)) {
+  if (log.failure === undefined && Math.max(offset, leaderStartOffset) < writtenOffset) {
     fail(`the files end at ${offset}, before what is written (${writtenOffset})`);
   }
 

@@ -14,6 +14,7 @@ import { type TopicModel, targetsOf } from './cluster-model.ts';
 import { CLIENT_FAULTS, strike } from './faults.ts';
 import { finish, recover, underFaults } from './operator.ts';
 import type { SeededRandom } from './seeded-random.ts';
+import { withSizes } from './sizes.ts';
 import { TransactionModel } from './transaction-model.ts';
 import { TransactionalProducer } from './transactional-producer.ts';
 import { NEWEST_LEVEL, plansFor } from './transactions.ts';
@@ -58,7 +59,7 @@ export const OWN_CLIENT: Workload = {
     };
     const faults = conditions.faults === 'all' ? plan.faults.filter((fault) => !OF_CLOCKS.includes(fault)) : [];
     const traits = { usesSasl: random.oneIn(3), isCompacted: conditions.cleanup === 'compact' };
-    const world = new ClientWorld({ ...plan, faults, like: undefined }, traits);
+    const world = new ClientWorld(withSizes({ ...plan, faults, like: undefined }), traits);
     world.note(JSON.stringify({ ...conditions, ...traits }));
     return world.run(() => scenario(world, random, conditions));
   },

@@ -1,5 +1,7 @@
 /** What all processes of a simulation share: the time, the network with its routes and names, and the record of events. */
+import type { InternalSizes } from '../../src/config/internal-sizes.ts';
 import type { BrokerSources } from '../../src/library/options.ts';
+import type { DiskTraits } from './disk-timing.ts';
 import { FakeNetwork } from './fake-network.ts';
 import { type Layout, portOf, type Settings } from './layouts.ts';
 import { Scheduler, type SimulatedClock } from './scheduler.ts';
@@ -24,6 +26,9 @@ export interface Plan {
   /** Unused partitions get no folders, as in a temporary data directory. */
   readonly isTemporary?: boolean;
   readonly doClocksDiffer?: boolean;
+  /** The internal sizes that differ from their defaults. */
+  readonly sizes?: Partial<InternalSizes>;
+  readonly disk?: DiskTraits;
 }
 
 /** A node or a client, as the faults of the network see it. */

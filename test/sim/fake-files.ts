@@ -34,9 +34,17 @@ function linksTo(file: FileNode, node: Node): number {
   return [...node.entries.values()].reduce((sum, entry) => sum + linksTo(file, entry), 0);
 }
 
+export type SlowOperation = 'read' | 'sync' | 'remove';
+
 export interface FakeFilesHooks {
   /** Determines how long asynchronous operations take. By default, they take one turn of the microtask queue. */
-  readonly pause?: () => Promise<void>;
+  readonly pause?: (operation: SlowOperation, path: string) => Promise<void>;
+  /** Whether an asynchronous read gets the bytes from before its pause. By default, it gets those from afterwards. */
+  readonly isReadEarly?: () => boolean;
+  /** Whether `removeLater` pauses. */
+  readonly isRemovalSlow?: boolean;
+  /** By default, the page cache has all bytes. */
+  readonly pageCache?: { has(): boolean; readonly canLoad: boolean };
   /** Called before each operation. If this function kills the disk, the operation fails and has no effect. */
   readonly beforeOperation?: (operation: string, path: string) => void;
 }
@@ -63,8 +71,8 @@ export class FakeFiles implements Files {
     this.hooks = hooks;
   }
 
-  private async pause(): Promise<void> {
-    await (this.hooks.pause?.() ?? Promise.resolve());
+  private async pause(operation: SlowOperation, path: string): Promise<void> {
+    await (this.hooks.pause?.(operation, path) ?? Promise.resolve());
   }
 
   /** Makes the operation fail that is `count` operations from now. If `forever` is true, all later operations fail too. */
@@ -139,8 +147,9 @@ export class FakeFiles implements Files {
       if (!open) throw new Error(`${operation} of ${path} after it was closed`);
       this.operate(operation, path);
     };
-    const read = (target: Buffer, position: number): number =>
-      node.bytes.copy(target, 0, Math.min(position, node.bytes.length), position + target.length);
+    const read = (target: Buffer, position: number, bytes = node.bytes): number =>
+      bytes.copy(target, 0, Math.min(position, bytes.length), position + target.length);
+    const { pageCache } = this.hooks;
     const file: OpenFile = {
       path,
       size: () => node.bytes.length,
@@ -150,11 +159,18 @@ export class FakeFiles implements Files {
       },
       readLater: async (target, position) => {
         use('read');
-        await this.pause();
-        return read(target, position);
+        const before = this.hooks.isReadEarly?.() === true ? node.bytes : undefined;
+        await this.pause('read', path);
+        return read(target, position, before);
       },
-      isInMemory: () => true,
-      cacheLater: () => Promise.resolve(true),
+      isInMemory: () => pageCache?.has() ?? true,
+      cacheLater: async (position, size) => {
+        if (pageCache === undefined) return true;
+        if (!pageCache.canLoad) return false;
+        use('read');
+        await this.pause('read', path);
+        return position + size <= node.bytes.length;
+      },
       write: (chunks, position) => {
         use('write');
         this.write(node, position, Buffer.concat(chunks));
@@ -184,7 +200,7 @@ export class FakeFiles implements Files {
   private async syncFile(path: string, file: FileNode): Promise<void> {
     const { bytes } = file;
     const last = file.changes.at(-1);
-    await this.pause();
+    await this.pause('sync', path);
     if (this.dead) throw new StorageFailure('sync', path, 'DEAD');
     const rest = changesAfter(file.changes, last);
     if (rest === undefined) return;
@@ -285,12 +301,17 @@ export class FakeFiles implements Files {
     if (this.file(path) !== undefined) this.link(path, undefined, 'remove');
   }
 
+  removeLater(path: string): Promise<void> {
+    if (this.hooks.isRemovalSlow !== true) return this.removeTree(path);
+    return this.pause('remove', path).then(() => this.removeTree(path));
+  }
+
   /** Removes files one by one, like the real implementation, so that a power failure can interrupt the removal. */
-  async removeLater(path: string): Promise<void> {
+  private async removeTree(path: string): Promise<void> {
     const node = this.find(path);
     if (node?.kind !== 'directory') return this.removeFile(path);
     this.operate('remove', path);
-    for (const name of [...node.entries.keys()]) await this.removeLater(`${path}/${name}`);
+    for (const name of [...node.entries.keys()]) await this.removeTree(`${path}/${name}`);
     this.link(path, undefined, 'remove');
   }
 
@@ -299,7 +320,7 @@ export class FakeFiles implements Files {
     const directory = this.directory(path, 'sync');
     const synced = new Map(directory.entries);
     const last = directory.changes.at(-1);
-    await this.pause();
+    await this.pause('sync', path);
     if (this.dead) throw new StorageFailure('sync', path, 'DEAD');
     const rest = changesAfter(directory.changes, last);
     if (rest === undefined) return;

@@ -18,6 +18,8 @@ interface Strike {
 type Fault = (strike: Strike) => boolean | void | Promise<boolean | void>;
 
 const MINUTE_MS = 60_000;
+/** Longer than a broker session, and than a follower may lag. */
+const LONGEST_HOLD_MS = 3000;
 const NEEDS_SPACE: ReadonlySet<string> = new Set(['write', 'sync', 'make directory']);
 
 const OF_ANY_NODE = {
@@ -41,6 +43,7 @@ const OF_ANY_NODE = {
   'deleted files in use': holdDeletedFiles,
   'slow disk': (strike) => delayDisk(strike, (leftMs) => Math.min(leftMs, strike.random.below(700))),
   'hanging disk': (strike) => delayDisk(strike, (leftMs) => leftMs),
+  'held disk operation': holdDiskOperation,
   'connections cut': ({ world, random }) => {
     for (const link of [...world.links]) if (random.oneIn(2)) link.close();
   },
@@ -82,6 +85,12 @@ const OF_CLUSTERS = {
   },
   'cut off': ({ world, random, node, others, forMs }) => disconnect(world, 'cut', node, random.pick(others), forMs),
   silence: ({ world, random, node, others, forMs }) => disconnect(world, 'silence', node, random.pick(others), forMs),
+  'held connection': ({ random, node, others }) => {
+    const other = random.pick(others);
+    const forMs = random.between(200, LONGEST_HOLD_MS);
+    for (const one of [node, other]) one.sicken(forMs);
+    return node.holdOneConnection(other.port, forMs);
+  },
   isolation: ({ world, random, node, others, forMs }) => {
     const how = random.pick(['cut', 'silence'] as const);
     const isOneWay = random.oneIn(2);
@@ -239,6 +248,27 @@ function holdDeletedFiles({ world, node, forMs }: Strike): void {
 function delayDisk({ world: { scheduler }, node, forMs }: Strike, delayMs: (leftMs: number) => number): void {
   const endMs = scheduler.nowMs + forMs;
   node.diskDelayMs = () => delayMs(Math.max(0, endMs - scheduler.nowMs));
+}
+
+/** One operation waits, and later ones overtake it. */
+async function holdDiskOperation({ world, random, node }: Strike): Promise<boolean> {
+  const { scheduler } = world;
+  // Syncs are so frequent that they would take most strikes.
+  const sparesSyncs = world.plan.disk !== undefined && random.oneIn(2);
+  const endMs = scheduler.nowMs + 1000;
+  const { diskDelayMs } = node;
+  let left = random.between(1, 4);
+
+  node.diskDelayMs = (operation, path) => {
+    if ((sparesSyncs && operation === 'sync') || --left !== 0) return diskDelayMs(operation, path);
+    const forMs = random.between(200, LONGEST_HOLD_MS);
+    world.note(`node ${node.id} waits ${forMs} ms: ${operation} ${path}`);
+    node.sicken(forMs);
+    return forMs;
+  };
+  await world.until(() => left <= 0 || scheduler.nowMs >= endMs);
+  node.diskDelayMs = diskDelayMs;
+  return left <= 0;
 }
 
 function disconnect(world: SimulatedWorld, how: 'cut' | 'silence', from: SimulatedNode, to: SimulatedNode, forMs: number): void {

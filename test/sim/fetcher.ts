@@ -18,6 +18,8 @@ import { fetchedBatches } from '../support/fetched-batches.ts';
 
 const LATEST = -1;
 const EARLIEST = -2;
+/** Bounds the cost of a seed whose faults last long. */
+const OLDEST_ROUNDS = 50;
 const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
 /** The first Fetch version in which clients can receive zstd. */
@@ -62,6 +64,22 @@ export async function fetchAlong(
 ) {
   const readings = targets.map(readingOf);
   while (!isOver()) await follow(client, readings, isOver, transactions);
+}
+
+/** Returns to the oldest records again and again, which are on the disk and about to be deleted. Also searches by timestamp. */
+export async function fetchOldest(client: Client, targets: readonly Target[], isOver: () => boolean): Promise<void> {
+  const { random } = client;
+  for (let left = OLDEST_ROUNDS; left > 0 && !isOver(); left--) {
+    await client.pause(100);
+    const reading = readingOf(random.pick(targets));
+    const leader = await client.find(reading);
+    const position = leader && (await offsetAt(client, reading, leader, EARLIEST));
+    if (leader === undefined || position === undefined) continue;
+
+    reading.position = position;
+    if (random.oneIn(4)) await checkTimestamp(client, reading, leader);
+    else await follow(client, [reading], () => isOver() || reading.position > position);
+  }
 }
 
 /** Reads all that the partitions have now. Returns the committed values by partition. */
@@ -267,6 +285,16 @@ async function checkLatest(client: Client, reading: Reading, leader: Leader): Pr
   reading.latest = latest;
 }
 
+async function checkTimestamp(client: Client, reading: Reading, leader: Leader): Promise<void> {
+  const { random, world } = client;
+  const timestamp = world.scheduler.wallMs() - random.below(3000);
+  const offset = await offsetAt(client, reading, leader, timestamp);
+  if (offset === undefined || offset < 0 || reading.model.losses > 0) return;
+
+  reading.model.seeFirstSince(timestamp, offset);
+  world.count('found by timestamp');
+}
+
 /** Continues at the log start offset if the position is out of range, because records were deleted or lost. */
 async function startAgain(client: Client, reading: Reading, leader: Leader): Promise<void> {
   const { model, position } = reading;
@@ -276,5 +304,6 @@ async function startAgain(client: Client, reading: Reading, leader: Leader): Pro
   if (earliest === undefined || (earliest <= position && !client.world.isSingle)) return;
   const isGone = (earliest > position && earliest <= model.deletedTo) || model.losses > reading.losses;
   demand(isGone, () => `${client.name}: ${model.name} has nothing at ${position}, and begins at ${earliest}`);
+  if (reading.topic.configs.has('retention.bytes')) client.world.count('position expired');
   Object.assign(reading, { position: earliest, highWatermark: 0, losses });
 }

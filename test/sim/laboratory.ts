@@ -16,6 +16,7 @@ import { finish, underFaults } from './operator.ts';
 import { departFromProfile, profileDifference, profileOf, SELDOM, startUnderFaults } from './profile.ts';
 import { SimulatedClock } from './scheduler.ts';
 import type { SimulatedNode } from './simulated-node.ts';
+import { withSizes } from './sizes.ts';
 import { demand } from './violation.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
@@ -59,12 +60,14 @@ export const LABORATORY: Workload = {
     };
     const profile = random.oneIn(3) ? await profileOf(plan, random.oneIn(2)) : undefined;
     // No program stops its broker in the middle of an operation.
-    const world = new SimulatedWorld({
-      ...plan,
-      settings,
-      profile,
-      faults: plan.faults.filter((name) => !name.includes('stop')),
-    });
+    const world = new SimulatedWorld(
+      withSizes({
+        ...plan,
+        settings,
+        profile,
+        faults: plan.faults.filter((name) => !name.includes('stop')),
+      }),
+    );
     return world.run(() => scenario(world));
   },
 };

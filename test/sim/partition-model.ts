@@ -77,6 +77,18 @@ export class PartitionModel {
     this.place(value, record.offset, 'read');
   }
 
+  /** Checks the offset that a search for the timestamp has returned. */
+  seeFirstSince(timestamp: number, foundOffset: number): void {
+    for (const [offset, value] of this.values) {
+      const own = this.sent.get(value)?.timestamp ?? 0;
+      const isPassed = offset >= this.deletedTo && offset < foundOffset;
+      demand(
+        own >= timestamp ? !isPassed : offset !== foundOffset,
+        () => `${this.name}: the search for ${timestamp} finds offset ${foundOffset}, and offset ${offset} has ${own}`,
+      );
+    }
+  }
+
   private place(value: string, offset: number, how: string): void {
     const there = this.values.get(offset);
     demand(

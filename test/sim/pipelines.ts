@@ -12,6 +12,7 @@ import { prepareProgress } from './progress.ts';
 import { topicConfigs } from './records.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
+import { withSizes } from './sizes.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
 /** Makes the leader rebuild its producer state. Returns false if it has not. */
@@ -48,7 +49,7 @@ export const PIPELINES: Workload = {
   run(plan, random) {
     // With few windows, a quota delays a client for a short time.
     const settings = { ...plan.settings, 'quota.window.num': '2' };
-    const world = new SimulatedWorld({ ...plan, settings });
+    const world = new SimulatedWorld(withSizes({ ...plan, settings }));
     return world.run(() => scenario(world, random));
   },
 };

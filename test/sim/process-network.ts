@@ -6,6 +6,7 @@ import type { Connection, ListeningSocket, Network } from '../../src/world/netwo
 import type { FakeSide } from './fake-network.ts';
 import { firstPortOf, portOf } from './layouts.ts';
 import type { SimulatedClock } from './scheduler.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import type { Environment } from './environment.ts';
 
 /** Node.js runs this many look-ups at once, and cannot cancel one. */
@@ -26,6 +27,7 @@ export class ProcessNetwork implements Network {
   /** Connections that wait until the suspended process resumes and accepts them. Undefined while the process runs. */
   private backlog: (() => void)[] | undefined;
   private readonly silent = new Set<number>();
+  private readonly held = new Set<FakeSide>();
   private lookUps = 0;
   private readonly waitingLookUps: (() => void)[] = [];
 
@@ -91,7 +93,7 @@ export class ProcessNetwork implements Network {
   }
 
   private isHeld(side: FakeSide): boolean {
-    return this.backlog !== undefined || this.silent.has(this.peerOf(side));
+    return this.backlog !== undefined || this.held.has(side) || this.silent.has(this.peerOf(side));
   }
 
   /** The port of the process at the other end of the connection. */
@@ -119,6 +121,21 @@ export class ProcessNetwork implements Network {
     const peers = this.sidesTo(port).map(({ peer }) => peer);
     for (const peer of peers) peer.hold();
     this.world.scheduler.at(forMs, 'stall ends', () => peers.forEach((peer) => peer.release()));
+  }
+
+  /** Delays the requests or responses that arrive on one connection with the node at `port`. Returns false if there is none. */
+  holdOne(port: number, forMs: number, random: SeededRandom): boolean {
+    const sides = [...this.sides].filter((one) => !one.isClosed && this.peerOf(one) === port);
+    if (sides.length === 0) return false;
+
+    const side = random.pick(sides);
+    this.held.add(side);
+    side.hold();
+    this.world.scheduler.at(forMs, 'connection goes on', () => {
+      this.held.delete(side);
+      this.hear(side);
+    });
+    return true;
   }
 
   /** Starts or stops losing everything that the node at `port` sends to this process. Neither side gets an error. */

@@ -17,6 +17,7 @@ import { demandEqualImages } from './metadata-checker.ts';
 import { finish, underFaults } from './operator.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
+import { withSizes } from './sizes.ts';
 import { demand } from './violation.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
@@ -123,7 +124,7 @@ export const QUORUM: Workload = {
       'controller.quorum.fetch.max.bytes': `${random.pick([1, 300, 1_000_000])}`,
       'controller.quorum.fetch.snapshot.max.bytes': `${random.pick([200, 1_000_000])}`,
     };
-    const world = new QuorumWorld({ ...plan, settings, like: undefined, doClocksDiffer: true });
+    const world = new QuorumWorld(withSizes({ ...plan, settings, like: undefined, doClocksDiffer: true }));
     return world.run(() => scenario(world, random));
   },
 };

@@ -1,14 +1,15 @@
 /** A workload: producers and consumers of every version, beside an administrator and consumer groups. */
 import { administrate, createTopic, moveLeaders } from './admin.ts';
 import { Client } from './client.ts';
-import { targetsOf } from './cluster-model.ts';
-import { fetchAlong, fetchToEnd } from './fetcher.ts';
+import { type TopicModel, targetsOf } from './cluster-model.ts';
+import { fetchAlong, fetchOldest, fetchToEnd } from './fetcher.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
 import { Groups } from './member.ts';
 import { finish, restartOne, underFaults } from './operator.ts';
 import { produceIdempotently, producePlainly } from './producer.ts';
 import { prepareProgress } from './progress.ts';
 import type { SeededRandom } from './seeded-random.ts';
+import { chooseShortRetention, withEarlyCleanup, withSizes } from './sizes.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
 export const RECORDS: Workload = {
@@ -21,10 +22,14 @@ export const RECORDS: Workload = {
     'reassigned',
     'leader moved',
     'generation',
+    'position expired',
+    'found by timestamp',
   ],
   run(plan, random) {
-    const world = new SimulatedWorld({ ...plan, doClocksDiffer: plan.layout !== 'single broker' });
-    return world.run(() => scenario(world, random));
+    const expires = !random.oneIn(3);
+    const sized = withSizes(expires ? withEarlyCleanup(plan, random) : plan);
+    const world = new SimulatedWorld({ ...sized, doClocksDiffer: plan.layout !== 'single broker' });
+    return world.run(() => scenario(world, random, expires));
   },
 };
 
@@ -32,11 +37,20 @@ export function topicConfigs({ plan }: SimulatedWorld, random: SeededRandom): Se
   return {
     ...(random.oneIn(3) && { 'flush.ms': `${random.between(1, 500)}` }),
     ...(random.oneIn(2) && plan.like === undefined && { 'internal.segment.bytes': `${random.pick([8000, 20_000])}` }),
+    ...(random.oneIn(3) && { 'segment.ms': random.pick(['100', '500']) }),
     ...(random.oneIn(3) && { 'index.interval.bytes': `${random.pick([0, 100, 1000])}` }),
   };
 }
 
-async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<void> {
+/** Any of its records may be gone. A reader still has to get an error for them, and the others without a gap. */
+async function createExpiringTopic(admin: Client): Promise<TopicModel> {
+  const { world, random } = admin;
+  const topic = await createTopic(admin, 'expiring', 1, { ...topicConfigs(world, random), ...chooseShortRetention(random) });
+  for (const partition of topic.partitions) partition.deletedTo = Infinity;
+  return topic;
+}
+
+async function scenario(world: SimulatedWorld, random: SeededRandom, expires: boolean): Promise<void> {
   await prepareProgress(world);
   const client = (name: string): Client => new Client(world, name);
   const admin = client('admin');
@@ -46,6 +60,8 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
     await createTopic(admin, 'synced', random.between(1, 2), { ...topicConfigs(world, random), 'flush.messages': '1' }),
     await createTopic(admin, 'plain', random.between(1, 2), { ...topicConfigs(world, random), ...recompressing }),
   ];
+  const expiring = expires ? [await createExpiringTopic(admin)] : [];
+  topics.push(...expiring);
   const targets = targetsOf(topics);
   const work = [
     producePlainly(client('all'), targets, -1, random.between(3, 25), mayBeLarge),
@@ -54,10 +70,12 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   if (random.oneIn(2)) work.push(produceIdempotently(client('once-too'), random.pick(targets), random.between(5, 40)));
   if (random.oneIn(2)) work.push(producePlainly(client('one'), targets, 1, random.between(3, 25), mayBeLarge));
   if (random.oneIn(2)) work.push(producePlainly(client('none'), targets, 0, random.between(3, 10), mayBeLarge));
+  if (expires) work.push(producePlainly(client('brief'), targetsOf(expiring), 1, random.between(20, 40)));
   const groups = random.oneIn(2) ? new Groups(world, targets) : undefined;
   await underFaults(world, random, [...work, ...(groups?.start(random) ?? [])], (isOver) => [
     fetchAlong(client('reader'), targets, isOver),
     fetchAlong(client('reader-too'), [random.pick(targets)], isOver),
+    fetchOldest(client('late'), expires ? targetsOf(expiring) : targets, isOver),
     ...(random.oneIn(3) ? [] : [administrate(admin, topics, isOver)]),
     ...(groups === undefined ? [] : [moveLeaders(client('mover'), [], isOver)]),
   ]);
@@ -66,7 +84,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   await groups?.checkAll();
   await fetchToEnd(client('last'), targets);
   // Long enough for every scheduled job to run, including retention.
-  if (world.isSingle && random.oneIn(4)) await world.scheduler.sleep(40_000);
+  if (world.isSingle && !expires && random.oneIn(2)) await world.scheduler.sleep(40_000);
   if (targets.some(({ topic, index }) => topic.partitions[index]?.acknowledged)) world.count('record acknowledged');
   await finish(world);
 }

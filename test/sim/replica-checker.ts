@@ -24,6 +24,8 @@ interface Committed {
   isInDoubt: boolean;
   /** Some replica may have deleted or compacted the records before this offset. */
   startOffset: number;
+  /** The highest log start offset of a leader that has followers. */
+  deletedTo: number;
 }
 
 interface Seen {
@@ -60,7 +62,9 @@ export class ReplicaChecker extends Observer implements Checker {
   thoroughly(): void {
     for (const { broker, state, isFailing } of this.world.nodes) {
       const directories = state === 'up' && !isFailing ? broker?.services.logDirectories : undefined;
-      for (const directory of directories ?? []) for (const log of directory.listLogs()) checkLogInvariants(log);
+      for (const directory of directories ?? [])
+        for (const log of directory.listLogs())
+          checkLogInvariants(log, this.committed.get(`${log.topicId}-${log.partition}`)?.deletedTo);
     }
   }
 
@@ -108,6 +112,7 @@ export class ReplicaChecker extends Observer implements Checker {
     const seen = this.seen.get(partition);
     const known = seen?.known ?? this.knownOf(partition);
     known.startOffset = Math.max(known.startOffset, partition.log.logStartOffset, firstUncompacted(partition.log));
+    if (partition.isLeader && !this.world.isSingle) known.deletedTo = Math.max(known.deletedTo, partition.log.logStartOffset);
     demand(
       seen === undefined || logEndOffset >= seen.heldTo || known.startOffset >= seen.heldTo,
       () => `${placeOf(replica)} had the committed records up to ${seen?.heldTo}, and ends at ${logEndOffset}`,
@@ -173,6 +178,7 @@ export class ReplicaChecker extends Observer implements Checker {
       newestEpoch: -1,
       isInDoubt: false,
       startOffset: 0,
+      deletedTo: 0,
     });
     return getOrAdd(this.committed, `${topicId}-${index}`, fresh);
   }

@@ -11,6 +11,8 @@ import type { SeededRandom } from './seeded-random.ts';
 import type { Trace } from './trace.ts';
 
 const EPOCH_MS = 1_700_000_000_000;
+/** After this many turns without a rest, each takes time. Code that polls in every turn would otherwise stop the clock. */
+const FREE_TURNS = 1000;
 
 interface Event {
   readonly atMs: number;
@@ -39,6 +41,7 @@ export class Scheduler {
   private readonly events: Event[] = [];
   private ending: { readonly clock: SimulatedClock; readonly run: () => void }[] = [];
   private order = 0;
+  private busyTurns = 0;
 
   constructor(random: SeededRandom, trace: Trace) {
     this.random = random;
@@ -78,6 +81,7 @@ export class Scheduler {
   async step(): Promise<boolean> {
     while (this.events.length > 0 && this.events.at(-1)?.run === undefined) this.events.pop();
     const next = this.events.at(-1);
+    if (this.ending.length === 0) this.busyTurns = 0;
     const isDue = next !== undefined && next.atMs <= this.nowMs;
     if (this.ending.length > 0 && (!isDue || this.random.oneIn(3))) this.endTurn();
     else if (next === undefined) return false;
@@ -98,6 +102,7 @@ export class Scheduler {
   private endTurn(): void {
     const runs = this.ending;
     this.ending = [];
+    if (++this.busyTurns > FREE_TURNS) this.nowMs++;
     if (this.mostTurnMs > 0) this.nowMs += this.random.below(this.mostTurnMs + 1);
     this.trace.record(this.nowMs, 'end of turn');
     for (const { clock, run } of runs) clock.run(run);

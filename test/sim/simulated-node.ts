@@ -9,7 +9,8 @@ import { isDeletedFileName } from '../../src/log/segments/segment-names.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
-import { FakeFiles } from './fake-files.ts';
+import { createDiskTiming } from './disk-timing.ts';
+import { FakeFiles, type SlowOperation } from './fake-files.ts';
 import type { FakeSide } from './fake-network.ts';
 import { portOf, settingsOf } from './layouts.ts';
 import { ProcessNetwork } from './process-network.ts';
@@ -56,7 +57,7 @@ export class SimulatedNode {
   /** Called before each operation of the disk. It may kill the node, or throw a StorageFailure. */
   beforeOperation: ((operation: string, path: string) => void) | undefined;
   /** Additional time for an asynchronous operation of the disk that begins now. */
-  diskDelayMs: () => number = () => 0;
+  diskDelayMs: (operation: SlowOperation, path: string) => number = () => 0;
   /** Until this time, the disk refuses to remove the files of deleted segments and partitions. */
   deletedInUseUntilMs = 0;
   /** The paths that the running process has promised to remove later. */
@@ -117,7 +118,7 @@ export class SimulatedNode {
     const { plan, scheduler, trace } = world;
     const clock = new SimulatedClock(scheduler, random, this.clockError);
     const files = this.files.kill({
-      pause: () => clock.pause(this.diskDelayMs() + random.below(random.oneIn(8) ? 60 : 4), 'disk'),
+      ...createDiskTiming(plan.disk, clock, random, (operation, path) => this.diskDelayMs(operation, path)),
       beforeOperation: (operation, path) => {
         if (world.isChecking) return;
         if (operation === 'read' && path.endsWith('.log')) world.beforeLogRead?.();
@@ -289,6 +290,10 @@ export class SimulatedNode {
 
   silence(port: number, isSilent: boolean): void {
     this.process.silence(port, isSilent);
+  }
+
+  holdOneConnection(port: number, forMs: number): boolean {
+    return this.process.holdOne(port, forMs, this.random);
   }
 
   freeze(forMs: number): void {

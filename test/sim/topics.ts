@@ -10,6 +10,7 @@ import { atVersion } from './producer.ts';
 import { prepareProgress } from './progress.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
+import { withSizes } from './sizes.ts';
 import { type Life, SuccessorChecker, type Write } from './successor-checker.ts';
 import { demand } from './violation.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
@@ -40,7 +41,7 @@ export const TOPICS: Workload = {
       'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '300', '2000']),
       'metadata.max.retention.bytes': '1',
     };
-    const world = new SimulatedWorld({ ...plan, settings, doClocksDiffer: plan.layout !== 'single broker' });
+    const world = new SimulatedWorld(withSizes({ ...plan, settings, doClocksDiffer: plan.layout !== 'single broker' }));
     return world.run(() => scenario(world, random));
   },
 };

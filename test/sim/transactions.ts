@@ -11,6 +11,7 @@ import { finish, restartOne, underFaults } from './operator.ts';
 import { prepareProgress } from './progress.ts';
 import { topicConfigs } from './records.ts';
 import type { SeededRandom } from './seeded-random.ts';
+import { withSizes } from './sizes.ts';
 import { ABORT_INTERVAL_MS, audit, checkOffsets, describe } from './transaction-auditor.ts';
 import { TransactionChecker } from './transaction-checker.ts';
 import { type TransactionalId, TransactionModel } from './transaction-model.ts';
@@ -29,14 +30,16 @@ export const TRANSACTIONS: Workload = {
   layouts: WITH_BROKERS,
   events: ['Commit', 'Abort', 'transaction with several leaders', 'marker beside a refused one', 'transaction.version changed'],
   run(plan, random) {
-    const world = new SimulatedWorld({
-      ...plan,
-      // Earlier releases lack DescribeTransactions.
-      like: plan.like === 'kafka:2.8' ? 'kafka:3.9' : plan.like,
-      settings: { ...plan.settings, ...TRANSACTION_SETTINGS },
-      // A cluster needs too many steps to wait for a timeout after its clock was set back.
-      faults: plan.faults.filter((fault) => fault !== 'clock set' || plan.layout === 'single broker'),
-    });
+    const world = new SimulatedWorld(
+      withSizes({
+        ...plan,
+        // Earlier releases lack DescribeTransactions.
+        like: plan.like === 'kafka:2.8' ? 'kafka:3.9' : plan.like,
+        settings: { ...plan.settings, ...TRANSACTION_SETTINGS },
+        // A cluster needs too many steps to wait for a timeout after its clock was set back.
+        faults: plan.faults.filter((fault) => fault !== 'clock set' || plan.layout === 'single broker'),
+      }),
+    );
     // A transaction could be committed in one partition and lost in another, as in Apache Kafka.
     world.tolerance.allowsLoss = false;
     return world.run(() => scenario(world, random));

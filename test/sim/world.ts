@@ -1,6 +1,7 @@
 /** One or more nodes with their disks and their network, in one process. A seed determines everything that happens. */
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { asError } from '../../src/basics/thrown.ts';
+import { setInternalSizes } from '../../src/config/internal-sizes.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import type { Checker, Replica } from './checker.ts';
@@ -121,6 +122,7 @@ export class SimulatedWorld extends Environment {
     // In a real node, an unhandled rejection would end the process.
     const uncaught = (error: unknown): void => this.fail(error);
     process.on('unhandledRejection', uncaught);
+    setInternalSizes(plan.sizes ?? {});
     let isOver = false;
     try {
       for (const node of this.nodes) node.start();
@@ -138,6 +140,7 @@ export class SimulatedWorld extends Environment {
       const why = error instanceof Violation ? error.message : ((error as Error).stack ?? String(error));
       throw new Violation(`SEED=${plan.seed} fails: ${why}\n${JSON.stringify(plan)}\n${this.trace.last}`, { cause: error });
     } finally {
+      setInternalSizes({});
       process.off('unhandledRejection', uncaught);
     }
   }
