@@ -5,9 +5,12 @@ import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import { type Client, RETRIABLE } from './client.ts';
 import { modelOf, type Target, type TopicModel } from './cluster-model.ts';
 import type { Settings } from './layouts.ts';
+import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
 
 const TIMEOUT_MS = 2000;
+const LOW_LIMIT = '150';
+const HIGH_LIMIT = '1000000';
 const SET = 0;
 const UPGRADE = 1;
 const SAFE_DOWNGRADE = 2;
@@ -106,9 +109,33 @@ async function configure(client: Client, { topic }: Target): Promise<void> {
   const [name, value] = random.pick([
     ['retention.ms', `${random.between(1_000_000_000, 2_000_000_000)}`],
     ['index.interval.bytes', `${random.between(0, 4096)}`],
-    ['max.message.bytes', `${random.between(1_000_000, 2_000_000)}`],
   ] as const);
   await setConfig(client, topic, name, value);
+}
+
+/** Lowers a limit below what the topics have stored, and raises it again so that their producers can finish. */
+export async function lowerConfigs(client: Client, topics: readonly TopicModel[], isOver: () => boolean): Promise<void> {
+  const { random, world } = client;
+  // As in Apache Kafka, a follower stops at a batch that is larger than a segment.
+  const mayLowerSegments = world.isSingle && world.plan.like === undefined;
+  for (let left = random.between(1, 2); left > 0 && !isOver(); left--) {
+    await client.pause(1000);
+    const name =
+      mayLowerSegments && !random.oneIn(3) ? 'internal.segment.bytes' : random.pick(['max.message.bytes', 'segment.index.bytes']);
+    for (const topic of topics) {
+      topic.lowered.add(name);
+      if (await setConfig(client, topic, name, name === 'segment.index.bytes' ? '24' : LOW_LIMIT)) world.count('config lowered');
+    }
+
+    await client.pause(1500);
+    for (const topic of topics) while (!(await setConfig(client, topic, name, HIGH_LIMIT))) await client.pause(100);
+  }
+
+  // A request that has timed out may reach the controller after its successor.
+  for (; !isOver(); await client.pause(1000))
+    for (const topic of topics)
+      if (world.image?.configsOf(ConfigResourceType.TOPIC, topic.name).get('max.message.bytes') === LOW_LIMIT)
+        await setConfig(client, topic, 'max.message.bytes', HIGH_LIMIT);
 }
 
 /** Sets a topic config. Returns false if it is unknown whether the change is made. */
@@ -124,6 +151,14 @@ export async function setConfig(client: Client, topic: TopicModel, name: string,
   if (client.world.isSingle) uncertain.clear();
   else uncertain.delete(value);
   return true;
+}
+
+/** Tries once to limit the rate at which the broker copies between its log directories. */
+export async function throttleMoves(client: Client, node: SimulatedNode, bytesPerSecond: number): Promise<void> {
+  const configs = [{ name: 'replica.alter.log.dirs.io.max.bytes.per.second', configOperation: SET, value: `${bytesPerSecond}` }];
+  const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: `${node.id}`, configs }];
+  const answer = await client.askNode(node, 'incrementalAlterConfigs', 1, { resources, validateOnly: false });
+  if (isMade(client, `throttling node ${node.id}`, answer?.responses[0])) client.world.count('moves throttled');
 }
 
 /** Sets or removes the client's own quota, and retries until the change is made. */

@@ -21,6 +21,8 @@ export interface TopicModel {
   readonly configs: Map<string, string>;
   /** Values from requests that got no response. Each of them may apply instead of the value in `configs`. */
   readonly uncertain: Map<string, Set<string>>;
+  /** The limits that were lowered for a while, and may have refused batches. */
+  readonly lowered: Set<string>;
   readonly partitions: PartitionModel[];
 }
 
@@ -57,6 +59,7 @@ export class ClusterModel {
       partitionsAtMost: partitionCount,
       configs: new Map(Object.entries(configs)),
       uncertain: new Map(),
+      lowered: new Set(),
       partitions: [],
     };
     this.topics.set(name, topic);

@@ -29,6 +29,8 @@ export interface Plan {
   /** The internal sizes that differ from their defaults. */
   readonly sizes?: Partial<InternalSizes>;
   readonly disk?: DiskTraits;
+  /** The log directories of each broker besides `/data`. All are on one disk, and a disk error takes one offline. */
+  readonly moreLogDirectories?: readonly string[];
 }
 
 /** A node or a client, as the faults of the network see it. */

@@ -1,6 +1,7 @@
 /** Runs a workload through faults, and then does what an operator would do: starts all nodes, and elects missing leaders. */
 import { hasOnlineDirectory, isOutOfSyncAfterDirectoryLoss } from '../../src/machine/metadata/lost-replicas.ts';
 import { Client } from './client.ts';
+import { moveReplicas, ReplicaMover } from './directory-moves.ts';
 import { injectFaults } from './faults.ts';
 import { watchProgress } from './progress.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -25,13 +26,16 @@ export async function underFaults(
   let isDone = false;
   let isOver = false;
   const all = (some: readonly Promise<unknown>[]) => Promise.all(some.map((one) => world.supervise(one)));
-  const following = all([watchProgress(world, () => isOver), ...beside(() => isDone)]);
+  const mover = world.plan.moreLogDirectories && new ReplicaMover(world, 'disk-admin');
+  const moving = mover === undefined ? [] : [moveReplicas(mover, () => isDone)];
+  const following = all([watchProgress(world, () => isOver), ...moving, ...beside(() => isDone)]);
   // The work may wait for the operator.
   const faults = injectFaults(world, random.fork(), () => isDone).then(() => recover(world));
   await all([faults, all(work).then(() => (isDone = true))]);
   isOver = true;
   await following;
   await recover(world);
+  await mover?.checkMoves();
 }
 
 /** Waits for the end of all faults, starts all nodes, and waits until all replicas are in sync. */

@@ -2,6 +2,7 @@
 import { createTopic, moveLeader } from './admin.ts';
 import { Client } from './client.ts';
 import { modelOf, type Target } from './cluster-model.ts';
+import { withLogDirectories } from './directory-moves.ts';
 import { strike } from './faults.ts';
 import { fetchToEnd } from './fetcher.ts';
 import { WITH_BROKERS } from './layouts.ts';
@@ -46,10 +47,11 @@ const INTERRUPTIONS: Readonly<Record<string, Interruption>> = {
 export const PIPELINES: Workload = {
   layouts: WITH_BROKERS,
   events: ['five batches repeated', ...Object.keys(INTERRUPTIONS), ...LEAVING_EVENTS],
-  run(plan, random) {
+  run(given, random) {
+    const plan = withLogDirectories(withSizes(given));
     // With few windows, a quota delays a client for a short time.
     const settings = { ...plan.settings, 'quota.window.num': '2' };
-    const world = new SimulatedWorld(withSizes({ ...plan, settings }));
+    const world = new SimulatedWorld({ ...plan, settings });
     return world.run(() => scenario(world, random));
   },
 };

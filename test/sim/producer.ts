@@ -25,7 +25,13 @@ const REFUSALS: readonly number[] = [
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
 ];
+const LIMIT_BY_ERROR: ReadonlyMap<number, string> = new Map([
+  [ErrorCode.MESSAGE_TOO_LARGE, 'max.message.bytes'],
+  [ErrorCode.RECORD_LIST_TOO_LARGE, 'internal.segment.bytes'],
+]);
 
 export interface Batch extends Target {
   readonly records: readonly SentRecord[];
@@ -124,7 +130,11 @@ async function send(client: Client, node: SimulatedNode, batches: readonly Batch
     );
     const isKnown =
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || RETRIABLE.has(errorCode);
-    demand(isKnown, () => `${client.name}: ${model.name} on node ${node.id} answers ${errorCode}: ${errorMessage}`);
+    const isOverLimit = batch.topic.lowered.has(LIMIT_BY_ERROR.get(errorCode) ?? '');
+    demand(
+      isKnown || isOverLimit,
+      () => `${client.name}: ${model.name} on node ${node.id} answers ${errorCode}: ${errorMessage}`,
+    );
     // With acks=1, a new leader may lack the records.
     if (errorCode === ErrorCode.NONE && (acks === ALL || client.world.isSingle))
       model.acknowledge(batch.records, Number(baseOffset));

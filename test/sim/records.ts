@@ -1,7 +1,8 @@
 /** A workload: producers and consumers of every version, beside an administrator and consumer groups. */
-import { administrate, createTopic, moveLeaders } from './admin.ts';
+import { administrate, createTopic, lowerConfigs, moveLeaders } from './admin.ts';
 import { Client } from './client.ts';
 import { type TopicModel, targetsOf } from './cluster-model.ts';
+import { MOVE_EVENTS, withLogDirectories } from './directory-moves.ts';
 import { fetchAlong, fetchOldest, fetchToEnd } from './fetcher.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
 import { Groups } from './member.ts';
@@ -22,13 +23,15 @@ export const RECORDS: Workload = {
     'reassigned',
     'leader moved',
     'generation',
+    'config lowered',
+    ...MOVE_EVENTS,
     'position expired',
     'found by timestamp',
   ],
   run(plan, random) {
     const expires = !random.oneIn(3);
     const sized = withSizes(expires ? withEarlyCleanup(plan, random) : plan);
-    const world = new SimulatedWorld({ ...sized, doClocksDiffer: plan.layout !== 'single broker' });
+    const world = new SimulatedWorld({ ...withLogDirectories(sized), doClocksDiffer: plan.layout !== 'single broker' });
     return world.run(() => scenario(world, random, expires));
   },
 };
@@ -77,6 +80,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom, expires: bo
     fetchAlong(client('reader-too'), [random.pick(targets)], isOver),
     fetchOldest(client('late'), expires ? targetsOf(expiring) : targets, isOver),
     ...(random.oneIn(3) ? [] : [administrate(admin, topics, isOver)]),
+    ...(random.oneIn(2) ? [lowerConfigs(client('limiter'), topics, isOver)] : []),
     ...(groups === undefined ? [] : [moveLeaders(client('mover'), [], isOver)]),
   ]);
   await groups?.checkAll();

@@ -29,6 +29,8 @@ interface Committed {
 }
 
 interface Seen {
+  /** A move to another directory replaces it. */
+  readonly log: Log;
   readonly highWatermark: number;
   /** -1 for a follower. */
   readonly leaderEpoch: number;
@@ -107,7 +109,8 @@ export class ReplicaChecker extends Observer implements Checker {
   /** Reads a log only if its high watermark or its leader has changed. */
   private follow(replica: Replica): void {
     const { partition } = replica;
-    const { highWatermark, logEndOffset } = partition.log;
+    const { log } = partition;
+    const { highWatermark, logEndOffset } = log;
     const leaderEpoch = partition.isLeader ? partition.leaderEpoch : -1;
     const seen = this.seen.get(partition);
     const known = seen?.known ?? this.knownOf(partition);
@@ -119,14 +122,14 @@ export class ReplicaChecker extends Observer implements Checker {
     );
     const isInDoubt = known.isInDoubt && leaderEpoch === known.newestEpoch;
     const isSameRole = seen?.leaderEpoch === leaderEpoch && !isInDoubt;
-    if (isSameRole && seen.highWatermark === highWatermark) return;
+    if (isSameRole && seen.highWatermark === highWatermark && seen.log === log) return;
     demand(
-      !isSameRole || leaderEpoch < 0 || highWatermark > seen.highWatermark,
+      !isSameRole || leaderEpoch < 0 || highWatermark >= seen.highWatermark,
       () => `${placeOf(replica)}: the high watermark falls from ${seen?.highWatermark} to ${highWatermark}`,
     );
-    const isLonger = isSameRole && highWatermark > seen.highWatermark;
+    const isLonger = isSameRole && highWatermark > seen.highWatermark && seen.log === log;
     const { compared, heldTo } = isLonger ? this.compare(replica, seen.compared) : this.look(replica);
-    this.seen.set(partition, { highWatermark, leaderEpoch, compared, heldTo: Math.max(heldTo, seen?.heldTo ?? 0), known });
+    this.seen.set(partition, { log, highWatermark, leaderEpoch, compared, heldTo: Math.max(heldTo, seen?.heldTo ?? 0), known });
   }
 
   /** Compares a replica with the known batches, beginning at its log start offset. */

@@ -12,7 +12,7 @@ import './preloaded.ts';
 import { createDiskTiming } from './disk-timing.ts';
 import { FakeFiles, type SlowOperation } from './fake-files.ts';
 import type { FakeSide } from './fake-network.ts';
-import { portOf, settingsOf } from './layouts.ts';
+import { idsOf, portOf, settingsOf } from './layouts.ts';
 import { ProcessNetwork } from './process-network.ts';
 import { type ClockError, clockError, EXACT, SimulatedClock } from './scheduler.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -40,11 +40,12 @@ interface Promises {
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
 /** A start that fails has closed its files after this time. */
 const EXIT_MS = 1000;
-const IDENTITY = '/data/meta.properties';
 
 export class SimulatedNode {
   readonly id: number;
   readonly port: number;
+  /** The first one has the metadata log. */
+  readonly logDirectories: readonly string[];
   state: 'down' | 'starting' | 'up' | 'stopping' = 'down';
   broker: Broker | undefined;
   starts = 0;
@@ -78,6 +79,8 @@ export class SimulatedNode {
     this.hooks = hooks;
     this.id = id;
     this.port = portOf(id);
+    const { layout, moreLogDirectories = [] } = world.plan;
+    this.logDirectories = ['/data', ...(idsOf(layout).brokers.includes(id) ? moreLogDirectories : [])];
     this.random = world.random.fork();
     this.clockError = world.plan.doClocksDiffer === true ? clockError(this.random) : EXACT;
     this.clock = new SimulatedClock(world.scheduler, this.random, this.clockError);
@@ -154,11 +157,15 @@ export class SimulatedNode {
       clock.after(0, () => this.die('kill', random.below(1000)));
     };
     const sources = parseBrokerOptions({
-      dataDir: '/data',
       clusterId: CLUSTER_ID,
       ...(plan.like !== undefined && { like: plan.like }),
       worstCase: plan.worstCase || false,
-      settings: { ...settingsOf(plan.layout, id), ...plan.settings, ...plan.settingsOf?.(id) },
+      settings: {
+        'log.dirs': this.logDirectories.join(),
+        ...settingsOf(plan.layout, id),
+        ...plan.settings,
+        ...plan.settingsOf?.(id),
+      },
       world: {
         clock,
         files,
@@ -235,12 +242,14 @@ export class SimulatedNode {
 
   /** The node must be down. `--initial-controllers` gives a new disk the directory id of the old one. */
   replaceDisk(keepsId: boolean): void {
-    const identity = keepsId && this.files.stat(IDENTITY) !== undefined ? this.files.readFile(IDENTITY) : undefined;
-    this.note(`gets an empty disk${identity === undefined ? '' : ' with the old id'}`);
+    this.note(`gets an empty disk${keepsId ? ' with the old id' : ''}`);
     const files = new FakeFiles(() => this.clock.now());
+    for (const directory of keepsId ? this.logDirectories : []) {
+      const path = `${directory}/meta.properties`;
+      if (this.files.stat(path) !== undefined && files.makeDirectory(directory))
+        void Promise.all([files.syncDirectory(''), files.replaceFile(path, this.files.readFile(path))]);
+    }
     this.files = files;
-    if (identity !== undefined && files.makeDirectory('/data'))
-      void Promise.all([files.syncDirectory(''), files.replaceFile(IDENTITY, identity)]);
     this.lastPromises = undefined;
     this.hooks.onHarm(this, 'lost disk');
   }
@@ -267,7 +276,7 @@ export class SimulatedNode {
     await Promise.race([clock.pause(100, 'exits'), clock.ended]);
     if (!clock.isRunning) return false;
     this.checkReleased();
-    checkStoppedDisk(this.files, '/data', { isOnlyBroker: this.world.isSingle });
+    for (const path of this.logDirectories) checkStoppedDisk(this.files, path, { isOnlyBroker: this.world.isSingle });
     this.end(false);
     this.note('has stopped');
     return true;

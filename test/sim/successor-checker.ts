@@ -43,8 +43,9 @@ export class SuccessorChecker extends Observer implements Checker {
       if (metadata.logStartOffset > (this.metadataEnds.get(metadata) ?? Infinity)) this.world.count('caught up by a snapshot');
       this.metadataEnds.set(metadata, metadata.logEndOffset);
       for (const { topic, writes } of this.lives.values()) {
-        const log = logDirectories[0]?.get(topic.name, 0);
-        const cleaned = log?.topicId === topic.id ? (logDirectories[0]?.getCleanedOffset(log) ?? 0) : 0;
+        const directory = logDirectories.find((one) => one.get(topic.name, 0) !== undefined);
+        const log = directory?.get(topic.name, 0);
+        const cleaned = log?.topicId === topic.id ? (directory?.getCleanedOffset(log) ?? 0) : 0;
         if (cleaned > 0) this.world.count('compacted');
         demand(
           cleaned <= writes.length,
@@ -105,10 +106,13 @@ export class SuccessorChecker extends Observer implements Checker {
   /** Describes something that a broker still holds of a deleted topic. */
   held(): string | undefined {
     const { brokers, model } = this.world;
-    for (const { id: nodeId, broker, files } of brokers) {
+    for (const { id: nodeId, broker, files, logDirectories: paths } of brokers) {
       const { logDirectories = [], fetchSessions } = broker?.services ?? {};
-      const log = logDirectories.flatMap((one) => [...one.listLogs()]).find(({ topicId }) => model.deletedIds.has(topicId ?? ''));
-      const folder = log?.directory ?? files.list('/data').find(({ name }) => name.endsWith('-delete'))?.name;
+      const log = logDirectories
+        .flatMap((one) => [...one.listLogs(), ...one.listFutureLogs()])
+        .find(({ topicId }) => model.deletedIds.has(topicId ?? ''));
+      const folder =
+        log?.directory ?? paths.flatMap((path) => files.list(path)).find(({ name }) => name.endsWith('-delete'))?.name;
       if (folder !== undefined) return `node ${nodeId} still has ${folder} of a deleted topic`;
       for (const { sessions, id } of this.abandoned)
         if (sessions === fetchSessions && sessions.partitionsOf(id).some(({ topicId }) => model.deletedIds.has(topicId)))

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { addPartition, createTopic, deleteRecords, deleteTopic, moveLeader, reassign } from './admin.ts';
 import { Client, RETRIABLE } from './client.ts';
+import { withLogDirectories } from './directory-moves.ts';
 import { strike } from './faults.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
 import { finish, recover, restartOne, underFaults } from './operator.ts';
@@ -33,7 +34,8 @@ export const TOPICS: Workload = {
     'caught up by a snapshot',
     'released',
   ],
-  run(plan, random) {
+  run(given, random) {
+    const plan = withLogDirectories(withSizes(given));
     const settings = {
       ...plan.settings,
       'log.cleaner.backoff.ms': random.pick(['100', '500']),
@@ -41,7 +43,7 @@ export const TOPICS: Workload = {
       'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '300', '2000']),
       'metadata.max.retention.bytes': '1',
     };
-    const world = new SimulatedWorld(withSizes({ ...plan, settings, doClocksDiffer: plan.layout !== 'single broker' }));
+    const world = new SimulatedWorld({ ...plan, settings, doClocksDiffer: plan.layout !== 'single broker' });
     return world.run(() => scenario(world, random));
   },
 };

@@ -5,6 +5,7 @@
 import { createTopic, finalize, moveLeaders, setConfig } from './admin.ts';
 import { Client } from './client.ts';
 import { type Target, type TopicModel, targetsOf } from './cluster-model.ts';
+import { withLogDirectories } from './directory-moves.ts';
 import { fetchAlong, fetchToEnd } from './fetcher.ts';
 import { WITH_BROKERS } from './layouts.ts';
 import { finish, restartOne, underFaults } from './operator.ts';
@@ -29,17 +30,16 @@ export const TRANSACTION_SETTINGS = { 'transaction.abort.timed.out.transaction.c
 export const TRANSACTIONS: Workload = {
   layouts: WITH_BROKERS,
   events: ['Commit', 'Abort', 'transaction with several leaders', 'marker beside a refused one', 'transaction.version changed'],
-  run(plan, random) {
-    const world = new SimulatedWorld(
-      withSizes({
-        ...plan,
-        // Earlier releases lack DescribeTransactions.
-        like: plan.like === 'kafka:2.8' ? 'kafka:3.9' : plan.like,
-        settings: { ...plan.settings, ...TRANSACTION_SETTINGS },
-        // A cluster needs too many steps to wait for a timeout after its clock was set back.
-        faults: plan.faults.filter((fault) => fault !== 'clock set' || plan.layout === 'single broker'),
-      }),
-    );
+  run(given, random) {
+    const plan = withLogDirectories(withSizes(given));
+    const world = new SimulatedWorld({
+      ...plan,
+      // Earlier releases lack DescribeTransactions.
+      like: plan.like === 'kafka:2.8' ? 'kafka:3.9' : plan.like,
+      settings: { ...plan.settings, ...TRANSACTION_SETTINGS },
+      // A cluster needs too many steps to wait for a timeout after its clock was set back.
+      faults: plan.faults.filter((fault) => fault !== 'clock set' || plan.layout === 'single broker'),
+    });
     // A transaction could be committed in one partition and lost in another, as in Apache Kafka.
     world.tolerance.allowsLoss = false;
     return world.run(() => scenario(world, random));
