@@ -296,6 +296,18 @@ export class Log {
     return readLog(this.#state, offset, options);
   }
 
+  /** No further record is acknowledged or read until the returned function is called. */
+  holdWrittenOffset(): () => void {
+    return this.#state.writer.holdWrittenOffset();
+  }
+
+  /** Writes the queue before the end of the turn. Throws StorageFailure. */
+  writeQueuedBatches(): void {
+    const { writer } = this.#state;
+    runDiskOperation(this.#state, () => writer.writeQueuedBatches());
+    writer.advanceWrittenOffset();
+  }
+
   /** Writes the queue and syncs up to the current end. Rejects with StorageFailure. */
   flush(): Promise<void> {
     return this.#state.writer.flush();

@@ -4,7 +4,7 @@
  * log. The future log then replaces the current log between two requests.
  *
  * Invariants:
- * - the future log contains all acknowledged records when it replaces the current log;
+ * - the future log has stored all acknowledged records when it replaces the current log;
  * - the future log replaces the current log only if both have the same end offset, which is checked
  *   in the same turn of the event loop;
  * - the old log is renamed only after the metadata log names the new directory, and the future log
@@ -264,16 +264,24 @@ export class ReplicaMoves {
         continue;
       }
 
-      // The old log is about to be deleted. Without this sync, a power failure could lose records
-      // that were already safe on the old disk.
-      await move.futureLog.flush();
-      if (this.#isEndedOrStopped(move)) return;
-      if (move.truncationOffset !== undefined) continue;
+      // With flush.messages, a busy log would always have synced more than its copy.
+      const { log } = move.partition;
+      const acknowledgesAfterSync = log.config.flushMessages < Number.MAX_SAFE_INTEGER;
+      const releaseHold = acknowledgesAfterSync ? log.holdWrittenOffset() : undefined;
+      let isSwapped: boolean;
+      try {
+        // The old log is about to be deleted. Without this sync, a power failure could lose records
+        // that were already safe on the old disk.
+        await move.futureLog.flush();
+        if (this.#isEndedOrStopped(move)) return;
+        isSwapped = move.truncationOffset === undefined && this.#trySwapLogs(move);
+      } finally {
+        releaseHold?.();
+      }
+      if (isSwapped) return this.#trackRenames(move, this.#finalizeOnDisk(move, log));
 
-      const replacedLog = this.#trySwapLogs(move);
-      if (replacedLog === undefined) continue;
-
-      return this.#trackRenames(move, this.#finalizeOnDisk(move, replacedLog));
+      // With nothing to copy, the next round would not yield, and the log's sync could never end.
+      if (move.futureLog.logEndOffset >= log.writtenOffset) await this.#throttle(move, 0);
     }
   }
 
@@ -405,10 +413,10 @@ export class ReplicaMoves {
   }
 
   /**
-   * Runs in one turn of the event loop. Returns undefined if some of the last batches cannot be
-   * read synchronously.
+   * Runs in one turn of the event loop. Returns false if some of the last batches cannot be read
+   * synchronously, or need a sync.
    */
-  #trySwapLogs(move: Move): Log | undefined {
+  #trySwapLogs(move: Move): boolean {
     const { partition, source, destination, futureLog } = move;
     const { log } = partition;
 
@@ -418,12 +426,16 @@ export class ReplicaMoves {
         futureLog.logEndOffset,
         internalSizes.moveStepBytes,
       );
-      if (queuedBatches === undefined || queuedBatches.sizeInBytes === 0) return undefined;
+      if (queuedBatches === undefined || queuedBatches.sizeInBytes === 0) return false;
 
       const { chunks } = queuedBatches;
-      if (isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) return undefined;
+      if (isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) return false;
       appendCopiedBatches(futureLog, chunks);
     }
+
+    // A crash after the swap would lose acknowledged records that only the old log has stored.
+    futureLog.writeQueuedBatches();
+    if (futureLog.writtenOffset < log.writtenOffset) return false;
 
     futureLog.setHighWatermark(log.highWatermark);
     futureLog.advanceLogStartOffset(log.logStartOffset);
@@ -433,7 +445,7 @@ export class ReplicaMoves {
     partition.replaceLog(futureLog);
     this.#options.replicaDirectories.set(partition, destination);
     this.#end(move);
-    return log;
+    return true;
   }
 
   async #finalizeOnDisk({ source, destination, futureLog }: Move, replacedLog: Log): Promise<void> {

@@ -402,3 +402,83 @@ describe('A move that meets a batch which it cannot copy', () => {
     });
   }
 });
+
+describe('The last step of a move', () => {
+  /** Moves a-0, which has one record, up to the sync before the swap. `hold` delays the syncs of segments below a path. */
+  async function beforeSwap(configs: Record<string, string>) {
+    const holds = new Map<string, Promise<void>>();
+    const hold = (directory: string): (() => void) => {
+      let release = (): void => undefined;
+      holds.set(directory, new Promise((resolve) => void (release = resolve)));
+      return release;
+    };
+    const pause = async (operation: string, path: string): Promise<void> => {
+      if (operation === 'sync' && /a-0.*\.log$/.test(path)) await holds.get(path.slice(0, ONE.length));
+    };
+    const world = await started(new FakeFiles(() => 1_700_000_000_000, { pause }));
+    await create(world, 'a', 1, configs);
+    await produce(world, 'a');
+
+    const finishSync = hold(TWO);
+    await alter(world, 'a', TWO, 0);
+    await world.clock.advance(1000);
+    expect(recorded(world, 'a')).to.equal(TWO);
+    return { world, hold, finishSync };
+  }
+
+  function append(world: SmallWorld, sizeBytes: number): void {
+    const record = { key: null, value: Buffer.alloc(sizeBytes), timestamp: world.clock.now() };
+    const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [record] });
+    expect(partition(world, 'a').log.append(batch, { leaderEpoch: 0, origin: 'client' }).ok).to.equal(true);
+  }
+
+  for (const [state, configs] of [
+    ['written', {}],
+    ['synced', { 'flush.messages': '1' }],
+  ] as const) {
+    it(`has ${state} every acknowledged record in the new log when it gives up the old one`, async () => {
+      const { world, finishSync } = await beforeSwap(configs);
+      const moved = partition(world, 'a');
+      const replaceLog = moved.replaceLog.bind(moved);
+      let unsafeCount: number | undefined;
+      moved.replaceLog = (futureLog) => {
+        unsafeCount = moved.highWatermark - futureLog.writtenOffset;
+        replaceLog(futureLog);
+      };
+
+      append(world, 10);
+      await world.clock.advance(10);
+      finishSync();
+      await settled(world);
+      expect(unsafeCount).to.be.at.most(0);
+      expect(await produce(world, 'a')).to.equal(2);
+      await world.stop();
+    });
+  }
+
+  it('lets the event loop run while the last batch is neither cached nor synced', async () => {
+    const { world, hold, finishSync } = await beforeSwap({ 'flush.messages': '1' });
+    const { log } = partition(world, 'a');
+    const finishSourceSync = hold(ONE);
+    append(world, 100_000);
+    log.roll();
+
+    let attempts = 0;
+    const read = log.readIncludingQueued.bind(log);
+    log.readIncludingQueued = (offset, maxBytes) => {
+      // Otherwise a loop without a pause would never let the test end.
+      if (++attempts === 100) finishSourceSync();
+      return read(offset, maxBytes);
+    };
+    finishSync();
+    await world.clock.advance(500);
+    expect(attempts).to.be.within(1, 10);
+
+    finishSourceSync();
+    await world.clock.advance(500);
+    await settled(world);
+    expect(partition(world, 'a').log.directory).to.equal(`${TWO}/a-0`);
+    expect(await produce(world, 'a')).to.equal(2);
+    await world.stop();
+  });
+});

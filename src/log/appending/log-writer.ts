@@ -91,6 +91,7 @@ export class LogWriter {
    * not advance the offsets.
    */
   #generation = 0;
+  #holdCount = 0;
 
   constructor(options: LogWriterOptions) {
     this.#options = options;
@@ -200,9 +201,17 @@ export class LogWriter {
       : this.fileEndOffset;
     if (isSyncDue) this.#requestSync(this.fileEndOffset);
 
-    if (offset === this.writtenOffset) return;
+    if (offset === this.writtenOffset || this.#holdCount > 0) return;
     this.writtenOffset = offset;
     this.#options.onWritten();
+  }
+
+  holdWrittenOffset(): () => void {
+    this.#holdCount++;
+    return () => {
+      this.#holdCount--;
+      if (this.#failure === undefined) this.advanceWrittenOffset();
+    };
   }
 
   /**
