@@ -122,6 +122,7 @@ export async function lowerConfigs(client: Client, topics: readonly TopicModel[]
     await client.pause(1000);
     const name =
       mayLowerSegments && !random.oneIn(3) ? 'internal.segment.bytes' : random.pick(['max.message.bytes', 'segment.index.bytes']);
+    if (name === 'internal.segment.bytes') world.expectedErrors.push(new RegExp(`configured segment size of ${LOW_LIMIT};`));
     for (const topic of topics) {
       topic.lowered.add(name);
       if (await setConfig(client, topic, name, name === 'segment.index.bytes' ? '24' : LOW_LIMIT)) world.count('config lowered');

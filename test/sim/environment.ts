@@ -92,6 +92,8 @@ export class Environment {
   readonly callers = new Map<number, number>();
   /** How often each fault has happened, and each other event that the simulation has to reach. */
   readonly events = new Map<string, number>();
+  /** The errors that nodes may log, because the workload has given them a reason. */
+  readonly expectedErrors: RegExp[] = [];
   isChecking = false;
   protected failure: unknown;
   /** Blocked routes, each as `from-to`. Connection attempts on them fail at once. */

@@ -145,7 +145,9 @@ export class SimulatedNode {
     };
     const report = (sentence: string, facts: Facts = {}): void => {
       const why = facts['error'] instanceof Error ? facts['error'].stack : JSON.stringify(facts);
-      if (this.isFailing || (this.onRefusal !== undefined && sentence.includes('has another history'))) say(sentence);
+      const isExpected = world.expectedErrors.some((pattern) => pattern.test(sentence));
+      if (this.isFailing || isExpected || (this.onRefusal !== undefined && sentence.includes('has another history')))
+        say(sentence);
       else if (clock.isRunning) world.fail(new Violation(`node ${id} reports: ${sentence} ${why}`));
     };
     const exit = (error: unknown): void => {
