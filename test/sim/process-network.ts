@@ -17,6 +17,8 @@ const failure = (code: string, message: string): Error => Object.assign(new Erro
 export class ProcessNetwork implements Network {
   /** Called with each connection before the process gets it. */
   onAccept: ((side: FakeSide) => void) | undefined;
+  /** Called when the process begins to connect. */
+  onConnect: ((address: string) => void) | undefined;
   private readonly world: Environment;
   private readonly id: number;
   private readonly clock: SimulatedClock;
@@ -28,6 +30,8 @@ export class ProcessNetwork implements Network {
   private backlog: (() => void)[] | undefined;
   private readonly silent = new Set<number>();
   private readonly held = new Set<FakeSide>();
+  /** The attempts to connect whose packets are being lost. */
+  private readonly attempts = new Set<{ readonly signal: AbortSignal | undefined }>();
   private lookUps = 0;
   private readonly waitingLookUps: (() => void)[] = [];
 
@@ -70,12 +74,17 @@ export class ProcessNetwork implements Network {
 
   async connectTo(host: string, port: number, _tls?: unknown, signal?: AbortSignal, known?: readonly string[]) {
     const { world, id } = this;
+    const isAborted = (): boolean => signal?.aborted === true;
+    if (!isAborted()) this.onConnect?.(`${host}:${port}`);
     const addresses = known ?? (await this.lookUp(host));
     const to = this.faultPortOf(port);
     if (!this.clock.isRunning || !world.reaches(id, to) || !addresses.includes(world.names.addressOf(host)))
       throw failure('EHOSTUNREACH', `no route to ${host}:${port}`);
+    const attempt = { signal };
+    this.attempts.add(attempt);
     await world.whenDelivering(id, to);
-    if (!this.clock.isRunning || signal?.aborted === true) throw failure('ECONNABORTED', 'the attempt has ended');
+    this.attempts.delete(attempt);
+    if (!this.clock.isRunning || isAborted()) throw failure('ECONNABORTED', 'the attempt has ended');
     const side = await world.network.connectTo(host, port);
     world.callers.set(side.localPort, portOf(id));
     this.keep(side);
@@ -105,10 +114,14 @@ export class ProcessNetwork implements Network {
     return [...this.sides].filter(({ remotePort }) => this.faultPortOf(remotePort) === port);
   }
 
-  /** A look-up keeps a process running anyway, and its timer ends before it. */
+  get isLookingUp(): boolean {
+    return this.lookUps > 0;
+  }
+
   get inUse(): { readonly timers: number; readonly ports: number; readonly connections: number } {
-    const connections = [...this.sides].filter(({ isClosed }) => !isClosed).length;
-    return { timers: this.lookUps > 0 ? 0 : this.clock.pending, ports: this.listening.size, connections };
+    const attempts = [...this.attempts].filter(({ signal }) => signal?.aborted !== true).length;
+    const connections = attempts + [...this.sides].filter(({ isClosed }) => !isClosed).length;
+    return { timers: this.clock.pending, ports: this.listening.size, connections };
   }
 
   /** Closes all connections to a port. Bytes in transit are lost. */

@@ -40,6 +40,10 @@ interface Promises {
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
 /** A start that fails has closed its files after this time. */
 const EXIT_MS = 1000;
+/** No program can cancel a look-up, and its timer runs this long. */
+const LOOK_UP_TIMER_MS = 250;
+/** Workloads do these on the disk of a stopped node, too. */
+const READING: ReadonlySet<string> = new Set(['list', 'stat', 'read']);
 
 export class SimulatedNode {
   readonly id: number;
@@ -66,6 +70,8 @@ export class SimulatedNode {
   clock: SimulatedClock;
   files: FakeFiles;
   private process: ProcessNetwork;
+  /** True from the end of a clean stop until the process exits. */
+  private hasStopped = false;
   private mayHaveLostFiles = false;
   private sickUntilMs = 0;
   private lastPromises: Promises | undefined;
@@ -124,6 +130,7 @@ export class SimulatedNode {
       ...createDiskTiming(plan.disk, clock, random, (operation, path) => this.diskDelayMs(operation, path)),
       beforeOperation: (operation, path) => {
         if (world.isChecking) return;
+        if (!READING.has(operation)) this.checkNotStopped(`${operation} ${path}`);
         if (operation === 'read' && path.endsWith('.log')) world.beforeLogRead?.();
         this.beforeOperation?.(operation, path);
         const isInUse = scheduler.nowMs < this.deletedInUseUntilMs && (isDeletedFileName(path) || path.endsWith('-delete'));
@@ -133,6 +140,7 @@ export class SimulatedNode {
     Object.assign(this, { clock, files, state: 'starting', isFailing: false, lastPromises: undefined, refusedRemovals: [] });
     this.process = new ProcessNetwork(world, id, clock);
     this.process.onAccept = (side) => this.watchEarlyConnection(side);
+    this.process.onConnect = (address) => clock.isRunning && this.checkNotStopped(`connect to ${address}`);
     this.starts++;
     this.note('starts');
     const say = (sentence: string): void => trace.log(scheduler.nowMs, `${id} logs: ${sentence}`);
@@ -237,6 +245,7 @@ export class SimulatedNode {
   private end(isSilent: boolean): void {
     this.lastPromises = this.promises;
     this.state = 'down';
+    this.hasStopped = false;
     this.broker = undefined;
     this.clock.stop();
     this.process.kill(isSilent);
@@ -274,14 +283,22 @@ export class SimulatedNode {
       if (clock.isRunning && !this.isFailing) throw error;
     });
     if (clock.isRunning && this.isFailing) this.die('kill', 0);
+    if (clock.isRunning) this.hasStopped = true;
     // Bytes in transit arrive first.
-    await Promise.race([clock.pause(100, 'exits'), clock.ended]);
+    await Promise.race([clock.pause(this.process.isLookingUp ? LOOK_UP_TIMER_MS : 100, 'exits'), clock.ended]);
     if (!clock.isRunning) return false;
     this.checkReleased();
     for (const path of this.logDirectories) checkStoppedDisk(this.files, path, { isOnlyBroker: this.world.isSingle });
     this.end(false);
     this.note('has stopped');
     return true;
+  }
+
+  /** A program may remove the data directory, or start the next broker in it, as soon as the stop has ended. */
+  private checkNotStopped(action: string): void {
+    if (!this.hasStopped) return;
+    // Unlike a Violation, an Error is printed with its stack, which names the culprit.
+    this.world.fail(new Error(`node ${this.id} has stopped, and goes on: ${action}`));
   }
 
   /** Nothing may keep a real process running. */
