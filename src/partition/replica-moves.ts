@@ -86,6 +86,15 @@ interface Move {
  * read again.
  */
 const RETRY_MS = 100;
+/**
+ * The client was told that the move has begun. So it outlasts an outage of the controller, and
+ * waits until a replica that has lost its directory has caught up.
+ */
+const RETRIABLE_ASSIGNMENT_ERRORS: readonly ErrorCode[] = [
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.NOT_CONTROLLER,
+  ErrorCode.REPLICA_NOT_AVAILABLE,
+];
 
 export class ReplicaMoves {
   readonly #options: ReplicaMovesOptions;
@@ -258,9 +267,10 @@ export class ReplicaMoves {
         const error = await this.#recordAssignment(move.partition, move.destination);
         if (this.#isEndedOrStopped(move)) return;
         if (error === undefined) return this.#end(move);
-        if (error !== ErrorCode.NONE) return this.cancel(move.partition);
 
-        move.isAssignmentRecorded = true;
+        if (error === ErrorCode.NONE) move.isAssignmentRecorded = true;
+        else if (RETRIABLE_ASSIGNMENT_ERRORS.includes(error)) await this.#throttle(move, 0);
+        else return this.cancel(move.partition);
         continue;
       }
 
@@ -274,7 +284,8 @@ export class ReplicaMoves {
         // that were already safe on the old disk.
         await move.futureLog.flush();
         if (this.#isEndedOrStopped(move)) return;
-        isSwapped = move.truncationOffset === undefined && this.#trySwapLogs(move);
+        if (move.truncationOffset !== undefined) continue;
+        isSwapped = this.#trySwapLogs(move);
       } finally {
         releaseHold?.();
       }

@@ -1,5 +1,6 @@
 /** Partitions that are moved between two log directories. Runs whole brokers with in-memory disks and a virtual clock. */
 import { expect } from 'chai';
+import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -240,6 +241,24 @@ describe('Moving a partition', () => {
     expect(namesIn(world, '/three', 'a')).to.deep.equal(['a-0.UUID-delete']);
     expect([namesIn(world, ONE, 'a'), recorded(world, 'a')]).to.deep.equal([['a-0'], ONE]);
     expect(await valuesOf(partition(world, 'a'))).to.deep.equal(['one']);
+    await world.stop();
+  });
+
+  it('waits for a controller that does not record its directory at once', async () => {
+    const world = await started();
+    await create(world, 'a');
+    await produce(world, 'a');
+    const { controller } = world.broker.services;
+    const submit = controller.submit.bind(controller);
+    controller.submit = () => {
+      controller.submit = submit;
+      return Promise.reject(new ControllerUnavailable('no active controller', ErrorCode.REQUEST_TIMED_OUT));
+    };
+
+    await alter(world, 'a', TWO, 0);
+    await world.clock.advance(1000);
+    await settled(world);
+    expect([partition(world, 'a').log.directory, recorded(world, 'a')]).to.deep.equal([`${TWO}/a-0`, TWO]);
     await world.stop();
   });
 
