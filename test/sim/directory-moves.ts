@@ -8,7 +8,6 @@ import { Client } from './client.ts';
 import type { Plan } from './environment.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { demand } from './violation.ts';
-import type { SimulatedWorld } from './world.ts';
 
 export const MOVE_EVENTS = ['move completed', 'move redirected', 'move cancelled', 'moves throttled'];
 
