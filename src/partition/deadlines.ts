@@ -29,6 +29,7 @@ export class DeadlineQueue {
   #cancelledCount = 0;
   #timer: Timer | undefined;
   #timerDueAtMs = Number.POSITIVE_INFINITY;
+  #isStopped = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -60,8 +61,9 @@ export class DeadlineQueue {
     return entry;
   }
 
-  /** Cancels all entries, and leaves no timer behind. */
+  /** Cancels all entries, and leaves no timer behind. Later entries never run. */
   stop(): void {
+    this.#isStopped = true;
     for (const entry of this.#heap) entry.callback = undefined;
     this.#heap = [];
     this.#cancelledCount = 0;
@@ -72,6 +74,8 @@ export class DeadlineQueue {
   }
 
   #armTimer(): void {
+    if (this.#isStopped) return;
+
     const earliestEntry = this.#heap[0];
     if (earliestEntry === undefined || earliestEntry.dueAtMs >= this.#timerDueAtMs) return;
 

@@ -34,7 +34,7 @@ import { INITIAL_SESSION_EPOCH, NO_SESSION } from '../wire/special-values.ts';
  */
 export interface LeaderEndPoint {
   fetch(request: ApiTypes['fetch']['requestDraft']): Promise<FetchResponse | undefined>;
-  /** Makes the current fetch resolve with undefined immediately. */
+  /** Makes the current request resolve with undefined immediately. */
   interrupt?(): void;
   /**
    * The leader's log start and end offsets. Needed if the replica's log end offset is outside this
@@ -153,7 +153,7 @@ export class ReplicaFetcher {
     this.#isStopped = true;
     this.#fetchStatesByKey.clear();
     this.#endBackoff?.();
-    if (this.#isFetching) this.#options.leader.interrupt?.();
+    this.#options.leader.interrupt?.();
     await this.#fetchLoop;
   }
 

@@ -37,6 +37,14 @@ class CountingClock implements Clock {
 }
 
 describe('Deadlines', () => {
+  it('set no timer after their stop, which would keep the process running', () => {
+    const clock = new CountingClock();
+    const deadlines = new DeadlineQueue(clock);
+    deadlines.stop();
+    deadlines.after(600_000, () => undefined);
+    expect(clock.timers).to.equal(0);
+  });
+
   it('run in order, and share one timer', async () => {
     const clock = new CountingClock();
     const deadlines = new DeadlineQueue(clock);

@@ -52,6 +52,15 @@ describe('A request that waits for the disk', () => {
 });
 
 describe('A follower', () => {
+  it("interrupts its request for the leader's offsets when it stops", async () => {
+    const fixture = new ReplicaFixture();
+    await fixture.replicate();
+    fixture.leaderOffsets = () => new Promise(() => undefined);
+    await fixture.respond([{ errorCode: OFFSET_OUT_OF_RANGE }]);
+    void fixture.replication.stop();
+    assert.equal(fixture.interruptions, 1);
+  });
+
   it('fetches a damaged batch again after a pause, and warns once', async () => {
     const fixture = new ReplicaFixture();
     const partition = await fixture.replicate();

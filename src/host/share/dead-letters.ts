@@ -45,7 +45,7 @@ export interface DeadLetterWriterOptions {
 }
 
 /** The queue's leader has refused a batch, and would refuse it again. */
-class RefusedBatch extends Error {}
+class RefusedDeadLetters extends Error {}
 
 const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable';
 const MAX_ATTEMPTS = 5;
@@ -90,7 +90,7 @@ export class DeadLetterWriter {
 
       // One record may be the cause, such as a record without a key for a compacted topic.
       const unwrittenChanges = changes.slice(writtenCount);
-      if (reason instanceof RefusedBatch && unwrittenChanges.length > 1) {
+      if (reason instanceof RefusedDeadLetters && unwrittenChanges.length > 1) {
         return this.#sendSeparately(source, unwrittenChanges);
       }
       await this.#reportLoss(source, unwrittenChanges, getErrorMessage(reason));
@@ -228,7 +228,7 @@ export class DeadLetterWriter {
       if (error === ErrorCode.NONE) return;
 
       const message = `${topic} returns ${ERROR_NAMES.get(error) ?? error}`;
-      if (!RETRIABLE_ERRORS.has(error)) throw new RefusedBatch(message);
+      if (!RETRIABLE_ERRORS.has(error)) throw new RefusedDeadLetters(message);
       if (attempt === MAX_ATTEMPTS) throw new Error(message);
 
       const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS);
