@@ -2,4 +2,7 @@
 export const sleep = (
   clock: { after(delayMs: number, callback: () => void): unknown },
   delayMs: number,
-): Promise<void> => new Promise((resolve) => void clock.after(delayMs, resolve));
+): Promise<void> =>
+  new Promise((resolve) => {
+    clock.after(delayMs, resolve);
+  });

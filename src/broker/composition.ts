@@ -5,6 +5,7 @@
  * coordinators, create topics, serve requests. Shutdown runs in reverse order, and records the
  * clean shutdown last. If a startup step fails, the previous steps are reverted.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { listAdvertisedApis, HANDLERS } from '../api/table.ts';
 import {
@@ -585,7 +586,7 @@ function startBrokerCoordinators(
     // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic
     // is deleted.
     if (olderRelease?.behaviourFlags.hasFormerCoordinator && change.deletedTopics.length > 0) {
-      void coordinators.groups.expire();
+      assertNeverRejects(coordinators.groups.expire());
     }
   });
   return coordinators;

@@ -17,6 +17,7 @@
  * the end of the turn of the event loop; then the listeners of `onWritten` are called. The
  * partition sets the high watermark; the log only stores it.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
@@ -457,7 +458,9 @@ export class Log {
   updateConfig(config: LogConfig): void {
     const wasCompacted = this.#commonState.config.cleanupPolicy.includes('compact');
     // A running compaction would remove records that the new policy keeps.
-    if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compactionGate.abort();
+    if (wasCompacted && !config.cleanupPolicy.includes('compact')) {
+      assertNeverRejects(this.compactionGate.abort());
+    }
 
     this.#commonState.config = config;
     if (!this.isDormant) this.#state.writer.flushMessages = config.flushMessages;

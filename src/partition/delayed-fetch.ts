@@ -6,6 +6,7 @@
  * Invariants: a fetch ends exactly once: because of enough bytes, an error, a diverging epoch, its
  * deadline or a closed connection. After that, no partition wakes it.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import { hasEnoughItemsToYield, ClockTimeSlicer } from '../world/slices.ts';
@@ -155,7 +156,9 @@ class DelayedFetch {
     if (this.#hasEnded) return;
 
     this.#activePartitions = undefined;
-    if (this.#partitionsToCheck.size === 0) void RESOLVED_PROMISE.then(() => this.#tryComplete());
+    if (this.#partitionsToCheck.size === 0) {
+      assertNeverRejects(RESOLVED_PROMISE.then(() => this.#tryComplete()));
+    }
     this.#partitionsToCheck.add(partition);
   }
 
@@ -175,9 +178,9 @@ class DelayedFetch {
       // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second
       // check.
       if (timeSlicer?.shouldYield() === true) {
-        void scheduler
-          .trackPendingWork(timeSlicer.yieldToEventLoop())
-          .then(() => this.#tryComplete());
+        assertNeverRejects(
+          scheduler.trackPendingWork(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete()),
+        );
         return;
       }
 

@@ -9,6 +9,7 @@
  *   changes;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { appendToMultiMap } from '../basics/map-entries.ts';
 import { internalSizes } from '../config/internal-sizes.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
@@ -665,7 +666,9 @@ export class Partitions {
         this.#leaderPartitions.add(partition);
         const electionDelay = this.worstCaseDelays?.delayCoordinatorElection(topic.name);
         if (electionDelay === undefined) this.#announceLeader(partition);
-        else void electionDelay.whenElapsed.then(() => this.#announceLeader(partition));
+        else {
+          assertNeverRejects(electionDelay.whenElapsed.then(() => this.#announceLeader(partition)));
+        }
       }
 
       this.#replication?.update(partition);
@@ -702,7 +705,9 @@ export class Partitions {
   }
 
   #assignDirectory({ topicId, index }: Partition, directoryId: string): void {
-    void this.#assignReplicaToDirectory({ topicId, partitionIndex: index, directoryId });
+    assertNeverRejects(
+      this.#assignReplicaToDirectory({ topicId, partitionIndex: index, directoryId }),
+    );
   }
 
   /**

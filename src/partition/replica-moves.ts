@@ -19,6 +19,7 @@
  * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog.
  * Apache Kafka renames the future log first.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { internalSizes } from '../config/internal-sizes.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
@@ -413,7 +414,7 @@ export class ReplicaMoves {
    * another one.
    */
   #restoreAssignment({ isAssignmentRequested, partition, source }: Move): void {
-    if (isAssignmentRequested) void this.#recordAssignment(partition, source);
+    if (isAssignmentRequested) assertNeverRejects(this.#recordAssignment(partition, source));
   }
 
   #recordAssignment(

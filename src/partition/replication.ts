@@ -5,6 +5,7 @@
  *
  * Source: Apache Kafka's ReplicaManager, ReplicaFetcherManager and DefaultAlterPartitionManager.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -278,7 +279,7 @@ export class Replication implements ReplicaControl {
     if (this.#isSending) return;
 
     this.#isSending = true;
-    this.clock.endOfTurn(() => void this.#sendProposals());
+    this.clock.endOfTurn(() => assertNeverRejects(this.#sendProposals()));
   }
 
   async #sendProposals(): Promise<void> {

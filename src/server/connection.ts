@@ -22,6 +22,7 @@
  *   quiet, later requests are answered as if partitions had no leader, so every request gets a
  *   response.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { Authentication } from '../api/context.ts';
 import { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
 import { MAX_RETAINED_BATCHES } from '../log/producers/producer-entry.ts';
@@ -308,14 +309,18 @@ export class ClientConnection implements SaslSessionConnection {
   onClosed(listener: () => void): () => void {
     if (this.closed) listener();
     else this.#closeListeners.add(listener);
-    return () => void this.#closeListeners.delete(listener);
+    return () => {
+      this.#closeListeners.delete(listener);
+    };
   }
 
   /** For a request that an injected fault withholds. The returned function ends the effect. */
   closeWhenClientLeaves(): () => void {
     this.#withheldRequestCount++;
     this.#scheduleProcessing();
-    return () => void this.#withheldRequestCount--;
+    return () => {
+      this.#withheldRequestCount--;
+    };
   }
 
   withholdResponse(correlationId: number): void {
@@ -746,7 +751,7 @@ export class ClientConnection implements SaslSessionConnection {
   #scheduleProcessing(): void {
     if (this.#isProcessing || this.#isProcessingScheduled) return;
     this.#isProcessingScheduled = true;
-    void RESOLVED_PROMISE.then(this.#runScheduledProcessing);
+    assertNeverRejects(RESOLVED_PROMISE.then(this.#runScheduledProcessing));
   }
 
   #flush(): void {

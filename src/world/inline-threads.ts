@@ -23,12 +23,16 @@ export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): 
 
     run({
       post: (message) => deliver(parentListeners, message),
-      onMessage: (listener) => void childListeners.push(listener),
+      onMessage: (listener) => {
+        childListeners.push(listener);
+      },
     });
 
     return {
       post: (message) => deliver(childListeners, message),
-      onMessage: (listener) => void parentListeners.push(listener),
+      onMessage: (listener) => {
+        parentListeners.push(listener);
+      },
       onEnd: () => undefined,
       end: () => {
         isEnded = true;

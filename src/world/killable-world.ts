@@ -8,6 +8,7 @@
  *
  * The `Given…` types are the forms of a world and its parts that callers may pass to a broker.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { GivenClock, Timer } from './clock.ts';
 import { type Files, type OpenFile, StorageFailure } from './files.ts';
 import type { Connection, ConnectionEvents, ListeningSocket, Network } from './network.ts';
@@ -77,7 +78,9 @@ export class KillableWorld implements GivenWorld {
     // Wait for pending operations first: if a descriptor is closed too early, its number may be
     // reused for another file.
     while (this.#pendingOperationCount > 0) {
-      await new Promise<void>((resolve) => void this.#idleCallbacks.push(resolve));
+      await new Promise<void>((resolve) => {
+        this.#idleCallbacks.push(resolve);
+      });
     }
 
     for (const release of this.#releaseCallbacks) release();
@@ -216,7 +219,7 @@ export class KillableWorld implements GivenWorld {
 
     const trackSocket = (socket: ListeningSocket): ListeningSocket => {
       this.#sockets.add(socket);
-      if (this.#isKilled) void socket.close();
+      if (this.#isKilled) assertNeverRejects(socket.close());
       return socket;
     };
 

@@ -2,6 +2,7 @@
  * Lets a test move the clock of a broker that uses the machine's time. Time passes as usual, and
  * `advance` skips ahead.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { Timer } from './clock.ts';
 import type { ClockMoveOptions } from './moved-clock.ts';
 import type { NodeClock } from './node/node-clock.ts';
@@ -27,7 +28,7 @@ export class MovableSystemClock extends VirtualClock {
   }
 
   override after(delayMs: number, run: () => void | Promise<void>): Timer {
-    return this.#clock.after(delayMs, () => void run());
+    return this.#clock.after(delayMs, () => assertNeverRejects(run()));
   }
 
   override endOfTurn(run: () => void): void {

@@ -32,7 +32,10 @@ const MIN_REPORT_INTERVAL_MS = 100;
  */
 const { setImmediate, setTimeout } = globalThis;
 
-const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+const yieldToEventLoop = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve);
+  });
 
 export async function moveClock(
   clock: NodeClock,
@@ -93,6 +96,8 @@ async function waitUntilIdle(isWorking: () => boolean, requiredIdleTurns: number
 
     // Count again from the start: the loop's increment makes this 0.
     idleTurns = -1;
-    await new Promise<void>((resolve) => void setTimeout(resolve, 1));
+    await new Promise<void>((resolve) => {
+      setTimeout(resolve, 1);
+    });
   }
 }

@@ -47,7 +47,9 @@ export class SharedVirtualClock extends VirtualClock {
 
       // Some work, such as loading code, is invisible here and takes real time. If there were no
       // pause, nodes would run into timeouts.
-      await new Promise<void>((resolve) => void setTimeout(resolve, 1));
+      await new Promise<void>((resolve) => {
+        setTimeout(resolve, 1);
+      });
       const nextDeadlineMs = this.nextAt();
       if (nextDeadlineMs !== undefined) this.advanceNow(nextDeadlineMs - this.monotonic());
     }
@@ -56,7 +58,9 @@ export class SharedVirtualClock extends VirtualClock {
   async #waitUntilIdle(): Promise<void> {
     let idleTurns = 0;
     while (idleTurns < REQUIRED_IDLE_TURNS) {
-      await new Promise<void>((resolve) => void setImmediate(resolve));
+      await new Promise<void>((resolve) => {
+        setImmediate(resolve);
+      });
       idleTurns = this.#isBusy() ? 0 : idleTurns + 1;
     }
   }

@@ -3,6 +3,7 @@
  * with the same deadline in the order of their creation. While a timer runs, `now` returns its
  * deadline. `endOfTurn` works as with the system clock, since it does not depend on time.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { parseDurationMs, formatDuration } from '../basics/duration.ts';
 import type { Clock, GivenClock, Timer } from './clock.ts';
 
@@ -52,7 +53,9 @@ export class VirtualClock implements GivenClock {
    */
   constructor(
     epochMs = Date.now(),
-    scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run),
+    scheduleAtEndOfTurn: (run: () => void) => void = (run) => {
+      setImmediate(run);
+    },
   ) {
     this.#epochMs = epochMs;
     this.#scheduleAtEndOfTurn = scheduleAtEndOfTurn;
@@ -73,7 +76,11 @@ export class VirtualClock implements GivenClock {
       run,
     };
     this.#pendingTimers.add(entry);
-    return { cancel: () => void this.#pendingTimers.delete(entry) };
+    return {
+      cancel: () => {
+        this.#pendingTimers.delete(entry);
+      },
+    };
   }
 
   endOfTurn(run: () => void): void {
@@ -168,7 +175,7 @@ export class VirtualClock implements GivenClock {
       nextTimer !== undefined && nextTimer.deadlineMs <= targetMs;
       nextTimer = this.#findEarliestTimer()
     ) {
-      void this.#fire(nextTimer);
+      assertNeverRejects(this.#fire(nextTimer));
     }
     this.#elapsedMs = targetMs;
   }

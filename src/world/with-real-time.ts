@@ -2,6 +2,7 @@
  * A clock for short waits within a request, which have to end although a virtual clock stands
  * still.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { Clock } from './clock.ts';
 import { NodeClock } from './node/node-clock.ts';
 
@@ -22,7 +23,7 @@ export function withRealTimeTimerFallback(virtualClock: Clock): Clock {
       const fire = (): void => {
         if (timers.length === 0) return;
         cancel();
-        void run();
+        assertNeverRejects(run());
       };
 
       // The real timer fires through `virtualClock`, so that it does nothing once the node is

@@ -7,6 +7,7 @@
  * with undefined, and the next computation starts a new thread. Failed computations are not
  * repeated on the event loop, because they would block it.
  */
+import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { Clock, Timer } from './clock.ts';
 import type { Port, Thread, Threads } from './threads.ts';
 
@@ -164,7 +165,7 @@ export class WorkThread<Work, Result> {
     this.#idleTimer?.cancel();
     const thread = this.#thread;
     this.#dropThreadAndPendingWork();
-    void thread?.end();
+    assertNeverRejects(thread?.end());
   }
 
   /**
@@ -207,6 +208,6 @@ export function serveWorkerRequests<Work, Result>(
 
   port.onMessage((message) => {
     const request = message as WorkRequest;
-    if (request.kind === kind) void serve(request);
+    if (request.kind === kind) assertNeverRejects(serve(request));
   });
 }

@@ -38,7 +38,9 @@ export function scheduleExpiredTokenRemoval({
   const scheduleNext = (): void => {
     if (isStopped) return;
     // This fails only if the controller is no longer active.
-    timer = clock.after(intervalMs, () => void removeExpiredTokens().catch(() => undefined));
+    timer = clock.after(intervalMs, () => {
+      removeExpiredTokens().catch(() => undefined);
+    });
   };
 
   scheduleNext();

@@ -1,4 +1,5 @@
 /** Runs the log cleaner with the effective configs. */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
 import { type CleanerSettings, LogCleaner } from '../../log/compaction/log-cleaner.ts';
 import type { LogDirectory } from '../../log/directories/log-directory.ts';
@@ -49,7 +50,7 @@ export function startCompaction({ world, settings, directories, log, configs }: 
 
     currentSettings = latestSettings;
     log.info('compaction continues with new settings', { ...latestSettings });
-    void cleaner.reconfigure(latestSettings);
+    assertNeverRejects(cleaner.reconfigure(latestSettings));
   };
 
   return { reconfigure, stop: () => cleaner.stop() };

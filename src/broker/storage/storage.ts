@@ -5,6 +5,7 @@
  * Invariants: directory assignments are recorded before the broker leads any of the replicas.
  * Directories get their clean shutdown mark only if the metadata log closed cleanly.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
@@ -170,7 +171,7 @@ export async function openStorage(
   );
 
   for (const lostAssignment of [...emptiedAssignments, ...missingAssignments]) {
-    void assignments.assign(lostAssignment);
+    assertNeverRejects(assignments.assign(lostAssignment));
   }
   await assignments.waitUntilSent();
 
@@ -185,7 +186,7 @@ export async function openStorage(
 
     // Logs that were reported as lost, and are back.
     for (const restoredAssignment of findRestoredLogs(partitions, controller)) {
-      void assignments.assign(restoredAssignment);
+      assertNeverRejects(assignments.assign(restoredAssignment));
     }
     await subscribeToMetadata(options, components);
   });

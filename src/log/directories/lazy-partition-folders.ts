@@ -13,6 +13,7 @@
  * empty. (Apache Kafka syncs the small files of each partition before it acknowledges the first
  * write to it.)
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { internalSizes } from '../../config/internal-sizes.ts';
 import type { Files, FileStat, OpenFile, OpenMode } from '../../world/files.ts';
 import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
@@ -91,7 +92,7 @@ export class LazyPartitionFolders implements Files {
     this.#hasNewRequest = true;
 
     this.#requestedFolderCount++;
-    if (this.#requestedFolderCount === 1) void this.#createPendingInBackground();
+    if (this.#requestedFolderCount === 1) assertNeverRejects(this.#createPendingInBackground());
     if (this.#isLargeRunExpected) return;
     if (this.#requestedFolderCount <= internalSizes.maxEagerlyCreatedFolders) {
       this.#createIfPending(folder);

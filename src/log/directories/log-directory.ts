@@ -7,6 +7,7 @@
  * a whole. The directory has no files that Apache Kafka does not know. Source: Apache Kafka's
  * LogManager; KIP-858 (directory ids), KIP-966 (broker epoch in the clean shutdown file).
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeFileUnlessInUse } from '../../world/files-in-use.ts';
@@ -313,7 +314,7 @@ export class LogDirectory {
     this.#logRegistry.register(name, log);
 
     // An open log could create its folder after the directory has been removed.
-    if (this.#isStopped) void log.close({ isClean: false });
+    if (this.#isStopped) assertNeverRejects(log.close({ isClean: false }));
     return log;
   }
 

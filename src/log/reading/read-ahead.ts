@@ -7,6 +7,7 @@
  * has read, up to a limit for each reader and a limit for each log directory. A failure only ends
  * the read-ahead: the reader reports it when it arrives there.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { internalSizes } from '../../config/internal-sizes.ts';
 import { type OpenFile, StorageFailure } from '../../world/files.ts';
 import type { FileHandleCache } from '../files/file-handles.ts';
@@ -135,7 +136,7 @@ export class ReadAhead {
 
     reader.prefetchedBytes = Math.max(0, reader.prefetchedBytes - newBytes);
     if (reader.prefetchedBytes === 0) reader.nextChunkStart = { segment, position: endPosition };
-    if (!reader.isBusy) void this.#fillWindow(reader);
+    if (!reader.isBusy) assertNeverRejects(this.#fillWindow(reader));
   }
 
   /** Call it when written bytes are changed or removed, and when the log is closed. */

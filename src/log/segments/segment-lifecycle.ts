@@ -127,7 +127,9 @@ export function scheduleFileRemoval(
     const previousRemoval = log.pendingRemoval ?? Promise.resolve();
     log.pendingRemoval = previousRemoval
       .then(() => removeFiles(log, fileNames, isRetry))
-      .catch((error: unknown) => void log.writer.fail(error));
+      .catch((error: unknown) => {
+        log.writer.fail(error);
+      });
   });
   log.removalTimers = [...log.removalTimers, timer];
 }

@@ -2,6 +2,7 @@
  * The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id
  * is unknown.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { JWK } from 'jose';
 import { sleep } from '../../basics/sleep.ts';
@@ -87,7 +88,7 @@ export class KeySet {
       this.#retryTimeByMissingKeyId.delete(oldestKeyId);
     }
 
-    void this.refresh();
+    assertNeverRejects(this.refresh());
   }
 
   /** Requests the keys. Never rejects: if the request fails, keeps the old keys. */

@@ -2,6 +2,7 @@
  * A worker thread whose parent blocks until it has replied. Replies have their own port, which the
  * parent reads without its event loop. Events, which the thread sends by itself, use the usual one.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import type { Environment } from '../../basics/environment.ts';
 import { asError } from '../../basics/thrown.ts';
@@ -77,7 +78,7 @@ export class BlockingThread<Request, Reply, Event> {
         this.#reportEnd(message.exitCause);
       } else if (Atomics.wait(replyCounter, 0, replyCount, REPLY_TIMEOUT_MS) === 'timed-out') {
         this.#reportEnd(new Error(`it has not replied for ${REPLY_TIMEOUT_MS} ms`));
-        void this.#worker.terminate();
+        assertNeverRejects(this.#worker.terminate());
       }
     }
     return undefined;
@@ -137,10 +138,11 @@ export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent
   process.on('exit', (code) => wakeParent({ exitCause: createExitError(code) }));
 
   return {
-    onRequest: (listener) =>
-      void parentPort.on('message', (request: Request) =>
+    onRequest: (listener) => {
+      parentPort.on('message', (request: Request) =>
         request === EXIT_REQUEST ? process.exit() : listener(request),
-      ),
+      );
+    },
     reply: (reply) => wakeParent({ reply }),
     emit: (event) => parentPort.postMessage(event, []),
   };

@@ -3,6 +3,7 @@
  * they never outlive this process. Signals that a terminal sends to this process's group do not
  * reach them.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Environment } from '../../basics/environment.ts';
 
@@ -49,10 +50,11 @@ export function startChild(
 
     // Wait for the end of standard error. The child's `close` event is never emitted once this
     // process has closed the channel.
-    const stderrClosed = new Promise<void>((done) => void child.stderr?.once('close', done));
-    child.once(
-      'exit',
-      (code, signal) => void stderrClosed.then(() => resolve(signal ?? code ?? 1)),
+    const stderrClosed = new Promise<void>((done) => {
+      child.stderr?.once('close', done);
+    });
+    child.once('exit', (code, signal) =>
+      assertNeverRejects(stderrClosed.then(() => resolve(signal ?? code ?? 1))),
     );
   });
 
@@ -66,7 +68,7 @@ export function startChild(
       isReady = true;
       resolve(line);
     });
-    void exitStatus.then(() => resolve(undefined));
+    assertNeverRejects(exitStatus.then(() => resolve(undefined)));
   });
 
   forEachLine(child.stderr, (line) => {
@@ -84,7 +86,9 @@ export function startChild(
     stop: () => {
       if (child.connected) child.disconnect();
     },
-    kill: () => void child.kill('SIGKILL'),
+    kill: () => {
+      child.kill('SIGKILL');
+    },
   };
 }
 

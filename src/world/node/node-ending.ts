@@ -46,7 +46,9 @@ export function endGracefully(socket: Socket, sendQueue: SocketSendQueue | undef
   socket.once('close', () => clearTimeout(timer));
   socket.resume();
 
-  const end = (): void => void socket.end();
+  const end = (): void => {
+    socket.end();
+  };
   if (sendQueue?.isEmpty === false) sendQueue.end(end);
   else end();
 }

@@ -2,6 +2,7 @@
  * Reads requests from accepted sockets and writes the responses. Slow clients are disconnected
  * after a time limit.
  */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -30,7 +31,7 @@ export class HttpConnectionServer {
   constructor(handler: HttpHandler, tls?: HttpTls) {
     this.#tls = tls;
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
-      void serveRequest(handler, request, response, tls);
+      assertNeverRejects(serveRequest(handler, request, response, tls));
     this.#server = createServer(SERVER_LIMITS, onRequest);
     // For a large body, clients wait for "100 Continue", which is sent only if the handler reads
     // the body.
@@ -41,7 +42,9 @@ export class HttpConnectionServer {
   }
 
   accept(socket: Socket): void {
-    const accept = (readySocket: Socket): void => void this.#server.emit('connection', readySocket);
+    const accept = (readySocket: Socket): void => {
+      this.#server.emit('connection', readySocket);
+    };
     if (this.#tls === undefined) accept(socket);
     else this.#tls.startHandshake(socket, accept);
     socket.resume();

@@ -1,4 +1,5 @@
 /** HTTP through node:http, which is loaded with the first connection. */
+import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { createServer, type Socket } from 'node:net';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../http.ts';
@@ -62,9 +63,8 @@ export async function listenHttp(
   };
 
   const open = (address: string, requestedPort: number): Promise<ListeningSocket> => {
-    const server = createServer(
-      { pauseOnConnect: true, noDelay: true },
-      (socket) => void accept(socket),
+    const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) =>
+      assertNeverRejects(accept(socket)),
     );
     server.maxConnections = MAX_CONNECTIONS;
     return listenOnAddress(server, address, requestedPort);

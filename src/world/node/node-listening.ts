@@ -70,7 +70,9 @@ export async function listenOnAddress(
   return {
     host: unmapIpv4Address(address),
     port: boundPort,
-    close: async () => void server.close(),
+    close: async () => {
+      server.close();
+    },
   };
 }
 

@@ -52,7 +52,9 @@ export function runProgram(
   if (child === undefined) return UNSTARTED_PROGRAM;
   return {
     exitCodePromise: waitForExitStatus(child, onSpawnError),
-    signal: (signal) => void child.kill(signal),
+    signal: (signal) => {
+      child.kill(signal);
+    },
   };
 }
 

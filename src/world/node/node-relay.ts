@@ -63,7 +63,10 @@ export class PortRelay {
   }
 
   #accept(client: Socket): void {
-    if (this.targetPort === undefined) return void client.destroy();
+    if (this.targetPort === undefined) {
+      client.destroy();
+      return;
+    }
 
     const server = connect({ ...SOCKET_OPTIONS, host: '127.0.0.1', port: this.targetPort });
     linkLifetimes(client, server);

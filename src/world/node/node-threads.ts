@@ -15,7 +15,9 @@ export const createNodeThreads = (getWorkerUrl: () => URL): Threads => ({
 
     return {
       post: (message, transferList = []) => worker.postMessage(message, transferList),
-      onMessage: (listener) => void worker.on('message', listener),
+      onMessage: (listener) => {
+        worker.on('message', listener);
+      },
       onEnd: (listener) => {
         const reportFailure = (reason: Error): void => {
           if (!isEnding) listener(reason);
@@ -39,7 +41,9 @@ export function getParentPort(): Port {
   const rssAtStart = process.memoryUsage.rss();
   return {
     post: (message, transferList = []) => parent.postMessage(message, transferList),
-    onMessage: (listener) => void parent.on('message', listener),
+    onMessage: (listener) => {
+      parent.on('message', listener);
+    },
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
       // Node.js 26 does not count the memory of WebAssembly.

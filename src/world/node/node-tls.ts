@@ -263,7 +263,11 @@ class TlsConnection implements Connection {
     this.#listener.failed(this, reason);
   }
 
-  #abortHandshake(close = (): void => void this.#socket.destroy()): void {
+  #abortHandshake(
+    close = (): void => {
+      this.#socket.destroy();
+    },
+  ): void {
     this.#isAborted = true;
     clearTimeout(this.#handshakeTimer);
     close();
