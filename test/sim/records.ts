@@ -4,6 +4,7 @@ import { Client } from './client.ts';
 import { type TopicModel, targetsOf } from './cluster-model.ts';
 import { MOVE_EVENTS, withLogDirectories } from './directory-moves.ts';
 import { fetchAlong, fetchOldest, fetchToEnd } from './fetcher.ts';
+import { surviveFlippedBit } from './flipped-bit.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
 import { Groups } from './member.ts';
 import { finish, restartOne, underFaults } from './operator.ts';
@@ -23,6 +24,7 @@ export const RECORDS: Workload = {
     'reassigned',
     'leader moved',
     'generation',
+    'flipped bit',
     'config lowered',
     ...MOVE_EVENTS,
     'position expired',
@@ -91,4 +93,5 @@ async function scenario(world: SimulatedWorld, random: SeededRandom, expires: bo
   if (world.isSingle && !expires && random.oneIn(2)) await world.scheduler.sleep(40_000);
   if (targets.some(({ topic, index }) => topic.partitions[index]?.acknowledged)) world.count('record acknowledged');
   await finish(world);
+  await surviveFlippedBit(world, targets);
 }

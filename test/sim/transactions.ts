@@ -7,6 +7,7 @@ import { Client } from './client.ts';
 import { type Target, type TopicModel, targetsOf } from './cluster-model.ts';
 import { withLogDirectories } from './directory-moves.ts';
 import { fetchAlong, fetchToEnd } from './fetcher.ts';
+import { surviveFlippedBit } from './flipped-bit.ts';
 import { WITH_BROKERS } from './layouts.ts';
 import { finish, restartOne, underFaults } from './operator.ts';
 import { prepareProgress } from './progress.ts';
@@ -82,6 +83,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   for (const id of transactions.ids.values())
     for (const target of targets) while ((await checkOffsets(last, transactions, id, target)) === undefined) await last.pause(20);
   await finish(world);
+  await surviveFlippedBit(world, targets);
 }
 
 /**
