@@ -70,6 +70,20 @@ const outcomeOf = (work: Promise<unknown>) => work.catch((error: unknown) => (er
 
 for (const [subject, run] of Object.entries(READS)) {
   describe(subject, () => {
+    it('has no open file once a clean stop during any of its waits has ended', async () => {
+      for (let waitIndex = 0; ; waitIndex++) {
+        const { log, reads, directory, files } = await openColdLog();
+        const held = reads.hold(waitIndex);
+        const release = await Promise.race([held, outcomeOf(run(log)).then(() => undefined)]);
+        if (release === undefined) return assert.ok(waitIndex > 0, 'it never waits');
+
+        const openFileCount = directory.stop({ clean: true, brokerEpoch: 1 }).then(() => files.openFiles.size);
+        await turn();
+        release();
+        assert.equal(await openFileCount, 0, `wait ${waitIndex}`);
+      }
+    });
+
     for (const [event, change] of Object.entries(CHANGES)) {
       it(`ends like a new one if ${event} during any of its waits`, async () => {
         for (let waitIndex = 0; ; waitIndex++) {

@@ -687,6 +687,9 @@ export class LogDirectory {
         await Promise.all(nextLogs.map(close));
       }
 
+      // The caller may remove the directory next, which Windows refuses while a file is open.
+      if (isClean) await this.#handles.waitForPendingIo();
+
       // The next startup skips recovery if it finds the clean shutdown file, so that file comes
       // last.
       await this.#checkpoints.waitForPendingSaves();

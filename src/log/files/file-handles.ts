@@ -24,6 +24,7 @@ export class FileHandleCache {
   #isClosed = false;
   /** Least recently used first. */
   readonly #handlesByPath = new Map<string, CachedHandle>();
+  readonly #pendingIo = new Set<Promise<unknown>>();
 
   constructor(files: LazilyCreatingFiles, capacity: number = internalSizes.maxOpenFiles) {
     this.#files = files;
@@ -85,10 +86,23 @@ export class FileHandleCache {
   async withFile<T>(path: string, use: (file: OpenFile) => Promise<T>): Promise<T> {
     const { file, giveBack: releaseFile } = this.acquire(path);
     try {
-      return await use(file);
+      return await this.trackIo(use(file));
     } finally {
       releaseFile();
     }
+  }
+
+  /** For work in another thread on a file that `withFile` has not opened. */
+  trackIo<T>(work: Promise<T>): Promise<T> {
+    const forget = (): boolean => this.#pendingIo.delete(work);
+    this.#pendingIo.add(work);
+    work.then(forget, forget);
+    return work;
+  }
+
+  /** Such work cannot be cancelled, and keeps its file open. */
+  async waitForPendingIo(): Promise<void> {
+    while (this.#pendingIo.size > 0) await Promise.allSettled(this.#pendingIo);
   }
 
   /** Keeps the file open until it is released, even if it is renamed or replaced. */

@@ -45,7 +45,7 @@ function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void>
 }
 
 async function flushAndClose(log: LogState): Promise<void> {
-  const { writer, segments, producerState, leaderEpochs, handles, reader } = log;
+  const { writer, segments, producerState, leaderEpochs, handles } = log;
   await writer.flush();
   markLogClosed(log);
 
@@ -67,7 +67,6 @@ async function flushAndClose(log: LogState): Promise<void> {
     handles.closeFile(snapshotPath);
   }
   await log.options.files.syncDirectory(log.directory);
-  await reader.waitForPendingReads();
 }
 
 export function markLogClosed(log: LogState): void {

@@ -11,12 +11,13 @@ import type { SegmentPosition } from './segment-read.ts';
 
 /** Returns a promise only if the bytes have to be loaded. */
 function loadIntoPageCache(
+  { handles }: Segment,
   file: OpenFile,
   position: number,
   size: number,
 ): Promise<unknown> | undefined {
   if (size <= 0 || file.isInMemory(position, size)) return undefined;
-  return file.cacheLater(position, size);
+  return handles.trackIo(file.cacheLater(position, size));
 }
 
 /** Loads the headers at `position`. The segment has `size` written bytes. */
@@ -26,7 +27,8 @@ export function prefetchBatchHeaders(
 ): Promise<unknown> | undefined {
   const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
   return runWithCleanup(
-    () => loadIntoPageCache(file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)),
+    () =>
+      loadIntoPageCache(segment, file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)),
     releaseFile,
   );
 }
@@ -39,7 +41,7 @@ export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefi
 
   const file = segment.files.open(path, 'read');
   return runWithCleanup(
-    () => loadIntoPageCache(file, 0, size),
+    () => loadIntoPageCache(segment, file, 0, size),
     () => file.close(),
   );
 }

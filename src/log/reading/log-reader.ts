@@ -84,7 +84,6 @@ export class LogReader {
    * recent.
    */
   readonly #recentBytes: number;
-  readonly #pendingReads = new Set<Promise<unknown>>();
   #isClosed = false;
   /** Created by the first read of older batches. */
   #readAhead: ReadAhead | undefined;
@@ -256,18 +255,12 @@ export class LogReader {
   ): SegmentReadResult | Promise<SegmentReadResult> {
     const { generation } = this;
     const pendingPrefetch = this.#prefetchLookupData(offset);
-    const result =
-      pendingPrefetch === undefined
-        ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
-        : pendingPrefetch.then(() => {
-            if (!this.isCurrentGeneration(generation)) return createEmptyRead(offset);
-            return this.#readAfterPrefetch(offset, limits, upperBoundOffset);
-          });
-    if (!(result instanceof Promise)) return result;
-
-    const pendingRead = result.finally(() => this.#pendingReads.delete(pendingRead));
-    this.#pendingReads.add(pendingRead);
-    return pendingRead;
+    return pendingPrefetch === undefined
+      ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
+      : pendingPrefetch.then(() => {
+          if (!this.isCurrentGeneration(generation)) return createEmptyRead(offset);
+          return this.#readAfterPrefetch(offset, limits, upperBoundOffset);
+        });
   }
 
   /**
@@ -457,12 +450,6 @@ export class LogReader {
       { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
       this.#onRangeVerified,
     );
-  }
-
-  /** Resolves when no read is running. */
-  async waitForPendingReads(): Promise<void> {
-    await Promise.allSettled(this.#pendingReads);
-    await this.#readAhead?.waitForLoads();
   }
 
   #isRecent({ segment, position }: SegmentPosition): boolean {

@@ -162,11 +162,6 @@ export class ReadAhead {
     }
   }
 
-  /** Resolves when the running loads have ended. */
-  async waitForLoads(): Promise<void> {
-    await Promise.all(this.#loadByChunk.values());
-  }
-
   #findReader(segment: Segment, position: number): SequentialReader | undefined {
     for (const reader of this.#readers) {
       if (this.#isContinuation(reader, segment, position)) return reader;

@@ -39,7 +39,7 @@ export async function* scanBatchChunks(
     let nextReadBytes = internalSizes.scanChunkBytes;
     for (let position = startPosition; endPosition - position >= MIN_BATCH_BYTES; ) {
       const size = Math.min(nextReadBytes, endPosition - position);
-      const bytes = await readChunk(file, position, size);
+      const bytes = await segment.handles.trackIo(readChunk(file, position, size));
       const remainingFileBytes = endPosition - position - bytes.length;
       const { batches, parsedBytes, partialBatchSize } = splitCompleteBatches(
         bytes,
