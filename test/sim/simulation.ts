@@ -4,11 +4,13 @@ import { resolveWorstCaseOption } from '../../src/library/laboratory/worst-case-
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
+import { GROUPS } from './groups.ts';
 import { LABORATORY } from './laboratory.ts';
 import { PIPELINES } from './pipelines.ts';
 import { QUORUM } from './quorum-simulation.ts';
 import { RECORDS } from './records.ts';
 import { SeededRandom } from './seeded-random.ts';
+import { SHARES } from './shares.ts';
 import { TOPICS } from './topics.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -21,6 +23,8 @@ export const WORKLOADS = {
   quorum: QUORUM,
   'own client': OWN_CLIENT,
   laboratory: LABORATORY,
+  shares: SHARES,
+  groups: GROUPS,
 };
 
 /** Consecutive seeds take these in turn. */
@@ -34,6 +38,8 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
   'own client',
   'topics',
   'laboratory',
+  'groups',
+  'shares',
 ];
 
 /** It has no common divisor with the number of turns, so every workload gets the mode. */

@@ -1,0 +1,179 @@
+/** The requests with which a member takes part in a group, by the classic, the consumer or the streams protocol. */
+import { groupBy } from '../../src/basics/grouped-by.ts';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  decodeAssignment,
+  encodeAssignment,
+  encodeSubscription,
+} from '../../src/wire/consumer-protocol.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import type { ApiTypes } from '../../src/wire/generated/apis.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../src/wire/special-values.ts';
+import type { Client } from './client.ts';
+import type { Target } from './cluster-model.ts';
+import { type GroupOwners, MEMBER_TIMEOUT_MS } from './group-owners.ts';
+
+export interface Membership {
+  readonly client: Client;
+  readonly group: GroupOwners;
+  memberId: string;
+  /** The generation of a classic member. Each protocol joins and leaves with the epochs of the consumer protocol. */
+  epoch: number;
+  assigned: readonly Target[];
+}
+
+/** Updates the membership. Resolves with the error code, or with undefined if the request has to be repeated. */
+export type Heartbeat = () => Promise<number | undefined>;
+
+/** Both match all topics of the workload. The second is large enough for the worker thread. */
+const PATTERNS = ['in-.*', 'in-[a-z]{1,900}'];
+
+export const PROTOCOLS = {
+  classic: createClassicHeartbeat,
+  consumer: (member) => createConsumerHeartbeat(member, null),
+  pattern: (member) => createConsumerHeartbeat(member, member.client.random.pick(PATTERNS)),
+  streams: createStreamsHeartbeat,
+} satisfies Record<string, (member: Membership) => Heartbeat>;
+
+function groupByTopic(targets: readonly Target[]) {
+  return [...groupBy(targets, ({ topic }) => topic)].map(([{ name, id }, ofTopic]) => ({
+    topic: name,
+    topicId: id,
+    subtopologyId: name,
+    partitions: ofTopic.map(({ index }) => index),
+  }));
+}
+
+function selectTargets<T extends { readonly partitions: readonly number[] }>(
+  { targets }: GroupOwners,
+  topics: readonly T[],
+  nameOrIdOf: (topic: T) => string,
+): readonly Target[] {
+  return targets.filter(({ topic: { name, id }, index }) =>
+    topics.some((topic) => [name, id].includes(nameOrIdOf(topic)) && topic.partitions.includes(index)),
+  );
+}
+
+function createConsumerHeartbeat(member: Membership, pattern: string | null): Heartbeat {
+  const { client, group } = member;
+  const subscription = {
+    rebalanceTimeoutMs: MEMBER_TIMEOUT_MS,
+    subscribedTopicNames: pattern === null ? group.topicNames : [],
+    subscribedTopicRegex: pattern,
+    serverAssignor: client.random.pick([null, 'uniform', 'range']),
+  };
+  // As in Java's consumer, a request after a failure has all fields. Its response then repeats the assignment.
+  let hasFailed = false;
+
+  return async () => {
+    const answer = await client.ask({ group: group.groupId }, 'consumerGroupHeartbeat', 1, {
+      groupId: group.groupId,
+      memberId: member.memberId,
+      memberEpoch: member.epoch,
+      topicPartitions: groupByTopic(member.assigned),
+      ...((hasFailed || member.epoch === JOIN_GROUP_MEMBER_EPOCH) && subscription),
+    });
+    hasFailed = answer?.errorCode !== ErrorCode.NONE;
+    // Apache Kafka cannot convert a classic group during its first rebalance.
+    if (answer?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && member.epoch === JOIN_GROUP_MEMBER_EPOCH) return undefined;
+    if (answer === undefined || hasFailed) return answer?.errorCode;
+
+    member.epoch = answer.memberEpoch;
+    if (answer.assignment !== null)
+      member.assigned = selectTargets(group, answer.assignment.topicPartitions, ({ topicId }) => topicId);
+    return ErrorCode.NONE;
+  };
+}
+
+/** Each topic is the source of a subtopology with its name. The first has a changelog, which the broker has to create. */
+function createStreamsHeartbeat(member: Membership): Heartbeat {
+  const { client, group } = member;
+  const changelog = {
+    name: `${group.groupId}-changelog`,
+    partitions: 0,
+    replicationFactor: client.world.brokers.length,
+    topicConfigs: [],
+  };
+  const subtopologies = group.topicNames.map((name, index) => ({
+    subtopologyId: name,
+    sourceTopics: [name],
+    sourceTopicRegex: [],
+    stateChangelogTopics: index === 0 ? [changelog] : [],
+    repartitionSinkTopics: [],
+    repartitionSourceTopics: [],
+    copartitionGroups: [],
+  }));
+  const application = { topology: { epoch: 0, subtopologies }, processId: client.name, rebalanceTimeoutMs: MEMBER_TIMEOUT_MS };
+  let standbyTasks: ApiTypes['streamsGroupHeartbeat']['response']['standbyTasks'] = [];
+
+  return async () => {
+    const isJoining = member.epoch === JOIN_GROUP_MEMBER_EPOCH;
+    if (isJoining) standbyTasks = [];
+    const answer = await client.ask({ group: group.groupId }, 'streamsGroupHeartbeat', client.random.below(2), {
+      groupId: group.groupId,
+      memberId: member.memberId,
+      memberEpoch: member.epoch,
+      endpointInformationEpoch: 0,
+      activeTasks: groupByTopic(member.assigned),
+      standbyTasks,
+      warmupTasks: [],
+      ...(isJoining && application),
+    });
+    if (answer?.errorCode !== ErrorCode.NONE) return answer?.errorCode;
+
+    member.epoch = answer.memberEpoch;
+    standbyTasks = answer.standbyTasks ?? standbyTasks;
+    if (answer.activeTasks !== null)
+      member.assigned = selectTargets(group, answer.activeTasks, ({ subtopologyId }) => subtopologyId);
+    return ErrorCode.NONE;
+  };
+}
+
+/** The member rebalances eagerly. The coordinator can read its subscription and assignments, which a migration requires. */
+function createClassicHeartbeat(member: Membership): Heartbeat {
+  const { client } = member;
+  const { groupId } = member.group;
+  member.memberId = '';
+
+  return async () => {
+    const { memberId, epoch } = member;
+    if (epoch === JOIN_GROUP_MEMBER_EPOCH) return joinAndSync(member);
+
+    const answer =
+      epoch === LEAVE_GROUP_MEMBER_EPOCH
+        ? await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] })
+        : await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
+    return answer?.errorCode;
+  };
+}
+
+async function joinAndSync(member: Membership): Promise<number | undefined> {
+  const { client, group } = member;
+  const { groupId } = group;
+  const identity = { groupId, memberId: member.memberId, protocolType: CONSUMER_PROTOCOL_TYPE };
+  const joined = await client.ask({ group: groupId }, 'joinGroup', client.random.between(4, 9), {
+    ...identity,
+    sessionTimeoutMs: MEMBER_TIMEOUT_MS,
+    rebalanceTimeoutMs: MEMBER_TIMEOUT_MS,
+    protocols: [{ name: 'roundrobin', metadata: encodeSubscription({ topics: group.topicNames, ownedPartitions: [] }) }],
+  });
+  if (joined?.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
+    member.memberId = joined.memberId;
+    return joinAndSync(member);
+  }
+  if (joined?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) member.memberId = '';
+  if (joined?.errorCode !== ErrorCode.NONE) return joined?.errorCode;
+
+  const { generationId, members } = joined;
+  const assignments = members.map(({ memberId }, memberIndex) => {
+    const targets = group.targets.filter((_, index) => index % members.length === memberIndex);
+    return { memberId, assignment: encodeAssignment(groupByTopic(targets), 0) };
+  });
+  const request = { ...identity, generationId, protocolName: 'roundrobin', assignments };
+  const synced = await client.ask({ group: groupId }, 'syncGroup', 5, request);
+  if (synced?.errorCode !== ErrorCode.NONE) return synced?.errorCode;
+
+  member.epoch = generationId;
+  member.assigned = selectTargets(group, decodeAssignment(synced.assignment)?.assignedPartitions ?? [], ({ topic }) => topic);
+  return ErrorCode.NONE;
+}
