@@ -152,8 +152,8 @@ export class ReplicaFetcher {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#fetchStatesByKey.clear();
-    this.#endBackoff?.();
-    this.#options.leader.interrupt?.();
+    if (this.#endBackoff === undefined) this.#options.leader.interrupt?.();
+    else this.#endBackoff();
     await this.#fetchLoop;
   }
 
