@@ -111,8 +111,8 @@ const USED_FROM_OUTSIDE = new Set([
   'compat/package/main.ts',
 ]);
 
-/** Functions of src that only tests use. `setPoisonReleasedBuffers` reveals code that uses memory after its release. */
-const FOR_TESTS = new Set(['setPoisonReleasedBuffers']);
+/** Functions of src that only tests use. They reveal the use of released memory, and lead small data along the paths of large. */
+const FOR_TESTS = new Set(['setPoisonReleasedBuffers', 'setInternalSizes']);
 
 /** Returns exports that no file imports, and exports of src that only tests import. */
 function unusedExports(): string[] {
