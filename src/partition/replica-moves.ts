@@ -164,7 +164,7 @@ export class ReplicaMoves {
     }
     this.#options.warn?.(
       `the move of ${partition.name} to ${destination.path} has stopped at a batch that it cannot copy; ` +
-        `cancel it with a move to ${source.path}, where the partition is still served`,
+        `the partition is still served from ${source.path}; see docs/troubleshooting.md#stored-data`,
     );
     this.#restoreAssignment(move);
   }
