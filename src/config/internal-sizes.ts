@@ -48,6 +48,19 @@ const DEFAULT_SIZES = {
   moveStepBytes: 256 * KIB,
   /** A broker asks the controller for this many producer ids at once, as in Apache Kafka. */
   producerIdsPerBlock: 1000,
+  /** Other requests may be served after a coordinator has replayed this many records. */
+  replayedRecordsPerStep: 200,
+  /**
+   * Longer lists of subscribed topics are prepared before the heartbeat is processed, this many
+   * topics at a time.
+   */
+  subscribedTopicsPerStep: 2000,
+  /** A larger assignment would block the event loop for 10 ms or more. */
+  maxInlineAssignmentSize: 5000,
+  /** A node that is behind reads this much committed metadata at once, which bounds its memory. */
+  metadataReadBytes: MIB,
+  /** A batch of a metadata snapshot has as many records as in Apache Kafka. */
+  snapshotRecordsPerBatch: 1024,
 };
 
 export type InternalSizes = Readonly<typeof DEFAULT_SIZES>;

@@ -13,6 +13,7 @@
  */
 import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
+import { internalSizes } from '../config/internal-sizes.ts';
 import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/producers/verification.ts';
 import { readCheckedBatches } from '../log/reading/intact-batches.ts';
@@ -89,7 +90,6 @@ interface EncodedRecord<Record> {
   readonly value: Buffer | null;
 }
 
-const RECORDS_PER_CHUNK = 200;
 /** Upper bound for the encoded lengths, deltas and attributes of a record. */
 const RECORD_OVERHEAD_BYTES = 32;
 
@@ -240,9 +240,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
 
       try {
         const records = decodeBatchRecords(batch);
-        for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
+        const chunkSize = internalSizes.replayedRecordsPerStep;
+        for (let startIndex = 0; startIndex < records.length; startIndex += chunkSize) {
           if (incarnation !== this.#incarnation) return;
-          this.#replayRecords(batch, records.slice(startIndex, startIndex + RECORDS_PER_CHUNK));
+          this.#replayRecords(batch, records.slice(startIndex, startIndex + chunkSize));
           if (slicer.shouldYield()) await slicer.yieldToEventLoop();
         }
       } catch (error) {

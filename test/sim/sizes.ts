@@ -26,6 +26,11 @@ const TINY_SIZES: Readonly<Record<keyof InternalSizes, readonly number[]>> = {
   newPartitionsPerStep: [1, 2],
   moveStepBytes: [1, 500],
   producerIdsPerBlock: [1, 3],
+  replayedRecordsPerStep: [1, 2],
+  subscribedTopicsPerStep: [1],
+  maxInlineAssignmentSize: [0, 4],
+  metadataReadBytes: [300, 2000],
+  snapshotRecordsPerBatch: [2, 10],
 };
 
 /** Has random numbers of its own, so that a new size leaves the rest of a plan as it is. The plan's own settings stay. */

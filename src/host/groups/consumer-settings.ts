@@ -2,15 +2,13 @@
  * The effective configs of consumer groups: the group's own value if it is set, otherwise the
  * broker's.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type { ConsumerGroupConfig, ConsumerGroupSettings } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { GroupTimingSettings, createGroupSettingsLookup } from './epoch-settings.ts';
 
 type Configs = Pick<ConfigReader, 'int' | 'string' | 'list' | 'boolean'>;
-
-/** Computing a larger assignment on the event loop would block other requests for 10 ms or more. */
-const MAX_INLINE_ASSIGNMENT_SIZE = 5000;
 
 class ConsumerSettings extends GroupTimingSettings<Configs> implements ConsumerGroupSettings {
   get maxInlineAssignmentSize(): number {
@@ -22,7 +20,7 @@ class ConsumerSettings extends GroupTimingSettings<Configs> implements ConsumerG
       groupOverride === undefined
         ? this.configs.boolean('group.consumer.assignor.offload.enable')
         : groupOverride === 'true';
-    return shouldOffload ? MAX_INLINE_ASSIGNMENT_SIZE : Number.POSITIVE_INFINITY;
+    return shouldOffload ? internalSizes.maxInlineAssignmentSize : Number.POSITIVE_INFINITY;
   }
 }
 

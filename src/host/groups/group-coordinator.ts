@@ -7,6 +7,7 @@
  * KIP-848 for the responses.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { GroupMachine } from '../../machine/group/group-machine.ts';
 import { encodeAssignmentJob } from '../../machine/group/assignor/job.ts';
 import { EMPTY_GROUP_DESCRIPTION } from '../../machine/group/epochs/members.ts';
@@ -98,11 +99,6 @@ export interface GroupCoordinatorOptions {
 /** A value of the clients' config `group.protocol`, or `share`. */
 export type RefusedProtocol = 'consumer' | 'share' | 'streams';
 
-/**
- * Longer lists of subscribed topics are prepared before the heartbeat is processed, this many
- * topics at a time.
- */
-const TOPIC_CHUNK_SIZE = 2000;
 const MAX_RECORDED_EVICTIONS = 200;
 /** The error of an expression that the worker thread could not compile. */
 const REGEX_TOO_LARGE_MESSAGE = 'expression too large';
@@ -447,7 +443,7 @@ export class GroupCoordinator {
     const index = this.topic.partitionOf(request.groupId);
     const names = request.subscribedTopicNames;
     const subscribedTopicNames =
-      names !== null && names.length > TOPIC_CHUNK_SIZE
+      names !== null && names.length > internalSizes.subscribedTopicsPerStep
         ? await this.#prepareTopicNames(names, index)
         : names;
 
@@ -474,11 +470,12 @@ export class GroupCoordinator {
     await yieldToEventLoopFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
 
-    for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
+    const chunkSize = internalSizes.subscribedTopicsPerStep;
+    for (let startIndex = 0; startIndex < sortedNames.length; startIndex += chunkSize) {
       await yieldToEventLoopFairly(clock);
       await this.#submit('lookAhead', index, {
         kind: 'lookAhead',
-        topicNames: sortedNames.slice(startIndex, startIndex + TOPIC_CHUNK_SIZE),
+        topicNames: sortedNames.slice(startIndex, startIndex + chunkSize),
       });
     }
 

@@ -13,6 +13,7 @@
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import type { StepDelay, WorstCaseDelays } from '../../partition/worst-case-delays.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
@@ -55,8 +56,6 @@ export interface MetadataPublisherOptions {
   /** Called when `latestImage` has received committed records. */
   onCommittedRecordsRead(): void;
 }
-
-const READ_BYTES = 1024 * 1024;
 
 export class MetadataPublisher {
   readonly listeners: MetadataListener[] = [];
@@ -259,7 +258,9 @@ export class MetadataPublisher {
     const { quorum, state } = this.#options;
     const { log } = quorum;
     const fromOffset = this.#nextOffset;
-    const batches = parseBatches(await log.read(fromOffset, READ_BYTES, 'highWatermark'));
+    const batches = parseBatches(
+      await log.read(fromOffset, internalSizes.metadataReadBytes, 'highWatermark'),
+    );
     if (batches.length > 0) return batches.map((batch) => decodeLogChunk(batch, fromOffset));
 
     const { snapshot: id } = log;

@@ -6,6 +6,7 @@
  * The snapshot with endOffset 0 is the bootstrap checkpoint: formatting the directory writes it,
  * and the first leader copies it into the log.
  */
+import { internalSizes } from '../../config/internal-sizes.ts';
 import { readBatchSize, MIN_BATCH_BYTES } from '../../log/segments/batch-header.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
@@ -28,8 +29,6 @@ const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
  */
 export const PARTIAL_SNAPSHOT_SUFFIX = '.part';
 export const DELETED_SNAPSHOT_SUFFIX = '.deleted';
-/** The same number as in Apache Kafka. */
-const RECORDS_PER_BATCH = 1024;
 
 /** Upper bound for the size of the first batch, with any number of voters. */
 const MAX_HEADER_BYTES = 64 * 1024;
@@ -184,7 +183,7 @@ function* generateSnapshotBatches(
   let batchDrafts: MetadataRecordDraft[] = [];
   for (const record of records) {
     batchDrafts.push(record);
-    if (batchDrafts.length < RECORDS_PER_BATCH) continue;
+    if (batchDrafts.length < internalSizes.snapshotRecordsPerBatch) continue;
 
     yield encodeMetadataBatch(batchDrafts, getBatchHeader()).bytes;
     baseOffset += batchDrafts.length;
