@@ -1,6 +1,6 @@
 /**
- * Flips one bit of a stored batch after a workload, and starts the broker again. Kafka promises little for that partition, but the
- * process and the other partitions go on.
+ * Flips one bit of a stored batch after a workload, and starts the broker again. Kafka promises little for that partition,
+ * but the process and the other partitions go on.
  */
 import { listPartitionFolders } from '../../src/log/directories/partition-directory-name.ts';
 import { BATCH_OVERHEAD } from '../../src/log/segments/batch-header.ts';
