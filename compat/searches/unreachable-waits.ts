@@ -8,4 +8,6 @@ export interface Exception {
   readonly reason: string;
 }
 
-export const EXCEPTIONS: readonly Exception[] = [];
+export const EXCEPTIONS: readonly Exception[] = [
+  { file: 'host/metadata/quorum-export.ts', reason: 'only the command export-quorum writes these files, and no node' },
+];
