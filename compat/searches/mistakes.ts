@@ -122,4 +122,20 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'laboratory',
     changes: [['log/segments/segment.js', '?.links ?? 1) > 1', '?.links ?? 1) < 1']],
   },
+  'truncation-shows-open-transactions': {
+    workload: 'transactions',
+    changes: [['log/log-state.js', 'heldLastStableOffset ?? ', '']],
+  },
+  'stale-read-skips-records': {
+    workload: 'records',
+    changes: [['log/reading/bounded-read.js', '=> readLog(log, offset,', '=> readLog(log, Math.max(offset, log.startOffset),']],
+  },
+  'refused-move-ends-broker': {
+    workload: 'records',
+    changes: [['partition/replica-moves.js', ' || error instanceof RefusedBatch', '']],
+  },
+  'stop-drops-dead-letter': {
+    workload: 'shares',
+    changes: [['host/share/dead-letters.js', 'if (stopSignal.aborted)', 'return false; if (false)']],
+  },
 };
