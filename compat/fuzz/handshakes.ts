@@ -22,6 +22,7 @@ import { Stranger } from './stranger.ts';
 const LANES = 16;
 const LOOK_EVERY = 500;
 const MOST_RECENT = 50;
+const MOST_WITHOUT_LOGIN = 3000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const VALID_MS = 365 * DAY_MS;
 const PASSWORD = 'known';
@@ -146,7 +147,9 @@ export async function fuzzHandshakes(seed: number, seconds: number, folder: stri
     await patiently(victim, what()).catch((error: unknown) => found(String(error)));
   };
   const endMs = performance.now() + seconds * 1000;
-  const isOver = (): boolean => performance.now() >= endMs || findings.length > 0;
+  // Few handshakes lead to a login, and a busy machine may not reach the first one in time.
+  const needsLogin = (): boolean => logins === 0 && handshakes < MOST_WITHOUT_LOGIN;
+  const isOver = (): boolean => (performance.now() >= endMs && !needsLogin()) || findings.length > 0;
 
   const one = async (random: SeededRandom): Promise<void> => {
     const protocol = random.pick(PROTOCOLS);
