@@ -252,7 +252,13 @@ function verifyTransaction({
     const partition = findLocalPartition(batch, context);
     const isRejected = errorsByPartitionData?.has(batch.data) === true;
     const header = isRejected ? undefined : readTransactionalBatch(batch.data.records);
-    if (partition !== undefined && header !== undefined && header.producerId >= 0) {
+    if (header === undefined || header.producerId < 0) continue;
+
+    if (partition === undefined) {
+      // It may appear while the others are verified, and would refuse the batch with a fatal error.
+      const error = getMissingPartitionError(batch.topic, batch.data.index, context);
+      batch.verification = { error, guard: undefined };
+    } else {
       partitionsToVerify.push({ batch, partition, baseSequence: header.baseSequence });
     }
   }

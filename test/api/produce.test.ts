@@ -202,6 +202,30 @@ describe('Produce', () => {
     expect(torn.errorCode).to.equal(ErrorCode.INVALID_RECORD);
   });
 
+  it('lets a producer retry a partition that appears while the transaction is verified', async () => {
+    const transactional = new TransactionalBroker();
+    await transactional.small.createTopic('orders');
+    await transactional.small.createTopic('refunds');
+    const { transactionalId, ...producer } = await transactional.init('payments');
+    const { partitions } = transactional.small;
+    const find = partitions.find.bind(partitions);
+    const hideRefundsBriefly = async () => {
+      partitions.find = (topic, index) => (topic === 'refunds' ? undefined : find(topic, index));
+      await Promise.resolve();
+      partitions.find = find;
+    };
+
+    const records = () => batchOf(['a'], { ...producer, baseSequence: 0, transactional: true });
+    const topicData = ['orders', 'refunds'].map((name) => ({ name, partitionData: [{ index: 0, records: records() }] }));
+    const [, { responses }] = await Promise.all([
+      hideRefundsBriefly(),
+      transactional.ask('produce', 12, { transactionalId, acks: -1, timeoutMs: 1000, topicData }),
+    ]);
+
+    const errors = responses.map(({ partitionResponses }) => partitionResponses[0]?.errorCode);
+    expect(errors).to.deep.equal([ErrorCode.NONE, ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+  });
+
   it('accepts transactional batches from only one producer, and ignores batches for unknown partitions', async () => {
     const transactional = new TransactionalBroker();
     await transactional.small.createTopic('orders', 2);
