@@ -158,5 +158,8 @@ export function hasAssignmentIntervalElapsed(
   { timeMs }: { readonly timeMs: number },
   { assignmentIntervalMs }: EpochGroupSettings,
 ): boolean {
-  return assignmentTimestampMs === 0 || timeMs >= assignmentTimestampMs + assignmentIntervalMs;
+  // Members would get no partitions until a clock that was set back has caught up.
+  if (assignmentTimestampMs === 0 || timeMs < assignmentTimestampMs) return true;
+
+  return timeMs >= assignmentTimestampMs + assignmentIntervalMs;
 }

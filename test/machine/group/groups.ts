@@ -110,6 +110,8 @@ export class Groups {
   /** When set, every append fails with this error. */
   refusing: ErrorCode | undefined;
   elapsedMs = 0;
+  /** How far the wall clock is ahead. */
+  clockErrorMs = 0;
   wakeAtMs = Number.POSITIVE_INFINITY;
   asked = 0;
   #fresh = 0;
@@ -123,7 +125,7 @@ export class Groups {
   }
 
   get now() {
-    return { timeMs: START_MS + this.elapsedMs, monotonicMs: this.elapsedMs };
+    return { timeMs: START_MS + this.elapsedMs + this.clockErrorMs, monotonicMs: this.elapsedMs };
   }
 
   ask(input: GroupInput): number {

@@ -25,6 +25,14 @@ describe('The target assignment of a consumer group', () => {
     expect(groups.beat('b')?.memberEpoch).to.equal(3);
   });
 
+  it('is computed at once after the clock was set back', () => {
+    const groups = new ConsumerGroups({ assignmentIntervalMs: 1000 });
+    groups.add('a');
+
+    groups.clockErrorMs = -600_000;
+    expect(groups.add('b', { instanceId: 'new' })?.memberEpoch).to.equal(3);
+  });
+
   it('keeps the partitions of a static member that returns with more topics', () => {
     const groups = new ConsumerGroups();
     groups.add('a', { instanceId: 'i' });
