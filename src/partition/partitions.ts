@@ -690,17 +690,14 @@ export class Partitions {
     addToIndex(this.#partitionsByTopicId, id, partitions);
   }
 
-  /**
-   * Does nothing if the metadata log already names the destination of a move, which is then about
-   * to complete.
-   */
   #recordDirectory(partition: Partition, image: PartitionImage): void {
     const currentDirectory = this.#replicaDirectories.get(partition);
     const recordedDirectoryId = directoryOf(image, this.nodeId);
     if (currentDirectory === undefined || currentDirectory.failure !== undefined) return;
     if (currentDirectory.directoryId === recordedDirectoryId) return;
 
-    if (this.#moves.destinationOf(partition)?.directoryId === recordedDirectoryId) return;
+    // This assignment would replace that of the move, which would still swap the logs.
+    if (this.#moves.hasRequestedAssignment(partition)) return;
     this.#assignDirectory(partition, currentDirectory.directoryId);
   }
 

@@ -117,6 +117,11 @@ export class ReplicaMoves {
     return this.#moves.get(partition)?.destination;
   }
 
+  /** Such a move records the old directory again if it does not complete. */
+  hasRequestedAssignment(partition: Partition): boolean {
+    return this.#moves.get(partition)?.isAssignmentRequested === true;
+  }
+
   /**
    * Starts or resumes a move. `futureLog` is the future log in `destination`. A resumed move
    * records its destination again, because the startup has recorded the directory of the current
@@ -413,8 +418,11 @@ export class ReplicaMoves {
    * Records the partition's current directory in the metadata log again, if the move has requested
    * another one.
    */
-  #restoreAssignment({ isAssignmentRequested, partition, source }: Move): void {
-    if (isAssignmentRequested) assertNeverRejects(this.#recordAssignment(partition, source));
+  #restoreAssignment(move: Move): void {
+    if (!move.isAssignmentRequested) return;
+
+    move.isAssignmentRequested = false;
+    assertNeverRejects(this.#recordAssignment(move.partition, move.source));
   }
 
   #recordAssignment(

@@ -205,6 +205,15 @@ describe('A move to another directory', () => {
     assert.equal(fixture.folders, 'a/0-delete b/0-delete c/0');
   });
 
+  it('keeps its assignment when the metadata shows that of a move that it has replaced', async () => {
+    const respond = await moveUntilAssignment();
+    fixture.respondToAssignment = () => new Promise(() => undefined);
+    await fixture.move('c');
+    await respond(NONE);
+    await fixture.apply(changeOf({ directories: [idOf('a'), idOf('b')] }));
+    assert.deepEqual(fixture.assigned, ['b', 'a', 'c']);
+  });
+
   it('is not affected by the disk failure of a move that it has replaced', async () => {
     await moveWithLateChange(async () => {
       fixture.bytesPerSecond = 0;
