@@ -166,6 +166,7 @@ export class Partition {
    */
   replaceLog(futureLog: Log): void {
     this.generation++;
+    futureLog.producerState.takeOverVerifications(this.log.producerState);
     this.#attachLog(futureLog);
 
     // The leader epoch is not copied if it has no records.

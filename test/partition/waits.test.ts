@@ -206,6 +206,19 @@ describe('A partition on a slow disk', () => {
     assert.deepEqual([await move, fixture.folders], [ErrorCode.KAFKA_STORAGE_ERROR, 'a/0 b/0-delete']);
   });
 
+  it('accepts the first batch of a transaction that was being verified during its move', async () => {
+    const partition = fixture.partition();
+    const producer = { producerId: 2, producerEpoch: 0, baseSequence: 0 };
+    const verification = partition.startVerification({ ...producer, supportsEpochBump: true });
+    await fixture.move('b');
+    await fixture.complete(fixture.partitions.movesSettled());
+
+    const verificationGuard = 'guard' in verification ? verification.guard : undefined;
+    const records = batch({ ...producer, transactional: true });
+    const result = partition.append(records, { requiredAcks: 1, origin: 'client', verificationGuard });
+    assert.deepEqual([partition.log.directory, result.ok], ['/b/orders-0', true]);
+  });
+
   it('is moved only after its gap is closed, which the copy would hide', async () => {
     reportGap(log, 0);
     await fixture.move('b');

@@ -164,6 +164,11 @@ export class ProducerState {
     return { guard: this.#verifications.start(batch, nowMs) };
   }
 
+  /** For a copy that replaces its log. The batches that are being verified keep their guards. */
+  takeOverVerifications(replaced: ProducerState): void {
+    this.#verifications = replaced.#verifications;
+  }
+
   /**
    * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers.
    * The next batch may have any sequence number if the log has earlier batches of its producer, or
