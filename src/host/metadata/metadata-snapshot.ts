@@ -27,7 +27,7 @@ const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 /**
  * Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded.
  */
-export const PARTIAL_SNAPSHOT_SUFFIX = '.part';
+const PARTIAL_SNAPSHOT_SUFFIX = '.part';
 export const DELETED_SNAPSHOT_SUFFIX = '.deleted';
 
 /** Upper bound for the size of the first batch, with any number of voters. */
@@ -49,6 +49,11 @@ export function formatSnapshotName({ endOffset, epoch }: SnapshotId): string {
   return `${paddedOffset}-${paddedEpoch}.checkpoint`;
 }
 
+/** A follower may write its own snapshot with the same id during a download. */
+export function formatDownloadName(id: SnapshotId): string {
+  return formatSnapshotName(id).replace('.', '-download.') + PARTIAL_SNAPSHOT_SUFFIX;
+}
+
 /** The snapshot is truncated, but all batches before its end are valid. */
 export class TruncatedSnapshot extends Error {
   override readonly name = 'TruncatedSnapshot';
@@ -62,9 +67,9 @@ export function readSnapshot(
   files: Files,
   directory: string,
   id: SnapshotId,
-  suffix = '',
+  fileName = formatSnapshotName(id),
 ): RecordBatch[] {
-  const path = `${directory}/${formatSnapshotName(id)}${suffix}`;
+  const path = `${directory}/${fileName}`;
   const bytes = files.readFile(path);
   const batches = readValidBatches(bytes);
 

@@ -4,7 +4,7 @@
  */
 import type { WriteEffect } from '../../machine/quorum/contract.ts';
 import {
-  PARTIAL_SNAPSHOT_SUFFIX,
+  formatDownloadName,
   readSnapshot,
   type SnapshotId,
   formatSnapshotName,
@@ -52,12 +52,12 @@ export class SnapshotDownload {
     bytes: Buffer,
   ): Promise<void> {
     const { files, log } = this.#log;
-    const path = `${log.directory}/${formatSnapshotName(id)}`;
+    const partialPath = `${log.directory}/${formatDownloadName(id)}`;
     // A new download makes the file of an abandoned one useless.
     if (position === 0 && this.#partialFilePath !== undefined) files.remove(this.#partialFilePath);
-    this.#partialFilePath = path + PARTIAL_SNAPSHOT_SUFFIX;
+    this.#partialFilePath = partialPath;
 
-    const file = files.open(path + PARTIAL_SNAPSHOT_SUFFIX, position === 0 ? 'create' : 'write');
+    const file = files.open(partialPath, position === 0 ? 'create' : 'write');
     try {
       file.write([bytes], position);
       if (!isLast) return;
@@ -67,8 +67,8 @@ export class SnapshotDownload {
     }
 
     // A damaged file must not get the name of a snapshot, or this node would not start again.
-    const batches = readSnapshot(files, log.directory, id, PARTIAL_SNAPSHOT_SUFFIX);
-    files.rename(path + PARTIAL_SNAPSHOT_SUFFIX, path);
+    const batches = readSnapshot(files, log.directory, id, formatDownloadName(id));
+    files.rename(partialPath, `${log.directory}/${formatSnapshotName(id)}`);
     this.#partialFilePath = undefined;
 
     // The rename must be durable before the log is removed, or a crash could leave neither.

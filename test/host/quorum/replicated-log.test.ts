@@ -170,6 +170,16 @@ describe('the replicated log', () => {
     });
   }
 
+  it('downloads a snapshot while it writes its own one with the same id', async () => {
+    const files = new FakeFiles();
+    const log = await open(files);
+    const contents = { id: SNAPSHOT, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records: [] };
+
+    await Promise.all([download(log, await snapshotBytes()), writeSnapshot(files, log.log.directory, contents, 0)]);
+
+    expect(extentOf(await open(files.kill()))).to.deep.equal([3, 3, 4]);
+  });
+
   it('keeps its records, and can be opened again, if the downloaded snapshot is damaged', async () => {
     const files = new FakeFiles();
     const log = await open(files);
