@@ -30,7 +30,7 @@ export interface BrokerLifecycleOptions {
   readonly previousBrokerEpoch: number;
   /** The last offset of the metadata log that this broker has applied. */
   metadataOffset(): number;
-  /** Whether a sync of this node's metadata log hangs. */
+  /** Whether a sync or a read of this node's metadata log hangs. */
   isStalled?(): boolean;
   /** Further sentences for the message that the controllers have another cluster id. */
   getClusterIdMismatchHint?(): string;

@@ -76,7 +76,7 @@ export class QuorumNetwork implements QuorumRemote {
   #wakeAtMs = Infinity;
   #isLeaving = false;
   #reportedLeader = { id: -1, epoch: -1 };
-  #wasStalled = false;
+  #stalledOperation: 'read' | 'sync' | undefined;
   #hasReportedEmptyLogVote = false;
 
   private constructor(driver: QuorumDriver) {
@@ -290,13 +290,17 @@ export class QuorumNetwork implements QuorumRemote {
 
   #reportStall(): void {
     const { state, options, log } = this.#driver;
-    if (state.isDiskStalled === this.#wasStalled) return;
-    this.#wasStalled = state.isDiskStalled;
+    if (state.isDiskStalled === (this.#stalledOperation !== undefined)) return;
+
+    const timeoutMs = getCheckQuorumTimeoutMs(state);
+    const isReadOverdue = state.nowMs >= (state.pendingRead?.startedAtMs ?? Infinity) + timeoutMs;
+    const operation = this.#stalledOperation ?? (isReadOverdue ? 'read' : 'sync');
+    this.#stalledOperation = state.isDiskStalled ? operation : undefined;
 
     const statusText = state.isDiskStalled
-      ? `has not returned for ${getCheckQuorumTimeoutMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
+      ? `has not returned for ${timeoutMs} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
       : 'has returned: this node takes part in the quorum again';
-    options.report?.('warn', `a sync in ${log.log.directory} ${statusText}`);
+    options.report?.('warn', `a ${operation} in ${log.log.directory} ${statusText}`);
   }
 
   #reportEmptyVote(): void {

@@ -49,7 +49,9 @@ export class ReplicatedLog implements QuorumLog {
   /** A sync that began before a truncation says nothing about the records after it. */
   #truncationCount = 0;
   #pendingTruncation: Promise<void> | undefined;
-  readonly #pendingReads = new Set<Promise<unknown>>();
+  /** The reads that wait for the disk, with their numbers, oldest first. */
+  readonly #pendingReads = new Map<Promise<unknown>, number>();
+  #readCount = 0;
 
   private constructor(files: Files, log: Log) {
     this.files = files;
@@ -103,6 +105,11 @@ export class ReplicatedLog implements QuorumLog {
 
   get lastEpoch(): number {
     return Math.max(this.log.leaderEpochs.latestEpoch, this.snapshot?.epoch ?? 0);
+  }
+
+  get oldestPendingRead(): number | undefined {
+    const [oldest] = this.#pendingReads.values();
+    return oldest;
   }
 
   get voters(): VoterSetFromLog | undefined {
@@ -218,7 +225,7 @@ export class ReplicatedLog implements QuorumLog {
     const readResult = this.log.read(offset, { maxBytes, minOneBatch: true, readBound });
     if (!(readResult instanceof Promise)) return readResult.records;
 
-    this.#pendingReads.add(readResult);
+    this.#pendingReads.set(readResult, ++this.#readCount);
     const { records } = await readResult.finally(() => this.#pendingReads.delete(readResult));
     return records;
   }
@@ -261,7 +268,7 @@ export class ReplicatedLog implements QuorumLog {
 
   /** Resolves when no read is in progress. */
   async waitForReads(): Promise<void> {
-    await Promise.allSettled(this.#pendingReads);
+    await Promise.allSettled(this.#pendingReads.keys());
   }
 
   async #truncate(remove: () => Promise<void>): Promise<void> {

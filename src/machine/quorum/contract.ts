@@ -91,6 +91,8 @@ export interface QuorumLog {
    * offset is below `endOffset`.
    */
   readonly syncedOffset: number;
+  /** The number of the oldest read that waits for the disk. Each read has another number. */
+  readonly oldestPendingRead?: number | undefined;
   /** The newest snapshot, but never the bootstrap checkpoint. */
   readonly snapshot: EndOffsetAndEpoch | undefined;
   /**

@@ -107,7 +107,9 @@ export interface Quorum {
   stateWriteStartedAtMs: number;
   /** Since when the log has waited for the disk at this synced offset. */
   pendingSync: { readonly startedAtMs: number; readonly syncedOffset: number } | undefined;
-  /** A sync has taken so long that the other voters should go on without this node. */
+  /** Since when this read has been the oldest one that waits for the disk. */
+  pendingRead: { readonly startedAtMs: number; readonly read: number } | undefined;
+  /** A sync or a read has taken so long that the other voters should go on without this node. */
   isDiskStalled: boolean;
 
   nowMs: number;
@@ -167,6 +169,7 @@ export function createQuorumState(
     quorumStateWriteInFlight: 'nothing',
     stateWriteStartedAtMs: 0,
     pendingSync: undefined,
+    pendingRead: undefined,
     isDiskStalled: false,
     nowMs: 0,
     deadlineMs: Infinity,

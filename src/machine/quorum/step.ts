@@ -79,14 +79,19 @@ export function stepQuorum(
 
 /** The only voter waits for its disk as long as it takes, since no other node can replace it. */
 function detectDiskStall(quorum: Quorum): void {
-  const { syncedOffset } = quorum.log;
+  const { syncedOffset, oldestPendingRead: read } = quorum.log;
   if (isLogSynced(quorum)) {
     quorum.pendingSync = undefined;
   } else if (quorum.pendingSync?.syncedOffset !== syncedOffset) {
     quorum.pendingSync = { startedAtMs: quorum.nowMs, syncedOffset };
   }
 
+  if (read !== quorum.pendingRead?.read) {
+    quorum.pendingRead = read === undefined ? undefined : { startedAtMs: quorum.nowMs, read };
+  }
+
   const diskWaitStartMs = Math.min(
+    quorum.pendingRead?.startedAtMs ?? Infinity,
     quorum.pendingSync?.startedAtMs ?? Infinity,
     quorum.quorumStateWriteInFlight === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
   );
