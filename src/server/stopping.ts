@@ -8,6 +8,7 @@
  */
 import { type Handler, type HandlerTable, NO_REPLY } from '../api/context.ts';
 import type { ResponseChunks } from '../api/dispatching.ts';
+import { mergeDuplicateTopics } from '../api/shared/merged-topics.ts';
 import { listAliveBrokers } from '../api/shared/partition-view.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -60,7 +61,8 @@ function buildFailedProduceResponse(
   { topicData }: ProduceRequest,
   getErrorCode: (name: string, topicId: string, index: number) => ErrorCode,
 ) {
-  const responses = topicData.map(({ name, topicId, partitionData }) => ({
+  const topics = mergeDuplicateTopics(topicData, 'partitionData', ({ index }) => index);
+  const responses = topics.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
     partitionResponses: partitionData.map(({ index }) => ({
