@@ -1,9 +1,11 @@
 /** Delays by name, and pairs of delays. The test moves the clock that measures the delays. */
 import { expect } from 'chai';
+import { holdRequests } from '../../src/lab/snapshots/holding.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { READ_COMMITTED } from '../../src/wire/special-values.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -16,6 +18,7 @@ import { callOnce, rebalanceDelayOf, writeOnce } from '../support/without-retrie
 
 const { NONE, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS } = ErrorCode;
 const BACKOFF_MS = 100;
+const GZIP = 1;
 
 const buildProduceRequest = (acks: number, name = 'orders', records = batchOf(['a'])) => ({
   acks,
@@ -315,6 +318,22 @@ describe('With selected delays', () => {
       await write;
       expect(await readEndOffset()).to.equal(0n);
     }
+  });
+
+  it('produce lets a snapshot wait for a delayed batch that needs the worker thread', async () => {
+    await start('produce');
+    const record = { key: null, value: Buffer.alloc(20_000_000), timestamp: clock.now() };
+    const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, codec: GZIP, records: [record] });
+    const write = callOnce(broker.bootstrapServers, 'produce', 8, buildProduceRequest(1, 'orders', records));
+    await waitForTimer(DELAYS.produce.maxWaitMs);
+
+    const hold = holdRequests((await broker.laboratory).running, false);
+    await hold.ready;
+    const endOffset = findPartition()?.log.logEndOffset;
+    hold.release();
+    await write;
+
+    expect(endOffset).to.equal(1);
   });
 
   it('acknowledgement lets a consumer come first', async () => {

@@ -80,7 +80,11 @@ const isConnectingBroker = (
 
 async function waitForPendingWrites({
   services: { partitions, clock, controller },
+  worstCase,
 }: RunningBroker): Promise<void> {
+  // The requests whose delays have just ended are past the gate, and begin their work only now.
+  if (worstCase !== undefined) await yieldToEventLoopFairly(clock);
+
   while (partitions.pendingWork.size > 0) {
     await Promise.allSettled(partitions.pendingWork);
     // The work may have started further work.
