@@ -56,8 +56,16 @@ export interface LogOptions extends FileRemovalOptions {
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
   readonly onDamage?: DamageListener | undefined;
-  /** Called after each truncation with the first removed offset. */
-  readonly onTruncated?: (topic: string, partition: number, offset: number) => void;
+  /** Each truncation ends only when the promise has resolved. */
+  readonly onTruncated?: (truncation: LogTruncation) => Promise<void>;
+}
+
+export interface LogTruncation {
+  readonly topic: string;
+  readonly partition: number;
+  /** The first removed offset. */
+  readonly offset: number;
+  readonly hasLoweredRecoveryPoint: boolean;
 }
 
 export type AppendResult =

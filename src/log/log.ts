@@ -372,8 +372,11 @@ export class Log {
       // The folder of a closed log may already belong to a new partition of the same name.
       if (this.#isClosing) return;
 
+      const { topic, partition, recoveryPoint } = this;
       await truncate(log, offset);
-      log.options.onTruncated?.(this.topic, this.partition, offset);
+
+      const hasLoweredRecoveryPoint = this.recoveryPoint < recoveryPoint;
+      await log.options.onTruncated?.({ topic, partition, offset, hasLoweredRecoveryPoint });
     });
 
     const settledTruncation = Promise.allSettled([earlierWork, truncation]);

@@ -170,9 +170,15 @@ export class Checkpoints {
     const checkpointedNames = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()];
     const hasUnopenedPartitions = checkpointedNames.some((name) => !openPartitionNames.has(name));
 
+    // A crash may have come between a truncation and its checkpoint.
+    const hasLoweredRecoveryPoint = logs.some(({ topic, partition, recoveryPoint }) => {
+      const name = formatPartitionDirectoryName(topic, partition);
+      return recoveryPoint < (this.recoveryPoints.get(name) ?? 0);
+    });
+
     if (hasUnopenedPartitions) {
       await this.#savePartitionNames();
-    } else if (this.#isFileMissing(RECOVERY_POINT_FILE)) {
+    } else if (hasLoweredRecoveryPoint || this.#isFileMissing(RECOVERY_POINT_FILE)) {
       await this.saveRecoveryPoints();
     }
   }

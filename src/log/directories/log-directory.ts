@@ -30,6 +30,7 @@ import {
   type NewLogRequest,
   type RestoredLogFolder,
 } from './log-factory.ts';
+import type { LogTruncation } from '../log-contract.ts';
 import type { Log } from '../log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
@@ -142,7 +143,7 @@ export class LogDirectory {
       tailCacheMemory,
       onActivated: (identity) => this.#logRegistry.markActive(identity),
       onFailure: (storageFailure) => this.#fail(storageFailure),
-      onTruncated: (topic, partition, offset) => this.#onLogTruncated(topic, partition, offset),
+      onTruncated: (truncation) => this.#lowerCheckpoints(truncation),
       getDynamicSettings: () => this.#dynamicSettings,
     });
     this.#logRegistry = new DirectoryLogs(this.#logFactory.openLog, tailCacheMemory);
@@ -572,14 +573,18 @@ export class LogDirectory {
   }
 
   /**
-   * Lowers the cleaner offset to the offset of the truncation, since new records may be appended
-   * there.
+   * New records will get the removed offsets. After a crash, the old checkpoints would say that
+   * these are synced and compacted, so neither the recovery nor the cleaner would look at them.
    */
-  #onLogTruncated(topic: string, partition: number, offset: number): void {
+  async #lowerCheckpoints(truncation: LogTruncation): Promise<void> {
+    const { topic, partition, offset, hasLoweredRecoveryPoint } = truncation;
     const log = this.get(topic, partition);
-    if (log === undefined || (this.getCleanedOffset(log) ?? 0) <= offset) return;
+    if (log !== undefined && (this.getCleanedOffset(log) ?? 0) > offset) {
+      await this.setCleanedOffset(log, offset);
+    }
 
-    this.setCleanedOffset(log, offset).catch((error: unknown) => this.#failOrRethrow(error));
+    const isListed = topic !== CLUSTER_METADATA_TOPIC;
+    if (hasLoweredRecoveryPoint && isListed) await this.#checkpoints.saveRecoveryPoints();
   }
 
   /** The cleaner offset of the log; undefined if it was never compacted. */

@@ -1,5 +1,6 @@
 /** Opens the logs of one log directory with the offsets of its checkpoint files. */
 import { prepareToCompress, ZSTD } from '../../wire/compression/codec.ts';
+import type { LogTruncation } from '../log-contract.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import type { StorageFailure } from '../../world/files.ts';
 import type { Checkpoints } from './checkpoints.ts';
@@ -51,7 +52,7 @@ export interface LogOpenerOptions {
   readonly tailCacheMemory: TailCacheMemory;
   readonly onActivated: (identity: LogIdentity) => void;
   readonly onFailure: (failure: StorageFailure) => void;
-  readonly onTruncated: (topic: string, partition: number, offset: number) => void;
+  readonly onTruncated: (truncation: LogTruncation) => Promise<void>;
 }
 
 /** Opens the log in the directory `folderName`, or creates an empty one there. */

@@ -1,11 +1,13 @@
 /** The checkpoint files name partitions, and have no topic ids. */
 import { expect } from 'chai';
 import { DEFAULT_LOG_CONFIG } from '../../../src/log/log-config.ts';
+import { RECOVERY_POINT_FILE } from '../../../src/log/directories/checkpoints.ts';
 import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
+import { NOTHING_SURVIVES } from '../../sim/stopped-disk.ts';
 import { batch, put, TOPIC_ID, turn } from '../log-fixture.ts';
 
 const IDENTITY = { clusterId: '4L6g3nShT-eMCtK--X86sw', nodeId: 1, directoryId: 'U0NSzs5MRFCWG_YBqsIJvA' };
@@ -48,6 +50,31 @@ describe('Checkpoints', () => {
     for (let seed = 0; seed < 50; seed++)
       expect(await offsetsOfSuccessor(files.imagineCrash(new SeededRandom(seed))), `seed ${seed}`).to.deep.equal(EMPTY);
   });
+
+  for (const [isKilled, when] of [
+    [false, 'before a truncation ends'],
+    [true, 'at the next start if a kill has interrupted a truncation'],
+  ] as const) {
+    it(`lower the recovery point ${when}`, async () => {
+      let files = new FakeFiles();
+      const { directory, log } = await open(files, TOPIC_ID);
+      for (let count = 0; count < 3; count++) put(log, batch({ count: 1 }));
+      await log.flush();
+      await directory.checkpoint();
+      const path = `/data/${RECOVERY_POINT_FILE}`;
+      const oldCheckpoint = files.readFile(path);
+
+      await log.truncateTo(1);
+      if (isKilled) {
+        files = files.kill();
+        await files.replaceFile(path, oldCheckpoint);
+        await open(files, TOPIC_ID);
+      }
+
+      expect(String(oldCheckpoint)).to.include('orders 0 3');
+      expect(String(files.crash(NOTHING_SURVIVES).readFile(path))).to.include('orders 0 1');
+    });
+  }
 
   it('give a successor no offsets, wherever a kill interrupts the deletion or the creation', async () => {
     const disks: FakeFiles[] = [];
