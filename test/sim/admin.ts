@@ -162,6 +162,20 @@ export async function throttleMoves(client: Client, node: SimulatedNode, bytesPe
   if (isMade(client, `throttling node ${node.id}`, answer?.responses[0])) client.world.count('moves throttled');
 }
 
+/** Changes the cleaner's settings a few times. Each change aborts the running compactions. */
+export async function reconfigureCleaner(client: Client, isOver: () => boolean): Promise<void> {
+  const { random } = client;
+  for (let left = random.between(1, 4); left > 0 && !isOver(); left--) {
+    await client.pause(1500);
+    const configs = [
+      { name: 'log.cleaner.io.max.bytes.per.second', configOperation: SET, value: `${random.between(500, 5000)}` },
+    ];
+    const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '', configs }];
+    const answer = await client.askAny('incrementalAlterConfigs', 1, { resources, validateOnly: false });
+    if (isMade(client, 'configuring the cleaner', answer?.responses[0])) client.world.count('cleaner reconfigured');
+  }
+}
+
 /** Sets or removes the client's own quota, and retries until the change is made. */
 export async function setProduceQuota(client: Client, bytesPerSecond: number | undefined): Promise<void> {
   const ops = [{ key: 'producer_byte_rate', value: bytesPerSecond ?? 0, remove: bytesPerSecond === undefined }];

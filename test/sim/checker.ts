@@ -8,7 +8,7 @@ import type { SimulatedNode } from './simulated-node.ts';
 /** Checks one promise. It may read the disks of the nodes, and no fault hits these reads. */
 export interface Checker {
   /** Runs after every step, so it has to be quick. */
-  afterStep?(): void;
+  afterStep?(step: Step): void;
   /** Simulated logs are small, so most reads do not pause. With a large log, requests would see the state of this moment. */
   beforeLogRead?(): void;
   /** Runs at intervals, and at the end. */
@@ -24,6 +24,12 @@ export interface Checker {
 export interface Replica {
   readonly node: SimulatedNode;
   readonly partition: Partition;
+}
+
+/** The nodes that a step has woken, and their replicas. */
+export interface Step {
+  readonly nodes: readonly SimulatedNode[];
+  readonly replicas: readonly Replica[];
 }
 
 export interface Observed extends Environment {

@@ -6,6 +6,7 @@ import { createPlainResponder } from '../../src/security/sasl-client.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
+import type { Replica } from './checker.ts';
 import { StoredLog, type StoredRecord } from './client-log.ts';
 import { hostOf, portOf, type Settings } from './layouts.ts';
 import type { PartitionModel } from './partition-model.ts';
@@ -80,7 +81,7 @@ export class ClientWorld extends SimulatedWorld {
     super({ ...plan, settings: { ...plan.settings, ...SETTINGS }, ...(usesSasl && { settingsOf: withSasl }) });
     this.usesSasl = usesSasl;
     this.isCompacted = isCompacted;
-    this.checkers.push({ afterStep: () => this.followLogs() });
+    this.checkers.push({ afterStep: ({ replicas }) => this.followLogs(replicas) });
   }
 
   topicCreated(partitions: readonly PartitionModel[]): void {
@@ -93,8 +94,8 @@ export class ClientWorld extends SimulatedWorld {
     return log;
   }
 
-  private followLogs(): void {
-    for (const { partition: replica } of this.replicas()) {
+  private followLogs(replicas: readonly Replica[]): void {
+    for (const { partition: replica } of replicas) {
       if (replica.topic === OFFSETS_TOPIC) this.followCommits(replica);
       const log = replica.topic === TOPIC ? this.logs[replica.log.partition] : undefined;
       if (log !== undefined) for (const record of log.follow(replica)) this.onStored(log, record);

@@ -10,6 +10,7 @@ export interface DiskTraits {
   readonly readSlowdown: number;
   /** The factor for the time of a sync or a removal. */
   readonly writeSlowdown: number;
+  readonly hasBusyFolders?: boolean;
 }
 
 /** `faultMs` returns the additional time for an operation that begins now. */
@@ -25,11 +26,12 @@ export function createDiskTiming(
   };
   if (traits === undefined) return { pause };
 
-  const { pageCache } = traits;
+  const { pageCache, hasBusyFolders = false } = traits;
   return {
     pause,
     isReadEarly: () => random.oneIn(2),
     isRemovalSlow: true,
+    hasBusyFolders,
     ...(pageCache === 'cold' && { pageCache: { has: () => random.oneIn(4), canLoad: true } }),
     ...(pageCache === 'unknown' && { pageCache: { has: () => false, canLoad: false } }),
   };

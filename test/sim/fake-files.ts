@@ -43,6 +43,8 @@ export interface FakeFilesHooks {
   readonly isReadEarly?: () => boolean;
   /** Whether `removeLater` pauses. */
   readonly isRemovalSlow?: boolean;
+  /** Whether a folder is busy while one of its files is read or synced, as on Windows. */
+  readonly hasBusyFolders?: boolean;
   /** By default, the page cache has all bytes. */
   readonly pageCache?: { has(): boolean; readonly canLoad: boolean };
   /** Called before each operation. If this function kills the disk, the operation fails and has no effect. */
@@ -53,6 +55,7 @@ export class FakeFiles implements Files {
   private root = newDirectory();
   private nextInode = 1;
   private readonly locks = new Set<string>();
+  private readonly pathByPause = new Map<Promise<void>, string>();
   private readonly now: () => number;
   /** The open files. Tests check that the broker closes all of them. */
   readonly openFiles = new Set<OpenFile>();
@@ -72,7 +75,10 @@ export class FakeFiles implements Files {
   }
 
   private async pause(operation: SlowOperation, path: string): Promise<void> {
-    await (this.hooks.pause?.(operation, path) ?? Promise.resolve());
+    const pause = this.hooks.pause?.(operation, path) ?? Promise.resolve();
+    if (this.hooks.hasBusyFolders === true) this.pathByPause.set(pause, path);
+    await pause;
+    this.pathByPause.delete(pause);
   }
 
   /** Makes the operation fail that is `count` operations from now. If `forever` is true, all later operations fail too. */
@@ -273,7 +279,8 @@ export class FakeFiles implements Files {
     ]);
   }
 
-  busy = (): undefined => undefined;
+  busy = (directory: string): Promise<void> | undefined =>
+    [...this.pathByPause].find(([, path]) => path.startsWith(`${directory}/`))?.[0];
 
   hardLink(from: string, to: string): boolean {
     this.operate('link', from);
@@ -326,6 +333,17 @@ export class FakeFiles implements Files {
     if (rest === undefined) return;
     directory.synced = synced;
     directory.changes = rest;
+  }
+
+  /** As the command `sync` does. With `directory`, it stores only the names. */
+  syncEverything(onlyKind?: 'directory', node: Node = this.root): void {
+    if (node.kind !== (onlyKind ?? node.kind)) return;
+
+    node.changes = [];
+    if (node.kind === 'file') return void (node.synced = node.bytes);
+
+    node.synced = new Map(node.entries);
+    for (const entry of node.entries.values()) this.syncEverything(onlyKind, entry);
   }
 
   space(): { totalBytes: number; usableBytes: number } {

@@ -39,6 +39,8 @@ export class FakeSide implements Connection {
   isPaused = false;
   /** Called when the process on this side closes the connection, although the peer still uses it. */
   onHangUp: (() => void) | undefined;
+  /** Called when the process on this side is about to get bytes, or the end of the connection. */
+  onWake: (() => void) | undefined;
   private events: ConnectionEvents | undefined;
   private readonly arrived: Buffer[] = [];
   private isDelivering = false;
@@ -160,6 +162,7 @@ export class FakeSide implements Connection {
 
   private deliver(): void {
     if (this.events === undefined || this.isClosed || this.isHeld) return;
+    this.onWake?.();
     while (!this.isPaused) {
       const chunk = this.arrived.shift();
       if (chunk === undefined) break;
@@ -200,6 +203,7 @@ export class FakeSide implements Connection {
   private close(failure?: StorageFailure): void {
     if (this.isClosed) return;
     this.isClosed = true;
+    this.onWake?.();
     this.events?.closed(failure);
   }
 }

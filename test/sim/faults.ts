@@ -12,6 +12,8 @@ interface Strike {
   readonly node: SimulatedNode;
   readonly others: readonly SimulatedNode[];
   readonly forMs: number;
+  /** A fault that waits for an operation of the disk lets up to this many pass. Default: 60. */
+  readonly mostOperations?: number;
 }
 
 /** Returns false if it has done nothing. */
@@ -36,6 +38,13 @@ const OF_ANY_NODE = {
       node.startAfter(forMs);
     };
     void world.supervise(node.stop().then(cut));
+  },
+  'hanging disk, then a power cut': async (strike) => {
+    const forMs = strike.random.between(200, 1000);
+    delayDisk({ ...strike, forMs }, (leftMs) => leftMs);
+    strike.node.sicken(forMs);
+    await strike.world.scheduler.sleep(forMs - 1, 'fault');
+    return die(strike, 'power cut');
   },
   pause: ({ node, forMs }) => node.freeze(forMs),
   'disk error': (strike) => failDisk(strike, 'EIO', strike.random.oneIn(2)),
@@ -77,6 +86,7 @@ const OF_CLUSTERS = {
     for (let tries = 0; tries < 500 && !die(next, 'kill'); tries++) await world.scheduler.sleep(random.between(1, 10), 'fault');
     return true;
   },
+  'former leader wakes beside a restarted voter': wakeFormerLeader,
   'power cut without followers': async (strike) => {
     const { world, random, node, others, forMs } = strike;
     for (const other of others) if (world.brokers.includes(other)) disconnect(world, 'cut', other, node, forMs);
@@ -212,9 +222,25 @@ async function emptyMajority({ world, random }: Strike): Promise<boolean> {
   return true;
 }
 
+/** Only the former leader answers the restarted voter, and it lacks committed records. */
+async function wakeFormerLeader(strike: Strike): Promise<boolean> {
+  const { world, random } = strike;
+  const { controllers, scheduler } = world;
+  const former = controllers.find(({ broker }) => broker?.services.controller.isActive);
+  const [restarted, third] = controllers.filter((one) => one !== former);
+  if (former === undefined || restarted === undefined || third === undefined) return false;
+
+  for (const one of controllers) one.sicken(4000);
+  former.freeze(3000);
+  await scheduler.sleep(3000 - random.between(50, 300), 'fault');
+  third.freeze(random.between(300, 1000));
+  return die({ ...strike, node: restarted, forMs: 1 }, 'kill');
+}
+
 /** Resolves when `hit` has returned true for an operation of the disk, or after `forMs`. The node may restart meanwhile. */
-async function atOperations({ world, random, node }: Strike, forMs: number, hit: (operation: string, path: string) => boolean) {
-  let left = random.below(60);
+async function atOperations(strike: Strike, forMs: number, hit: (operation: string, path: string) => boolean) {
+  const { world, random, node, mostOperations = 60 } = strike;
+  let left = random.below(mostOperations);
   let isHit = false;
   const before = (operation: string, path: string): void => void (left-- <= 0 && !isHit && (isHit = hit(operation, path)));
   node.beforeOperation = before;

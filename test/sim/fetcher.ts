@@ -18,6 +18,9 @@ import { fetchedBatches } from '../support/fetched-batches.ts';
 
 const LATEST = -1;
 const EARLIEST = -2;
+export const MAX_TIMESTAMP = -3;
+/** The first ListOffsets version that accepts MAX_TIMESTAMP. */
+const MAX_TIMESTAMP_FROM = 7;
 /** Bounds the cost of a seed whose faults last long. */
 const OLDEST_ROUNDS = 50;
 const READ_UNCOMMITTED = 0;
@@ -77,7 +80,7 @@ export async function fetchOldest(client: Client, targets: readonly Target[], is
     if (leader === undefined || position === undefined) continue;
 
     reading.position = position;
-    if (random.oneIn(4)) await checkTimestamp(client, reading, leader);
+    if (random.oneIn(4)) await random.pick([checkTimestamp, checkNewest])(client, reading, leader);
     else await follow(client, [reading], () => isOver() || reading.position > position);
   }
 }
@@ -257,17 +260,22 @@ function abortedBy(reading: Reading, data: FetchResponsePartitionData, where: st
   };
 }
 
-async function offsetAt(client: Client, { topic, index }: Target, { node, epoch }: Leader, timestamp: number) {
+async function offsetAt(client: Client, target: Target, leader: Leader, timestamp: number) {
+  return (await listOffset(client, target, leader, timestamp))?.offset;
+}
+
+async function listOffset(client: Client, { topic, index }: Target, { node, epoch }: Leader, timestamp: number) {
   const topics = [{ name: topic.name, partitions: [{ partitionIndex: index, currentLeaderEpoch: epoch, timestamp }] }];
   // Earlier versions have no leader epoch, and no error for a leader that does not know its high watermark yet.
-  const apiVersion = client.version('listOffsets', client.world.isSingle ? 1 : 5, 11);
+  const oldestVersion = client.world.isSingle ? 1 : 5;
+  const apiVersion = client.version('listOffsets', timestamp === MAX_TIMESTAMP ? MAX_TIMESTAMP_FROM : oldestVersion, 11);
   const found = (await client.askNode(node, 'listOffsets', apiVersion, { replicaId: -1, topics }))?.topics[0]?.partitions[0];
   if (found === undefined || RETRIABLE.has(found.errorCode)) {
     client.refreshMetadata();
     return undefined;
   }
   demand(found.errorCode === ErrorCode.NONE, () => `${client.name}: ListOffsets returned error ${found.errorCode}`);
-  return Number(found.offset);
+  return { offset: Number(found.offset), timestamp: Number(found.timestamp) };
 }
 
 export async function untilServed(client: Client, target: Target): Promise<void> {
@@ -293,6 +301,17 @@ async function checkTimestamp(client: Client, reading: Reading, leader: Leader):
 
   reading.model.seeFirstSince(timestamp, offset);
   world.count('found by timestamp');
+}
+
+async function checkNewest(client: Client, reading: Reading, leader: Leader): Promise<void> {
+  const { world } = client;
+  if (world.atMost('listOffsets', MAX_TIMESTAMP_FROM) < MAX_TIMESTAMP_FROM) return;
+
+  const found = await listOffset(client, reading, leader, MAX_TIMESTAMP);
+  if (found === undefined || found.offset < 0 || reading.model.losses > 0) return;
+
+  reading.model.seeFirstSince(found.timestamp, found.offset);
+  world.count('found the newest');
 }
 
 /** Continues at the log start offset if the position is out of range, because records were deleted or lost. */

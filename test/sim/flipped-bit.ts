@@ -9,7 +9,7 @@ import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../src/wire/topi
 import { flipBits } from '../log/log-fixture.ts';
 import { Client } from './client.ts';
 import { modelOf, type Target } from './cluster-model.ts';
-import { fetchToEnd } from './fetcher.ts';
+import { fetchToEnd, MAX_TIMESTAMP } from './fetcher.ts';
 import { recover } from './operator.ts';
 import { producePlainly } from './producer.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -23,7 +23,10 @@ interface StoredBatch {
   readonly position: number;
   readonly sizeInBytes: number;
   readonly baseOffset: number;
+  readonly maxTimestamp: number;
 }
+
+const MAX_TIMESTAMP_POSITION = 35;
 
 /** Call it after `finish`. It does nothing in a cluster, whose followers could not catch up behind the batch. */
 export async function surviveFlippedBit(world: SimulatedWorld, targets: readonly Target[]): Promise<void> {
@@ -32,9 +35,14 @@ export async function surviveFlippedBit(world: SimulatedWorld, targets: readonly
   const client = new Client(world, 'survivor');
   const { random } = client;
 
-  const batch = random.pick(listStoredBatches(node));
+  const batches = listStoredBatches(node);
+  // The time index names the newest batch, and a search for it meets a wrong timestamp there.
+  const hitsNewest = random.oneIn(5);
+  const batch = hitsNewest ? batches.reduce((a, b) => (b.maxTimestamp > a.maxTimestamp ? b : a)) : random.pick(batches);
   const name = formatPartitionName(batch.topic, batch.partition);
-  const position = random.below(random.oneIn(2) ? BATCH_OVERHEAD : batch.sizeInBytes);
+  const position = hitsNewest
+    ? MAX_TIMESTAMP_POSITION + random.below(8)
+    : random.below(random.oneIn(2) ? BATCH_OVERHEAD : batch.sizeInBytes);
   const mask = 1 << random.below(8);
   world.note(`byte ${position} of the batch at offset ${batch.baseOffset} of ${batch.path} is flipped by ${mask}`);
   flipBits(node.files, batch.path, batch.position + position, mask);
@@ -66,8 +74,8 @@ function listStoredBatches({ files, logDirectories }: SimulatedNode): StoredBatc
       for (const { name } of files.list(`${directory}/${folder}`)) {
         if (!name.endsWith('.log')) continue;
         const path = `${directory}/${folder}/${name}`;
-        for (const { position, sizeInBytes, baseOffset } of parseBatches(files.readFile(path)))
-          batches.push({ topic, partition, path, position, sizeInBytes, baseOffset });
+        for (const { position, sizeInBytes, baseOffset, maxTimestamp } of parseBatches(files.readFile(path)))
+          batches.push({ topic, partition, path, position, sizeInBytes, baseOffset, maxTimestamp });
       }
     }
   }
@@ -78,12 +86,16 @@ function listStoredBatches({ files, logDirectories }: SimulatedNode): StoredBatc
 async function useDamagedPartition(client: Client, node: SimulatedNode, { topic, partition, baseOffset }: StoredBatch) {
   const { random } = client;
   const fetched = [{ topic, partitions: [{ partition, fetchOffset: baseOffset, partitionMaxBytes: random.pick([1, 100_000]) }] }];
-  const searched = [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: 0 }] }];
+  const search = (timestamp: number) => ({
+    replicaId: -1,
+    topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp }] }],
+  });
   const dirs = [{ path: random.pick(node.logDirectories), topics: [{ name: topic, partitions: [partition] }] }];
 
   const answers = [
     await client.askNode(node, 'fetch', 11, { maxWaitMs: 0, minBytes: 0, isolationLevel: random.below(2), topics: fetched }),
-    await client.askNode(node, 'listOffsets', 5, { replicaId: -1, topics: searched }),
+    await client.askNode(node, 'listOffsets', 5, search(0)),
+    await client.askNode(node, 'listOffsets', 7, search(MAX_TIMESTAMP)),
     await client.askNode(node, 'alterReplicaLogDirs', 2, { dirs }),
   ];
   demand(!answers.includes(undefined), () => `a request for the damaged partition of ${topic} gets no response`);

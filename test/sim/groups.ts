@@ -8,6 +8,7 @@ import { createTopic, moveLeaders } from './admin.ts';
 import { Client } from './client.ts';
 import { targetsOf } from './cluster-model.ts';
 import { withLogDirectories } from './directory-moves.ts';
+import { administrateGroups } from './group-admin.ts';
 import { GroupOwners, MEMBER_TIMEOUT_MS, MEMBERSHIP_ERRORS } from './group-owners.ts';
 import { type Membership, PROTOCOLS } from './group-protocols.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
@@ -29,6 +30,8 @@ export const GROUPS: Workload = {
   events: [
     ...Object.keys(PROTOCOLS).map((protocol) => `${protocol} member assigned`),
     'partition revoked',
+    'offset advanced',
+    'offset deleted',
     'classic group becomes consumer',
     'consumer group becomes classic',
   ],
@@ -90,6 +93,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   await underFaults(world, random, passing, (isOver) => [
     moveLeaders(new Client(world, 'mover'), [], isOver),
     watchGroups(admin, consumers, streams, isOver),
+    administrateGroups(new Client(world, 'group-admin'), consumers, isOver),
   ]);
   if (random.oneIn(2)) await restartOne(world, random);
 

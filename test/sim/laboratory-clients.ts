@@ -14,7 +14,7 @@ const TOPICS = ['orders', 'automatic', 'compacted'] as const;
 
 export const ORDERS = { name: 'orders', partitions: 2, replicationFactor: -1, configs: {} };
 
-async function somePartition(client: Client, name: string = client.random.pick(TOPICS)) {
+export async function findSomePartition(client: Client, name: string = client.random.pick(TOPICS)) {
   const answer = await client.askAny('metadata', 9, { topics: [{ name }], allowAutoTopicCreation: true });
   const { partitionIndex: index = 0, leaderId } = answer?.topics[0]?.partitions[client.random.below(2)] ?? {};
   return { name, index, leader: client.world.brokers.find(({ id }) => id === leaderId) };
@@ -22,7 +22,7 @@ async function somePartition(client: Client, name: string = client.random.pick(T
 
 export async function write(client: Client, mayBeLarge: boolean, topic?: string): Promise<void> {
   const { random, world } = client;
-  const { name, index, leader } = await somePartition(client, topic);
+  const { name, index, leader } = await findSomePartition(client, topic);
   if (leader === undefined) return;
   const sent = Array.from({ length: random.between(1, 3) }, () => {
     const isLarge = mayBeLarge && random.oneIn(6);
@@ -39,7 +39,7 @@ export async function write(client: Client, mayBeLarge: boolean, topic?: string)
 export async function commit(client: Client): Promise<{ readonly name: string; readonly offset: number } | undefined> {
   const transactionalId = 'payments';
   const coordinator = await client.find({ transactionalId });
-  const { name, index, leader } = await somePartition(client);
+  const { name, index, leader } = await findSomePartition(client);
   if (coordinator === undefined || leader === undefined) return undefined;
   const init = await client.askNode(coordinator.node, 'initProducerId', 4, { transactionalId, transactionTimeoutMs: TIMEOUT_MS });
   if (init?.errorCode !== 0) return undefined;
@@ -62,7 +62,7 @@ export async function commit(client: Client): Promise<{ readonly name: string; r
 
 /** Reads a partition from its start, and reads and replaces the offset of the group. */
 export async function consume(client: Client, checker: LaboratoryChecker, topic?: string): Promise<void> {
-  const { name, index: partitionIndex, leader } = await somePartition(client, topic);
+  const { name, index: partitionIndex, leader } = await findSomePartition(client, topic);
   if (leader === undefined) return;
   const see = checker.watch();
   const partition = leader.broker?.services.partitions.find(name, partitionIndex);

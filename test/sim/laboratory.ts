@@ -12,11 +12,13 @@ import { Refusal } from '../../src/wire/refusal.ts';
 import { Client } from './client.ts';
 import { LaboratoryChecker, type Saved } from './laboratory-checker.ts';
 import { administrate, commit, consume, createWide, ORDERS, remove, write } from './laboratory-clients.ts';
+import { commitSlowly, timeOutWithLastEpoch } from './laboratory-transactions.ts';
 import { finish, underFaults } from './operator.ts';
 import { departFromProfile, profileDifference, profileOf, SELDOM, startUnderFaults } from './profile.ts';
 import { SimulatedClock } from './scheduler.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { withSizes } from './sizes.ts';
+import { TRANSACTION_SETTINGS } from './transactions.ts';
 import { demand } from './violation.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
@@ -25,6 +27,8 @@ interface Lab {
   readonly checker: LaboratoryChecker;
   /** The first broker. */
   readonly node: SimulatedNode;
+  /** The numbers of the last reset that has begun, and of the last one that is done. */
+  readonly resets: { begun: number; done: number };
 }
 
 type Use = (store: Snapshots) => Promise<unknown>;
@@ -45,12 +49,13 @@ export const LABORATORY: Workload = {
   // `Cluster` starts no combined nodes, and these refuse to replace their topics.
   layouts: ['single broker', 'single broker', 'single broker', 'one controller', 'three controllers'],
   events: [
-    ...[...Object.keys(OPERATIONS), 'interrupted'].map((name) => `laboratory: ${name}`),
+    ...[...Object.keys(OPERATIONS), 'interrupted', 'transaction interrupted', 'last epoch'].map((name) => `laboratory: ${name}`),
     ...['fault during the start', 'topic kept', 'topic kept by a restore', 'topic replaced'].map((name) => `profile: ${name}`),
   ],
   async run(plan, random) {
     const settings = {
       ...plan.settings,
+      ...TRANSACTION_SETTINGS,
       'auto.create.topics.enable': 'true',
       'num.partitions': '2',
       'default.replication.factor': plan.layout === 'single broker' ? '1' : '3',
@@ -76,7 +81,7 @@ async function scenario(world: SimulatedWorld): Promise<void> {
   const { random, scheduler, isSingle } = world;
   const hasProfile = world.plan.profile !== undefined;
   const checker = new LaboratoryChecker(world, topicsOf(world));
-  const lab = { world, checker, node: world.brokers[0] as SimulatedNode };
+  const lab = { world, checker, node: world.brokers[0] as SimulatedNode, resets: { begun: 0, done: 0 } };
   world.checkers.push(checker);
   const possible = Object.values(isSingle ? OPERATIONS : OF_CLUSTERS);
   const chosen = [snapshot, ...possible.filter(() => !random.oneIn(3))];
@@ -107,6 +112,7 @@ async function scenario(world: SimulatedWorld): Promise<void> {
     repeat(new Client(world, 'writer'), 20, (client) => write(client, mayBeLarge), isOver),
     repeat(new Client(world, 'writer-too'), 20, (client) => write(client, false), isOver),
     repeat(new Client(world, 'consumer'), 40, (client) => consume(client, checker), isOver),
+    repeat(new Client(world, 'slow'), 100, (client) => commitSlowly(client, lab.resets), isOver),
     repeat(new Client(world, 'admin'), 300, administrate, isOver),
     ...(hasProfile ? [repeat(new Client(world, 'changer'), 400, (client) => departFromProfile(client, checker), isOver)] : []),
   ]);
@@ -114,6 +120,7 @@ async function scenario(world: SimulatedWorld): Promise<void> {
   // While clients work, few topics stay unused from a snapshot until its restore.
   if (hasProfile) for (const operation of [reset, snapshot, restore]) await operation(lab);
   await checker.checkFiles();
+  if (random.oneIn(3)) await timeOutWithLastEpoch(own);
   await finish(world);
 }
 
@@ -186,8 +193,10 @@ async function clear(lab: Lab): Promise<void> {
   }
 }
 
-function reset(lab: Lab): Promise<void> {
-  return rewrite(lab, () => replace(lab, 'reset', (store) => store.reset()));
+async function reset(lab: Lab): Promise<void> {
+  lab.resets.begun++;
+  await rewrite(lab, () => replace(lab, 'reset', (store) => store.reset()));
+  lab.resets.done = lab.resets.begun;
 }
 
 async function restore(lab: Lab): Promise<void> {
@@ -248,13 +257,13 @@ async function fork(lab: Lab): Promise<void> {
   let saved: Saved | undefined;
   const use: Use = async (store) => {
     const { clock, files } = node;
-    const dataDir = `/fork-${world.random.below(2 ** 30)}`;
+    const lasting = world.plan.isTemporary !== true && { dataDir: `/fork-${world.random.below(2 ** 30)}` };
     const log = { error: ignore, warn: ignore, info: ignore, debug: ignore };
     const machine = { clock, files, network: world.network, random: world.random.fork() };
     const settings = { listeners: 'PLAINTEXT://127.0.0.1:0' };
-    const other = await Broker.start({ dataDir, settings, world: machine, log, onFatal: ignore });
+    const other = await Broker.start({ ...lasting, settings, world: machine, log, onFatal: ignore });
     const steps = await stepsOf(lab, node, other, ignore);
-    const ofFork = new Snapshots(files, [dataDir], () => Promise.resolve({ controller: steps, brokers: [steps] }), clock);
+    const ofFork = new Snapshots(files, other.dataDirs, () => Promise.resolve({ controller: steps, brokers: [steps] }), clock);
     await store.fork(ofFork);
     const problem = checker.difference(saved, other.services.image, [other.services]);
     demand(problem === undefined, () => `in a fork, ${problem}`);

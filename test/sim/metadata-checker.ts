@@ -9,7 +9,7 @@ import { diffImages } from '../../src/machine/metadata/image-difference.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { parseBatches, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
-import { type Checker, Observer } from './checker.ts';
+import { type Checker, Observer, type Step } from './checker.ts';
 
 const READ_BYTES = 1024 * 1024;
 
@@ -20,9 +20,8 @@ export class MetadataChecker extends Observer implements Checker {
   readonly leaders = new Map<number, number>();
   private readonly comparedTo = new WeakMap<Metadata, number>();
 
-  afterStep(): void {
-    for (const { broker, isFailing } of this.world.nodes)
-      if (broker !== undefined && !isFailing) this.check(broker.services.controller);
+  afterStep({ nodes }: Step): void {
+    for (const { broker, isFailing } of nodes) if (broker !== undefined && !isFailing) this.check(broker.services.controller);
   }
 
   private check(metadata: Metadata): void {

@@ -127,6 +127,8 @@ export class PartitionModel {
       demand(order.number > before, () => `${this.name}: number ${order.number} of ${order.producer} follows number ${before}`);
       last.set(order.producer, order.number);
     }
+    // The next segment may be empty. Apache Kafka keeps it, too: LogLoader deletes later segments only after invalid bytes.
+    if (this.losses > 0) for (; next < logEndOffset; next++) this.forget(next);
     demand(next === logEndOffset, () => `${this.name}: the log ends at ${logEndOffset}, and its records at ${next}`);
   }
 

@@ -98,6 +98,7 @@ export class ProcessNetwork implements Network {
   private keep(side: FakeSide): void {
     for (const other of this.sides) if (other.isClosed) this.sides.delete(other);
     this.sides.add(side);
+    side.onWake = () => void (this.clock.wasWoken = true);
     if (this.isHeld(side)) side.hold();
   }
 

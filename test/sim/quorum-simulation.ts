@@ -116,7 +116,7 @@ export class QuorumWorld extends SimulatedWorld {
 
 export const QUORUM: Workload = {
   layouts: ['only controllers'],
-  events: ['not committed'],
+  events: ['not committed', 'kraft.version raised'],
   run(plan, random) {
     const settings = {
       ...plan.settings,
@@ -124,13 +124,35 @@ export const QUORUM: Workload = {
       'controller.quorum.fetch.max.bytes': `${random.pick([1, 300, 1_000_000])}`,
       'controller.quorum.fetch.snapshot.max.bytes': `${random.pick([200, 1_000_000])}`,
     };
-    const world = new QuorumWorld(withSizes({ ...plan, settings, like: undefined, doClocksDiffer: true }));
-    return world.run(() => scenario(world, random));
+    // A new disk has another id, with which its node is no voter of a dynamic quorum.
+    const isDynamic = random.oneIn(4);
+    const faults = plan.faults.filter((fault) => !isDynamic || !/replaced|loses/.test(fault));
+    const world = new QuorumWorld(withSizes({ ...plan, settings, faults, like: undefined, doClocksDiffer: true }));
+    return world.run(() => scenario(world, random, isDynamic));
   },
 };
 
-async function scenario(world: QuorumWorld, random: SeededRandom): Promise<void> {
-  if (!random.oneIn(4)) await world.agree();
+/** The Voters record directly follows the LeaderChange record of a new leader. */
+async function raiseKraftVersion(world: QuorumWorld): Promise<void> {
+  const former = await world.agree();
+  await former.stop();
+  former.start();
+
+  const featureUpdates = [{ feature: 'kraft.version', maxVersionLevel: 1, allowDowngrade: false, upgradeType: 1 }];
+  const findLeader = () => world.activeNodes.map(metadataOf).find((metadata) => metadata?.quorum.canUpgrade);
+  await world.within(
+    RECOVERY_TIMEOUT_MS,
+    () => 'no leader knows the directories of all voters',
+    () => findLeader() !== undefined,
+  );
+  const { message } = (await findLeader()?.submit('updateFeatures', { timeoutMs: 0, featureUpdates, validateOnly: false })) ?? {};
+  demand(message === null, () => `kraft.version is not raised: ${message}`);
+  world.count('kraft.version raised');
+}
+
+async function scenario(world: QuorumWorld, random: SeededRandom, isDynamic: boolean): Promise<void> {
+  if (isDynamic) await raiseKraftVersion(world);
+  else if (!random.oneIn(4)) await world.agree();
   await underFaults(world, random, [world.scheduler.sleep(random.between(1000, 6000))], (isOver) => [
     write(world, random.fork(), isOver),
   ]);

@@ -1,11 +1,14 @@
 /** A workload: producers and consumers of every version, beside an administrator and consumer groups. */
 import { administrate, createTopic, lowerConfigs, moveLeaders } from './admin.ts';
+import { AIMED_EVENTS, aimAtOneReplica } from './aimed-faults.ts';
+import { FILE_EVENTS, formatInAdvance, surviveChangedFiles } from './changed-files.ts';
 import { Client } from './client.ts';
 import { type TopicModel, targetsOf } from './cluster-model.ts';
 import { MOVE_EVENTS, withLogDirectories } from './directory-moves.ts';
 import { fetchAlong, fetchOldest, fetchToEnd } from './fetcher.ts';
 import { surviveFlippedBit } from './flipped-bit.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
+import { scanLogs } from './log-scans.ts';
 import { Groups } from './member.ts';
 import { finish, restartOne, underFaults } from './operator.ts';
 import { produceIdempotently, producePlainly } from './producer.ts';
@@ -25,15 +28,20 @@ export const RECORDS: Workload = {
     'leader moved',
     'generation',
     'flipped bit',
+    ...FILE_EVENTS,
+    ...AIMED_EVENTS,
     'config lowered',
     ...MOVE_EVENTS,
     'position expired',
     'found by timestamp',
+    'found the newest',
+    'log scanned',
   ],
   run(plan, random) {
     const expires = !random.oneIn(3);
     const sized = withSizes(expires ? withEarlyCleanup(plan, random) : plan);
     const world = new SimulatedWorld({ ...withLogDirectories(sized), doClocksDiffer: plan.layout !== 'single broker' });
+    if (world.isSingle && random.oneIn(4)) formatInAdvance(world);
     return world.run(() => scenario(world, random, expires));
   },
 };
@@ -60,7 +68,8 @@ async function scenario(world: SimulatedWorld, random: SeededRandom, expires: bo
   const client = (name: string): Client => new Client(world, name);
   const admin = client('admin');
   const mayBeLarge = random.oneIn(6);
-  const recompressing = !mayBeLarge && random.oneIn(4) && { 'compression.type': random.pick(['gzip', 'lz4', 'uncompressed']) };
+  const recompressing = !mayBeLarge &&
+    random.oneIn(4) && { 'compression.type': random.pick(['gzip', 'lz4', 'zstd', 'zstd', 'uncompressed']) };
   const topics = [
     await createTopic(admin, 'synced', random.between(1, 2), { ...topicConfigs(world, random), 'flush.messages': '1' }),
     await createTopic(admin, 'plain', random.between(1, 2), { ...topicConfigs(world, random), ...recompressing }),
@@ -81,17 +90,19 @@ async function scenario(world: SimulatedWorld, random: SeededRandom, expires: bo
     fetchAlong(client('reader'), targets, isOver),
     fetchAlong(client('reader-too'), [random.pick(targets)], isOver),
     fetchOldest(client('late'), expires ? targetsOf(expiring) : targets, isOver),
+    scanLogs(client('scanner'), isOver),
     ...(random.oneIn(3) ? [] : [administrate(admin, topics, isOver)]),
     ...(random.oneIn(2) ? [lowerConfigs(client('limiter'), topics, isOver)] : []),
     ...(groups === undefined ? [] : [moveLeaders(client('mover'), [], isOver)]),
   ]);
   await groups?.checkAll();
-  await restartOne(world, random);
+  await (random.oneIn(3) ? aimAtOneReplica : restartOne)(world, random);
   await groups?.checkAll();
   await fetchToEnd(client('last'), targets);
   // Long enough for every scheduled job to run, including retention.
   if (world.isSingle && !expires && random.oneIn(2)) await world.scheduler.sleep(40_000);
   if (targets.some(({ topic, index }) => topic.partitions[index]?.acknowledged)) world.count('record acknowledged');
   await finish(world);
+  await surviveChangedFiles(world, targets);
   await surviveFlippedBit(world, targets);
 }

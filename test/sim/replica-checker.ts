@@ -12,7 +12,7 @@ import type { Log } from '../../src/log/log.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
-import { type Checker, Observer, type Replica } from './checker.ts';
+import { type Checker, Observer, type Replica, type Step } from './checker.ts';
 
 interface Committed {
   /** The committed batches by base offset. `is` identifies the content of a batch. */
@@ -54,8 +54,8 @@ export class ReplicaChecker extends Observer implements Checker {
   private readonly committed = new Map<string, Committed>();
   private seen = new WeakMap<Partition, Seen>();
 
-  afterStep(): void {
-    for (const replica of this.world.replicas()) {
+  afterStep({ replicas }: Step): void {
+    for (const replica of replicas) {
       if (replica.node.state === 'up') this.checkOffsets(replica);
       this.follow(replica);
     }

@@ -144,6 +144,8 @@ export function clockError(random: SeededRandom): ClockError {
  */
 export class SimulatedClock implements Clock {
   isRunning = true;
+  /** Set when the process gets an event. The world clears it after each step. */
+  wasWoken = true;
   /** So small that ordinary requests give way, and other events and crashes happen in the middle of their work. */
   readonly maxItemsPerSlice = 3;
   /** Ignores `skip`. */
@@ -235,6 +237,7 @@ export class SimulatedClock implements Clock {
   run(run: () => void): void {
     if (!this.isRunning) return;
     if (this.late !== undefined) return void this.late.push(() => this.run(run));
+    this.wasWoken = true;
     try {
       run();
     } catch (error) {

@@ -18,6 +18,8 @@ export interface ShareGroup {
   readonly lockMs: number;
   /** The topic for dead letters. */
   readonly queue: string | undefined;
+  /** A compacted queue refuses dead letters without a key. */
+  readonly isQueueCompacted: boolean;
   readonly copiesRecords: boolean;
   /** How long a member waits before it turns to a new leader. Only its fetch fences the writes of the former leader. */
   readonly backoffMs: number;

@@ -15,7 +15,7 @@ import { SimulatedWorld } from './world.ts';
 const DROP_REPORT = /^node (\d+) reports: records (\d+) to (\d+) of (\S+) are not in the dead-letter queue of (\S+): .*/;
 /** The pauses between the five attempts to write a dead letter. */
 const RETRIES_MS = 15_000;
-const NOT_RETRIED = /KAFKA_STORAGE_ERROR|cannot be created/;
+const NOT_RETRIED = /KAFKA_STORAGE_ERROR|cannot be created|auto\.create\.topics\.enable is false/;
 
 /** A logged error fails every world. This one lets a broker give up a dead letter where Apache Kafka would do so too. */
 export class ShareWorld extends SimulatedWorld {
@@ -31,9 +31,10 @@ export class ShareWorld extends SimulatedWorld {
 
     // The broker's clock includes skipped time.
     const nowMs = this.brokers.find(({ id }) => id === Number(nodeId))?.clock.monotonic() ?? 0;
+    const isRetried = !NOT_RETRIED.test(report) && !(model.group.isQueueCompacted && report.includes('INVALID_RECORD'));
     for (let offset = Number(first); offset <= Number(last); offset++) {
       const history = model.historyOf(target, offset);
-      if (!NOT_RETRIED.test(report) && nowMs < history.firstFetchedAtMs + RETRIES_MS) return super.fail(error);
+      if (isRetried && nowMs < history.firstFetchedAtMs + RETRIES_MS) return super.fail(error);
       history.isLetterDropped = true;
     }
     this.note(report);

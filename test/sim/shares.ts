@@ -76,7 +76,7 @@ function chooseSettings({ layout, like }: Plan, random: SeededRandom): Settings 
     'share.coordinator.snapshot.update.records.per.snapshot': random.pick(['0', '3', '500']),
     'share.coordinator.cold.partition.snapshot.interval.ms': random.pick(['2000', '300000']),
     'share.coordinator.state.topic.prune.interval.ms': random.pick(['1000', '300000']),
-    ...(like === undefined && { 'errors.deadletterqueue.auto.create.topics.enable': 'true' }),
+    ...(like === undefined && { 'errors.deadletterqueue.auto.create.topics.enable': `${!random.oneIn(3)}` }),
   };
 }
 
@@ -132,8 +132,14 @@ async function createGroup(admin: Client, id: string, targets: readonly Target[]
   const { world, random } = admin;
   const queue = world.plan.like !== undefined || random.oneIn(6) ? undefined : `dlq.${id}`;
   // Otherwise, the first dead letter creates the topic.
-  if (queue !== undefined && !random.oneIn(3)) {
-    await createTopic(admin, queue, random.between(1, 2), { 'errors.deadletterqueue.group.enable': 'true' });
+  const isQueueCreated = queue !== undefined && !random.oneIn(3);
+  const isQueueCompacted = isQueueCreated && random.oneIn(4);
+  if (isQueueCreated) {
+    await createTopic(admin, queue, random.between(1, 2), {
+      'errors.deadletterqueue.group.enable': 'true',
+      // The checks need all dead letters.
+      ...(isQueueCompacted && { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '1000000000' }),
+    });
     // That model allows only records that clients have sent.
     world.model.topics.delete(queue);
   }
@@ -142,6 +148,7 @@ async function createGroup(admin: Client, id: string, targets: readonly Target[]
     id,
     targets,
     queue,
+    isQueueCompacted,
     copiesRecords: random.oneIn(2),
     isReadCommitted: !random.oneIn(3),
     deliveryLimit: Number(world.plan.settings?.['group.share.delivery.count.limit']),

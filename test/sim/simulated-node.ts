@@ -37,7 +37,7 @@ interface Promises {
   readonly syncedOffset: number;
 }
 
-const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
+export const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
 /** A start that fails has closed its files after this time. */
 const EXIT_MS = 1000;
 /** No program can cancel a look-up, and its timer runs this long. */

@@ -84,6 +84,7 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     'log.segment.delete.delay.ms': random.pick(['0', '100', '60000']),
     'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '2000', '20000000']),
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
+    ...(random.oneIn(4) && { 'log.flush.scheduler.interval.ms': '500' }),
   };
   const { worstCase = seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0 } = resolveWorstCaseOption(undefined, process.env);
   const isTemporary = seed % TEMPORARY_EVERY === 0;

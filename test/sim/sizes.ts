@@ -45,6 +45,7 @@ export function withSizes(plan: Plan): Plan {
     pageCache: random.pick(['warm', 'cold', 'cold', 'unknown']),
     readSlowdown: random.pick([1, 6, 6]),
     writeSlowdown: random.pick([0, 1, 1, 2]),
+    hasBusyFolders: random.oneIn(3),
   };
   const settings = {
     'log.initial.task.delay.ms': random.pick(['0', '0', '500']),

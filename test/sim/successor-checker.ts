@@ -5,7 +5,7 @@
 import type { Log } from '../../src/log/log.ts';
 import type { FetchSessions } from '../../src/partition/fetch-sessions.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
-import { type Checker, Observer } from './checker.ts';
+import { type Checker, Observer, type Step } from './checker.ts';
 import type { TopicModel } from './cluster-model.ts';
 import { batchesBetween } from './transaction-log.ts';
 import { demand } from './violation.ts';
@@ -35,8 +35,8 @@ export class SuccessorChecker extends Observer implements Checker {
   private readonly metadataEnds = new WeakMap<Log, number>();
 
   /** The cleaner resets an offset beyond the end of a log, so an inherited one is visible only for a moment. */
-  afterStep(): void {
-    for (const { id, broker } of this.world.nodes) {
+  afterStep({ nodes }: Step): void {
+    for (const { id, broker } of nodes) {
       if (broker === undefined) continue;
       const { controller, logDirectories } = broker.services;
       const { log: metadata } = controller;

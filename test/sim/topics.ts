@@ -1,7 +1,7 @@
 /** A workload: topics are used, deleted, and created again under the same name, also while a broker is away. */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { addPartition, createTopic, deleteRecords, deleteTopic, moveLeader, reassign } from './admin.ts';
+import { addPartition, createTopic, deleteRecords, deleteTopic, moveLeader, reassign, reconfigureCleaner } from './admin.ts';
 import { Client, RETRIABLE } from './client.ts';
 import { withLogDirectories } from './directory-moves.ts';
 import { strike } from './faults.ts';
@@ -9,6 +9,7 @@ import { type Settings, WITH_BROKERS } from './layouts.ts';
 import { finish, recover, restartOne, underFaults } from './operator.ts';
 import { atVersion } from './producer.ts';
 import { prepareProgress } from './progress.ts';
+import { metadataOf } from './quorum-simulation.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { withSizes } from './sizes.ts';
@@ -30,6 +31,7 @@ export const TOPICS: Workload = {
     'large topic',
     'few replicas',
     'compacted',
+    'cleaner reconfigured',
     'tombstone removed',
     'caught up by a snapshot',
     'released',
@@ -58,6 +60,10 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
     world,
     random,
     owners.map((owner) => owner.work()),
+    (isOver) => [
+      ...(random.oneIn(2) ? [reconfigureCleaner(new Client(world, 'admin'), isOver)] : []),
+      ...(random.oneIn(2) ? [freezeMetadata(new Client(world, 'freezer'), isOver)] : []),
+    ],
   );
   // Among other faults, a paused broker is often killed before it needs a snapshot.
   if (!world.isSingle && !random.oneIn(3)) {
@@ -78,6 +84,16 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   await restartOne(world, random);
   for (const owner of owners) await owner.checkOffset();
   await finish(world);
+}
+
+/** A broker holds its image in this way while it starts. Here it happens beside the preparation of new topics. */
+async function freezeMetadata(client: Client, isOver: () => boolean): Promise<void> {
+  for (let left = 100; left > 0 && !isOver(); left--) {
+    await client.pause(100);
+    const node = client.random.pick(client.world.brokers);
+    const metadata = node.state === 'up' ? metadataOf(node) : undefined;
+    await metadata?.withMetadataFrozen(() => client.pause(30));
+  }
 }
 
 /** Lets time pass without the cost of simulating it. */
@@ -108,6 +124,7 @@ class Owner extends Client {
     const isCompacted = !random.oneIn(3);
     this.configs = {
       'segment.ms': random.pick(['1', '100']),
+      ...(random.oneIn(3) && { 'compression.type': 'zstd' }),
       ...(this.replicas === 1 && { 'min.insync.replicas': '1' }),
       ...(this.replicas === 1 && (isCompacted || !world.isSingle) && { 'flush.messages': '1' }),
       ...(isCompacted && { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': random.pick(['0.01', '0.5']) }),

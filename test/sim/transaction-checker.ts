@@ -9,7 +9,7 @@ import { TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import { abortedIn, batchesBetween, committedIn, firstUnstable, type Span, Spans, spansOf, statesOf } from './transaction-log.ts';
 import { isSame, numberIn, type TransactionModel } from './transaction-model.ts';
 import { demand } from './violation.ts';
-import type { Checker } from './checker.ts';
+import type { Checker, Step } from './checker.ts';
 import type { SimulatedWorld } from './world.ts';
 
 interface Committed {
@@ -73,9 +73,9 @@ export class TransactionChecker implements Checker {
     }
   }
 
-  afterStep(): void {
+  afterStep({ replicas }: Step): void {
     const newBatches: NewBatch[] = [];
-    for (const { partition: replica } of this.world.replicas()) {
+    for (const { partition: replica } of replicas) {
       const { log } = replica;
       const { highWatermark, lastStableOffset } = log;
       const seen = this.seen.get(replica);

@@ -3,6 +3,7 @@
  * levels, and an auditor asks the coordinators.
  */
 import { createTopic, finalize, moveLeaders, setConfig } from './admin.ts';
+import { surviveChangedFiles } from './changed-files.ts';
 import { Client } from './client.ts';
 import { type Target, type TopicModel, targetsOf } from './cluster-model.ts';
 import { withLogDirectories } from './directory-moves.ts';
@@ -83,6 +84,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   for (const id of transactions.ids.values())
     for (const target of targets) while ((await checkOffsets(last, transactions, id, target)) === undefined) await last.pause(20);
   await finish(world);
+  await surviveChangedFiles(world, targets, transactions);
   await surviveFlippedBit(world, targets);
 }
 

@@ -76,9 +76,9 @@ export class SimulatedWorld extends Environment {
   }
 
   /** The replicas with a log on all running brokers. */
-  replicas(): Replica[] {
+  replicas(brokers = this.brokers): Replica[] {
     const replicas: Replica[] = [];
-    for (const node of this.brokers) {
+    for (const node of brokers) {
       if (node.broker === undefined || node.isFailing) continue;
       for (const partition of node.broker.services.partitions.listCreated())
         if (partition.unavailabilityError === 0) replicas.push({ node, partition });
@@ -107,6 +107,15 @@ export class SimulatedWorld extends Environment {
     }
   }
 
+  /** Most steps wake one node or none, and the checks of all nodes would take a fifth of the time. */
+  private checkStep(): void {
+    const woken = this.nodes.filter(({ clock }) => clock.wasWoken);
+    for (const { clock } of woken) clock.wasWoken = false;
+
+    const step = { nodes: woken, replicas: this.replicas(woken) };
+    this.check((checker) => checker.afterStep?.(step));
+  }
+
   override beforeLogRead(): void {
     try {
       this.check((checker) => checker.beforeLogRead?.());
@@ -129,7 +138,7 @@ export class SimulatedWorld extends Environment {
       void this.supervise(scenario()).finally(() => void (isOver = true));
       for (let steps = 1; !isOver && this.failure === undefined; steps++) {
         const isMore = await scheduler.step();
-        this.check((checker) => checker.afterStep?.());
+        this.checkStep();
         if (steps % THOROUGH_EVERY_STEPS === 0) this.check((checker) => checker.thoroughly?.());
         demand(isMore || isOver, () => 'deadlock: no events are left, but the scenario has not ended');
         demand(steps < MAX_STEPS && scheduler.nowMs < MAX_MS, () => 'the scenario does not end');
