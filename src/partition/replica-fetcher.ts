@@ -409,7 +409,9 @@ export class ReplicaFetcher {
     const hasDiverged = epoch >= 0;
     if (hasDiverged) {
       await this.#truncate(partition, epoch, Number(endOffset));
-      return false;
+      // The leader cannot compare the records that it has deleted. They have to go now: it sends
+      // its log start offset only once, and this replica could be elected with them.
+      return Number(data.logStartOffset) === log.logEndOffset;
     }
 
     const { records } = data;

@@ -124,6 +124,18 @@ describe('ReplicaFetcher', () => {
     expect(await after({ diverging: { epoch: 2, endOffset: 4 } })).to.deep.equal({ fetchOffset: 2, lastFetchedEpoch: 1 });
   });
 
+  for (const [logStartOffset, expected] of [
+    [1, { logStartOffset: 0, highWatermark: 0 }],
+    [2, { logStartOffset: 2, highWatermark: 2 }],
+    [3, { logStartOffset: 0, highWatermark: 0 }],
+  ] as const) {
+    it(`starts at ${expected.logStartOffset} after a truncation to 2 by a leader that starts at ${logStartOffset}`, async () => {
+      has(batch(0, 1), batch(1, 1), batch(2, 1));
+      await after({ diverging: { epoch: 1, endOffset: 2 }, logStartOffset, highWatermark: 5 });
+      expect({ logStartOffset: partition.log.logStartOffset, highWatermark: partition.highWatermark }).to.deep.equal(expected);
+    });
+  }
+
   const withGap = (): void => {
     has(batch(0, 1), batch(3, 2));
     reportGap(partition.log, 1);
