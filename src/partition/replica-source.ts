@@ -52,7 +52,6 @@ export async function truncateReplicaToMatchSourceLog(replica: Log, source: Log)
     }
 
     // If the source has named an earlier epoch, the logs may diverge even further back (KIP-279).
-    if (isEpochUnknown || sourceEpochEnd.leaderEpoch === epoch) break;
     if (replica.logEndOffset === logEndOffset) break;
   }
 
