@@ -407,7 +407,6 @@ export class MetadataLog implements Controller, Metadata {
       throw error;
     }
 
-    if (this.#options.isBroker === false) return;
     this.onChange((changes) => {
       if (changes.some(({ kind }) => kind === 'featureChanged')) this.#amendRegistration();
     });
