@@ -7,7 +7,7 @@ import type { Log } from '../../src/log/log.ts';
 import { TailCacheMemory } from '../../src/log/reading/tail-cache.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { controlReads } from './held-reads.ts';
-import { batch, bytesOf, DIRECTORY, offsetsIn, openDirectory, put, TOPIC_ID, turn } from './log-fixture.ts';
+import { batch, bytesOf, DIRECTORY, flipBits, offsetsIn, openDirectory, put, TOPIC_ID, turn } from './log-fixture.ts';
 
 /** A scan of a single batch already waits for the disk. */
 const VALUE_BYTES = 70_000;
@@ -105,6 +105,32 @@ for (const [subject, run] of Object.entries(READS)) {
     }
   });
 }
+
+describe('A search that finds nothing in a segment', () => {
+  const MAX_TIMESTAMP_POSITION = 35;
+
+  for (const [subject, search] of [
+    ['a timestamp', (log: Log) => log.offsetForTimestamp(1000)],
+    ['the greatest timestamp', (log: Log) => log.offsetOfMaxTimestamp()],
+  ] as const) {
+    it(`opens no file again if the partition is deleted during the search for ${subject}`, async () => {
+      const { log, reads, directory, files } = await openColdLog();
+      await log.truncateTo(0);
+      put(log, batch({ size: VALUE_BYTES, timestamp: 1000 }));
+      await log.flush();
+      // The index names a timestamp that the batch no longer has.
+      flipBits(files, log.segmentList()[0]?.path ?? '', MAX_TIMESTAMP_POSITION + 6, 1);
+
+      const held = reads.hold();
+      const outcome = outcomeOf(search(log));
+      const release = await held;
+      await directory.delete('topic', 0);
+      release();
+
+      assert.deepEqual([await outcome, [...files.openFiles]], ['StorageFailure', []]);
+    });
+  }
+});
 
 describe('A scan of all batches', () => {
   async function scanDuring(fromOffset: number, change: (fixture: ColdLog) => unknown): Promise<number[]> {

@@ -3,7 +3,10 @@ import { expect } from 'chai';
 import { decodeMetadataBatch } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
+import { createQuorumService } from '../../src/host/quorum/quorum-handlers.ts';
 import { QuorumNetwork } from '../../src/host/quorum/quorum-network.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { CLUSTER_METADATA_TOPIC } from '../../src/wire/topic-name.ts';
 import { waitForEndOfTurn } from '../../src/world/slices.ts';
 import { configOf, configRecord, metadataOf, QuorumWorld } from './quorum-simulation.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -105,6 +108,33 @@ describe('three simulated controllers', function () {
       const value = { name: 'orders', topicId: 'BBBBBBBBBBBBBBBBBBBBBQ' };
       await leader.submitInternalChange(() => ({ records: [{ kind: 'TopicRecord', value }], reply: null }));
       expect(seen).to.deep.equal([true, undefined]);
+    }));
+
+  it('give a preparation no later changes when its follower stops', () =>
+    inWorld({}, async (world) => {
+      const node = await world.agree();
+      const follower = logOf(othersOf(world, node)[0] ?? node);
+      const seen: unknown[] = [];
+      follower.beforeChange(async (_changes, image) => {
+        await world.until(() => follower.quorum.isStopped);
+        await world.scheduler.sleep(100);
+        seen.push(configOf(image, 'count'));
+      });
+
+      for (let i = 0; i < 2; i++) await world.increment(logOf(node));
+      await world.scheduler.sleep(1000);
+      await follower.stop();
+      expect(seen).to.deep.equal(['1 1']);
+    }));
+
+  it('refuse the whole Vote request while they stop, so that the candidate learns no epoch from it', () =>
+    inWorld({}, async (world) => {
+      const { quorum } = logOf(await world.agree());
+      await QuorumNetwork.getOrCreate(quorum).resign();
+
+      const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
+      const response = await createQuorumService(quorum).vote({ clusterId: null, topics } as never, { apiVersion: 0 } as never);
+      expect(response).to.deep.equal({ errorCode: ErrorCode.BROKER_NOT_AVAILABLE, topics: [] });
     }));
 
   it('abort the transaction of a leader that has died in the middle of it', () =>

@@ -73,6 +73,25 @@ describe('RemoteController', () => {
     expect(why).to.equal('this broker is stopping');
   });
 
+  for (const [errorCode, isReturned] of [
+    [ErrorCode.STALE_BROKER_EPOCH, true],
+    [ErrorCode.NOT_CONTROLLER, false],
+  ] as const) {
+    it(`${isReturned ? 'returns' : 'backs off after'} an AlterPartition response with error ${errorCode}`, async () => {
+      let backOffCount = 0;
+      const channel: Partial<ControllerChannel> = {
+        requestFromLeader: () => Promise.resolve({ errorCode } as never),
+        backOff: async () => void backOffCount++,
+        withSeparateConnections: () => channel as ControllerChannel,
+      };
+      const controller = controllerOf({ clock, channel: channel as ControllerChannel, timeoutMs: 1000 });
+
+      const response = await controller.alterPartition({ brokerId: 1, brokerEpoch: 1, topics: [] });
+
+      expect([response, backOffCount]).to.deep.equal(isReturned ? [{ errorCode }, 0] : [undefined, 1]);
+    });
+  }
+
   it('waits for changes of the metadata no longer than its timeout', async () => {
     /** The controller responds, but this broker does not fetch the metadata log. */
     const channelWith = (response: object): ControllerChannel => {

@@ -1,8 +1,10 @@
 /** How much of the log the search for a repeated batch reads. `test/api/repeated-batches.test.ts` tests the responses. */
 import { expect } from 'chai';
+import { internalSizes } from '../../../src/config/internal-sizes.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
+import { controlReads } from '../held-reads.ts';
 import { batch, openLog, put, turn } from '../log-fixture.ts';
 
 const OUT_OF_ORDER = `error ${ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER}`;
@@ -58,6 +60,24 @@ describe('The search for a repeated batch', () => {
 
     expect(await repeat(batchOf(7, 4, 1))).to.equal(OUT_OF_ORDER);
     expect(readBytes).to.be.below(filledBytes / 10);
+  });
+
+  it('gives the batches that it has found to no later epoch of the producer', async () => {
+    for (const sequence of [0, 1, 2]) put(log, batchOf(7, sequence));
+    for (let count = 0; count < 2; count++) put(log, batch({ size: internalSizes.scanChunkBytes / 2 }));
+    put(log, batchOf(7, 3));
+    const reads = controlReads(files);
+    await restart();
+
+    // The first read finds the small batches, and the second one waits for the last large batch.
+    const held = reads.hold(1);
+    const search = log.loadEarlierProducerBatches(batchOf(7, 1));
+    const release = await held;
+    put(log, batchOf(7, 0, 1));
+    release();
+    await search;
+
+    expect(await repeat(batchOf(7, 2, 1))).to.equal(OUT_OF_ORDER);
   });
 
   it('ends at the first sequence number', async () => {
