@@ -1,4 +1,5 @@
 /** Faults that need several steps at the right moments, which random faults would take thousands of seeds to combine. */
+import type { Partition } from '../../src/partition/partition.ts';
 import { createTopic } from './admin.ts';
 import { Client } from './client.ts';
 import { targetsOf } from './cluster-model.ts';
@@ -10,7 +11,7 @@ import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { SimulatedWorld } from './world.ts';
 
-export const AIMED_EVENTS = ['power cut behind rolls', 'source failed while a move began'];
+export const AIMED_EVENTS = ['power cut behind rolls', 'source failed while a move began', 'truncated during a move'];
 
 const TOPIC = 'rolling';
 const HANG_MS = 3000;
@@ -20,8 +21,11 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
   const node = random.pick(world.brokers);
   const canMove = node.logDirectories.length > 1;
   const aims = [
-    ...(!world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut') ? [cutPowerBehindRolls] : []),
+    ...(!world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut')
+      ? [cutPowerBehindRolls, cutPowerBehindRolls]
+      : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
+    ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
   ];
   if (aims.length === 0) return;
 
@@ -35,6 +39,9 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
   await fetchToEnd(client, targets);
 }
 
+const pickOtherDirectory = ({ logDirectories }: SimulatedNode, { log }: Partition, random: SeededRandom): string =>
+  random.pick(logDirectories.filter((path) => !log.directory.startsWith(`${path}/`)));
+
 /** The replica may lose the end of a segment and keep later ones. So may its future log. */
 async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
   const { world, random } = mover;
@@ -43,8 +50,8 @@ async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, wri
   node.diskDelayMs = (operation, path) => (operation === 'sync' && path.endsWith('.log') && path.includes(TOPIC) ? HANG_MS : 0);
 
   const partition = node.broker?.services.partitions.find(TOPIC, 0);
-  const moving = partition && mover.move({ node, partition }, random.pick(node.logDirectories));
-  await Promise.all([moving, write()]);
+  const canMove = partition !== undefined && node.logDirectories.length > 1;
+  await Promise.all([canMove && mover.move({ node, partition }, pickOtherDirectory(node, partition, random)), write()]);
 
   node.diskDelayMs = diskDelayMs;
   if (!world.tolerance.allows(node, 'power cut')) return;
@@ -54,13 +61,40 @@ async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, wri
   world.count('power cut behind rolls');
 }
 
+/** The leader copies records that no follower has, and loses them while the last sync of its future log waits. */
+async function truncateDuringMove(mover: ReplicaMover, _node: SimulatedNode, write: () => Promise<void>): Promise<void> {
+  const { world, random } = mover;
+  const replica = world.replicas().find(({ partition }) => partition.topic === TOPIC && partition.isLeader);
+  const topic = world.model.topics.get(TOPIC);
+  if (replica === undefined || topic === undefined) return;
+
+  const { node, partition } = replica;
+  const { diskDelayMs } = node;
+  const others = world.nodes.filter((one) => one !== node);
+  const endMs = world.scheduler.nowMs + random.between(1, 3) * HANG_MS;
+  node.sicken(3 * HANG_MS);
+  node.diskDelayMs = (_operation, path) => (/-future\/.*\.log$/.test(path) ? Math.max(0, endMs - world.scheduler.nowMs) : 0);
+
+  for (const other of others) if (world.brokers.includes(other)) world.cut(other, node, HANG_MS);
+  await producePlainly(new Client(world, 'lost'), [{ topic, index: 0 }], 1, 1);
+  await mover.move(replica, pickOtherDirectory(node, partition, random));
+  await mover.pause(200);
+  for (const other of others) world.cut(node, other, HANG_MS - 500);
+
+  await world.scheduler.sleep(HANG_MS, 'fault');
+  if (!partition.isLeader) world.count('truncated during a move');
+  if (random.oneIn(3)) await mover.move(replica, random.pick(node.logDirectories));
+  await write();
+  node.diskDelayMs = diskDelayMs;
+}
+
 async function failSourceOfMove(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
   const { world, random } = mover;
   const partition = node.broker?.services.partitions.find(TOPIC, 0);
   if (partition === undefined) return;
 
   const source = `/${partition.log.directory.split('/')[1]}`;
-  const destination = random.pick(node.logDirectories.filter((path) => path !== source));
+  const destination = pickOtherDirectory(node, partition, random);
   const { diskDelayMs } = node;
   node.sicken(HANG_MS);
   node.diskDelayMs = (_operation, path) => (path.startsWith(destination) ? random.below(300) : 0);

@@ -31,6 +31,7 @@ export const FILE_EVENTS = [...Object.keys(CHANGES), 'segment split'];
 /** An index entry cannot hold the distance between these offsets. Apache Kafka 1.1 wrote such segments (KAFKA-6264). */
 const OVERFLOWING_OFFSETS = [0, 1, 2 ** 31 + 1, 2 ** 31 + 2, 2 ** 32 + 5];
 const OVERFLOW_TOPIC = 'overflow';
+const FAULTS_OF_START = ['kill between two disk operations', 'power cut between two disk operations', 'disk error'] as const;
 
 /** Call it before the first start. Apache Kafka 3.6 gives no directory an id, and `kafka-storage format` leaves a marker. */
 export function formatInAdvance({ nodes }: SimulatedWorld): void {
@@ -50,7 +51,11 @@ export async function surviveChangedFiles(world: SimulatedWorld, targets: readon
   const { random } = client;
 
   const hasOverflow = random.oneIn(2) && (await writeOverflowedSegment(client, node));
+  const fault = random.pick(FAULTS_OF_START);
   for (const [name, change] of Object.entries(CHANGES)) {
+    // While the directory of the original is offline, a broker takes the copy for the log, as Apache Kafka does.
+    if (change === copyFolder && fault === 'disk error') continue;
+
     const folder = findFolder(node, modelOf(random.pick(targets)).name);
     if (folder === undefined || random.oneIn(3) || !change(node, folder, random)) continue;
     world.note(`${name}: ${folder}`);
@@ -58,8 +63,7 @@ export async function surviveChangedFiles(world: SimulatedWorld, targets: readon
   }
   node.files.syncEverything();
 
-  const fault = random.pick(['kill between two disk operations', 'power cut between two disk operations'] as const);
-  const struck = strike(fault, { world, random, node, forMs: 1, mostOperations: 400 });
+  const struck = strike(fault, { world, random, node, forMs: 1, mostOperations: random.pick([60, 400]) });
   node.start();
   await struck;
   await recover(world);

@@ -192,7 +192,9 @@ export class ClientProcess implements ClientEndpoint {
   async exit(): Promise<void> {
     this.note('exits');
     this.kafka.close();
-    await this.world.scheduler.sleep(1);
+    // The timers of a suspended process wait, too.
+    do await this.world.scheduler.sleep(Math.max(1, this.network.lingerMs));
+    while (this.clock.isFrozen);
     const { timers, connections } = this.network.inUse;
     demand(timers === 0, () => `${this.name}: ${timers} timers are left after close`);
     demand(connections === 0, () => `${this.name}: ${connections} connections are left after close`);

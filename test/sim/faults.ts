@@ -44,6 +44,8 @@ const OF_ANY_NODE = {
     delayDisk({ ...strike, forMs }, (leftMs) => leftMs);
     strike.node.sicken(forMs);
     await strike.world.scheduler.sleep(forMs - 1, 'fault');
+    // A commit of the file system's journal stores the names of new segments.
+    if (strike.random.oneIn(2)) strike.node.files.syncEverything('directory');
     return die(strike, 'power cut');
   },
   pause: ({ node, forMs }) => node.freeze(forMs),
@@ -86,7 +88,7 @@ const OF_CLUSTERS = {
     for (let tries = 0; tries < 500 && !die(next, 'kill'); tries++) await world.scheduler.sleep(random.between(1, 10), 'fault');
     return true;
   },
-  'former leader wakes beside a restarted voter': wakeFormerLeader,
+  'former leader answers a restarted voter': restartBesideFormerLeader,
   'power cut without followers': async (strike) => {
     const { world, random, node, others, forMs } = strike;
     for (const other of others) if (world.brokers.includes(other)) disconnect(world, 'cut', other, node, forMs);
@@ -223,16 +225,20 @@ async function emptyMajority({ world, random }: Strike): Promise<boolean> {
 }
 
 /** Only the former leader answers the restarted voter, and it lacks committed records. */
-async function wakeFormerLeader(strike: Strike): Promise<boolean> {
+async function restartBesideFormerLeader(strike: Strike): Promise<boolean> {
   const { world, random } = strike;
   const { controllers, scheduler } = world;
   const former = controllers.find(({ broker }) => broker?.services.controller.isActive);
   const [restarted, third] = controllers.filter((one) => one !== former);
   if (former === undefined || restarted === undefined || third === undefined) return false;
 
-  for (const one of controllers) one.sicken(4000);
-  former.freeze(3000);
-  await scheduler.sleep(3000 - random.between(50, 300), 'fault');
+  // The former leader resigns 1.5 fetch timeouts after the cut.
+  const cutMs = random.between(500, 900);
+  for (const one of [restarted, third]) {
+    disconnect(world, 'cut', one, former, cutMs);
+    disconnect(world, 'cut', former, one, 2000);
+  }
+  await scheduler.sleep(cutMs, 'fault');
   third.freeze(random.between(300, 1000));
   return die({ ...strike, node: restarted, forMs: 1 }, 'kill');
 }

@@ -92,10 +92,12 @@ export async function fetchToEnd(client: Client, targets: readonly Target[], tra
     world.replicas().find(({ partition: one }) => one.isLeader && one.topicId === topic.id && one.index === index)?.partition.log
       .writtenOffset ?? Infinity;
   const readings = targets.map(readingOf);
-  const latestMs = world.scheduler.nowMs + 60_000;
   for (const reading of readings) {
+    let last = { position: -1, atMs: 0 };
     const isOver = (): boolean => {
-      demand(world.scheduler.nowMs < latestMs, () => `${client.name}: ${reading.model.name} stays at ${reading.position}`);
+      const { nowMs } = world.scheduler;
+      if (reading.position > last.position) last = { position: reading.position, atMs: nowMs };
+      demand(nowMs < last.atMs + 60_000, () => `${client.name}: ${reading.model.name} stays at ${reading.position}`);
       return reading.position >= endOf(reading);
     };
     while (!isOver()) await follow(client, [reading], isOver, transactions, true);

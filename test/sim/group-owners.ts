@@ -29,6 +29,8 @@ interface Lease {
 export class GroupOwners {
   readonly groupId: string;
   readonly targets: readonly Target[];
+  readonly classicMembers = new Set<Client>();
+  private mayHaveUpgraded = false;
   private readonly world: SimulatedWorld;
   private readonly leases = new Map<Client, Lease>();
 
@@ -60,10 +62,24 @@ export class GroupOwners {
     };
   }
 
+  hasLease(member: Client): boolean {
+    return this.world.scheduler.nowMs < (this.leases.get(member)?.endMs ?? 0);
+  }
+
   /** Must be called before the member tells the coordinator. */
   keepOnly(member: Client, kept: readonly Target[]): void {
     const { targets = [], endMs = 0 } = this.leases.get(member) ?? {};
     this.leases.set(member, { targets: targets.filter((target) => kept.includes(target)), endMs });
+  }
+
+  /**
+   * Call it before a member of the consumer protocol joins. A downgrade stores the target of each classic member as its
+   * assignment, and the next upgrade takes that for all that the member owns. Apache Kafka does the same, in
+   * ClassicGroup.fromConsumerGroup and ConsumerGroup.fromClassicGroup.
+   */
+  mayUpgrade(): void {
+    if (this.mayHaveUpgraded) for (const member of this.classicMembers) this.leases.delete(member);
+    this.mayHaveUpgraded = true;
   }
 
   listUnowned(): readonly string[] {

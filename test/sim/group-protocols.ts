@@ -66,6 +66,7 @@ function createConsumerHeartbeat(member: Membership, pattern: string | null): He
   let hasFailed = false;
 
   return async () => {
+    if (member.epoch === JOIN_GROUP_MEMBER_EPOCH) group.mayUpgrade();
     const answer = await client.ask({ group: group.groupId }, 'consumerGroupHeartbeat', 1, {
       groupId: group.groupId,
       memberId: member.memberId,
@@ -143,7 +144,9 @@ function createClassicHeartbeat(member: Membership): Heartbeat {
       epoch === LEAVE_GROUP_MEMBER_EPOCH
         ? await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] })
         : await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
-    return answer?.errorCode;
+    // As in Apache Kafka, a coordinator that is loading confirms any heartbeat, even that of a member that it has removed.
+    const isUnproven = answer?.errorCode === ErrorCode.NONE && !member.group.hasLease(client);
+    return isUnproven ? ErrorCode.REBALANCE_IN_PROGRESS : answer?.errorCode;
   };
 }
 

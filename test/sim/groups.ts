@@ -125,6 +125,8 @@ async function runMember(client: Client, group: GroupOwners, protocol: Protocol,
   const memberId = `${client.name}-${random.below(2 ** 30)}`;
   const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [] };
   const sendHeartbeat = PROTOCOLS[protocol](member);
+  if (protocol === 'classic') group.classicMembers.add(client);
+  else group.classicMembers.delete(client);
 
   while (!isOver()) {
     const before = member.assigned;

@@ -95,7 +95,11 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
   );
   if (!hasMoved()) {
     demand(stored().join() === sent.join(), () => `${what}: its records are out of order`);
-    const answered = errorCodes.filter((errorCode) => errorCode === ErrorCode.NONE).length;
+    // With tiny reads, followers take seconds for hundreds of batches.
+    const mayTimeOut = acks === -1 && !world.isSingle && world.plan.sizes?.maxReadBytes !== undefined;
+    const answered = errorCodes.filter(
+      (errorCode) => errorCode === ErrorCode.NONE || (mayTimeOut && errorCode === ErrorCode.REQUEST_TIMED_OUT),
+    ).length;
     demand(
       acks === 0 || !isHalfClose || answered === count,
       () => `${what}: ${errorCodes.length} are answered, ${answered} without an error`,

@@ -1,5 +1,6 @@
 /** A workload: producers with many requests in flight. They repeat them after a restart or a truncation, or they leave. */
 import { createTopic, moveLeader } from './admin.ts';
+import { aimAtOneReplica } from './aimed-faults.ts';
 import { Client } from './client.ts';
 import { modelOf, type Target } from './cluster-model.ts';
 import { withLogDirectories } from './directory-moves.ts';
@@ -76,6 +77,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   }
   if (random.oneIn(2)) await underFaults(world, random, [produceIdempotently(new Client(world, 'once'), target, 30)]);
   await fetchToEnd(new Client(world, 'last'), [target]);
+  await aimAtOneReplica(world, random);
   await finish(world);
 }
 

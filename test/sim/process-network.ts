@@ -11,6 +11,8 @@ import type { Environment } from './environment.ts';
 
 /** Node.js runs this many look-ups at once, and cannot cancel one. */
 const LOOK_UPS_AT_ONCE = 2;
+/** No program can cancel a look-up, and its timer runs this long. */
+const LOOK_UP_TIMER_MS = 250;
 
 const failure = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 
@@ -115,8 +117,9 @@ export class ProcessNetwork implements Network {
     return [...this.sides].filter(({ remotePort }) => this.faultPortOf(remotePort) === port);
   }
 
-  get isLookingUp(): boolean {
-    return this.lookUps > 0;
+  /** How long a process that has closed everything may still run. */
+  get lingerMs(): number {
+    return this.lookUps > 0 ? LOOK_UP_TIMER_MS : 0;
   }
 
   get inUse(): { readonly timers: number; readonly ports: number; readonly connections: number } {

@@ -150,12 +150,26 @@ async function raiseKraftVersion(world: QuorumWorld): Promise<void> {
   world.count('kraft.version raised');
 }
 
+/** The leader may lose the end of a segment and keep later ones. */
+async function cutPowerBehindRolls(world: QuorumWorld, random: SeededRandom): Promise<void> {
+  const leader = await world.agree();
+  const { diskDelayMs } = leader;
+  leader.diskDelayMs = (operation) => (operation === 'sync' ? 1000 : 0);
+
+  const endMs = world.scheduler.nowMs + 800;
+  await write(world, random, () => world.scheduler.nowMs >= endMs, 12);
+  leader.diskDelayMs = diskDelayMs;
+  leader.files.syncEverything('directory');
+  leader.die('power cut');
+}
+
 async function scenario(world: QuorumWorld, random: SeededRandom, isDynamic: boolean): Promise<void> {
   if (isDynamic) await raiseKraftVersion(world);
   else if (!random.oneIn(4)) await world.agree();
   await underFaults(world, random, [world.scheduler.sleep(random.between(1000, 6000))], (isOver) => [
     write(world, random.fork(), isOver),
   ]);
+  if (random.oneIn(2)) await cutPowerBehindRolls(world, random);
   for (let isDone = false; !isDone; ) {
     const metadata = metadataOf(await world.agree());
     isDone = metadata !== undefined && (await world.increment(metadata));
@@ -164,11 +178,11 @@ async function scenario(world: QuorumWorld, random: SeededRandom, isDynamic: boo
   await finish(world);
 }
 
-async function write(world: QuorumWorld, random: SeededRandom, isOver: () => boolean): Promise<void> {
+async function write(world: QuorumWorld, random: SeededRandom, isOver: () => boolean, leastRecords = 0): Promise<void> {
   while (!isOver()) {
     await world.scheduler.sleep(random.below(random.oneIn(2) ? 200 : 10), 'writes');
     for (const metadata of world.activeNodes.map(metadataOf)) {
-      const more = Array.from({ length: random.below(random.oneIn(4) ? 12 : 1) }, (_, i) =>
+      const more = Array.from({ length: Math.max(leastRecords, random.below(random.oneIn(4) ? 12 : 1)) }, (_, i) =>
         configRecord(`${i}`, `${random.below(99)}`),
       );
       if (metadata !== undefined) void world.supervise(world.increment(metadata, more));

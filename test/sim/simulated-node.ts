@@ -40,8 +40,6 @@ interface Promises {
 export const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
 /** A start that fails has closed its files after this time. */
 const EXIT_MS = 1000;
-/** No program can cancel a look-up, and its timer runs this long. */
-const LOOK_UP_TIMER_MS = 250;
 /** Workloads do these on the disk of a stopped node, too. */
 const READING: ReadonlySet<string> = new Set(['list', 'stat', 'read']);
 
@@ -285,7 +283,7 @@ export class SimulatedNode {
     if (clock.isRunning && this.isFailing) this.die('kill', 0);
     if (clock.isRunning) this.hasStopped = true;
     // Bytes in transit arrive first.
-    await Promise.race([clock.pause(this.process.isLookingUp ? LOOK_UP_TIMER_MS : 100, 'exits'), clock.ended]);
+    await Promise.race([clock.pause(Math.max(100, this.process.lingerMs), 'exits'), clock.ended]);
     if (!clock.isRunning) return false;
     this.checkReleased();
     for (const path of this.logDirectories) checkStoppedDisk(this.files, path, { isOnlyBroker: this.world.isSingle });

@@ -73,9 +73,11 @@ export class TransactionChecker implements Checker {
     }
   }
 
-  afterStep({ replicas }: Step): void {
+  afterStep({ nodes, replicas }: Step): void {
+    // A broker with a failed directory still commits decisions and markers in its other directories.
+    const ofFailing = nodes.flatMap(({ broker, isFailing }) => (isFailing && broker?.services.partitions.listActive()) || []);
     const newBatches: NewBatch[] = [];
-    for (const { partition: replica } of replicas) {
+    for (const replica of [...replicas.map(({ partition }) => partition), ...ofFailing]) {
       const { log } = replica;
       const { highWatermark, lastStableOffset } = log;
       const seen = this.seen.get(replica);
