@@ -1,6 +1,6 @@
 /**
  * Lists the waits of the broker that the simulation has not executed, by V8's coverage. Fails unless each is an exception.
- * `SEED=1 SEEDS=90 node build/compat/searches/reach.js`; by default, seeds 1 to 1000.
+ * `SEED=1 SEEDS=90 node build/compat/searches/reach.js`; by default, up to 3,000 seeds from seed 1 on.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
@@ -14,18 +14,22 @@ import { findWaits, isReached, type Wait } from './waits.ts';
 interface MeasuredWait extends Wait {
   readonly file: string;
   readonly line: number;
-  readonly isReached: boolean;
+  readonly lineText: string;
+  isReached: boolean;
 }
 
 const ROOMS = ['log', 'partition', 'host'];
 const SOURCES = new URL('../../../src/', import.meta.url);
 const COMPILED = new URL('../../src/', import.meta.url);
 const FIRST_SEED = Number(process.env['SEED'] ?? 1);
-const LAST_SEED = FIRST_SEED + Number(process.env['SEEDS'] ?? 1000) - 1;
+const MOST_SEEDS = Number(process.env['SEEDS'] ?? 3000);
+/** As many as CI runs. */
+const SEEDS_PER_MEASUREMENT = 90;
 
 const checks = new Checks();
 
-async function runSeeds(): Promise<readonly Profiler.ScriptCoverage[]> {
+/** Marks the reached waits. Stops early once only exceptions are left. */
+async function runSeeds(waits: readonly MeasuredWait[]): Promise<void> {
   const session = new Session();
   session.connect();
   await session.post('Profiler.enable');
@@ -33,13 +37,23 @@ async function runSeeds(): Promise<readonly Profiler.ScriptCoverage[]> {
 
   // V8 counts blocks only in code that it compiles from now on.
   const { simulate } = await import('../../test/sim/simulation.ts');
-  for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
+  for (let count = 1; count <= MOST_SEEDS && waits.some(isMissed); count++) {
+    const seed = FIRST_SEED + count - 1;
     await simulate(seed).catch((error: unknown) => checks.broke(`seed ${seed}`, error));
+    if (count % SEEDS_PER_MEASUREMENT !== 0 && count < MOST_SEEDS) continue;
 
-  const { result } = await session.post('Profiler.takePreciseCoverage');
+    markReached(waits, (await session.post('Profiler.takePreciseCoverage')).result);
+    console.log(`Waits that seeds ${FIRST_SEED} to ${seed} reach, with exceptions as misses: ${formatShare(waits)}`);
+  }
   session.disconnect();
-  return result;
 }
+
+function markReached(waits: readonly MeasuredWait[], scripts: readonly Profiler.ScriptCoverage[]): void {
+  const functionsByUrl = new Map(scripts.map(({ url, functions }) => [url, functions]));
+  for (const wait of waits) wait.isReached ||= isReached(wait, functionsByUrl.get(compiledUrlOf(wait.file).href) ?? []);
+}
+
+const compiledUrlOf = (file: string): URL => new URL(file.replace(/\.ts$/, '.js'), COMPILED);
 
 /** The build may still contain files whose sources are deleted. */
 function listSourceFiles(room: string): readonly string[] {
@@ -50,26 +64,29 @@ function listSourceFiles(room: string): readonly string[] {
     .sort();
 }
 
-function measureFile(file: string, scripts: readonly Profiler.ScriptCoverage[]): readonly MeasuredWait[] {
-  const compiled = new URL(file.replace(/\.ts$/, '.js'), COMPILED);
+function listWaits(file: string): readonly MeasuredWait[] {
+  const compiled = compiledUrlOf(file);
   const code = readFileSync(compiled, 'utf8');
+  const sourceLines = readFileSync(new URL(file, SOURCES), 'utf8').split('\n');
   const sourceMap = new SourceMap(JSON.parse(readFileSync(new URL(`${compiled.href}.map`), 'utf8')) as SourceMapPayload);
-  const functions = scripts.find(({ url }) => url === compiled.href)?.functions ?? [];
 
   return findWaits(code).map((wait) => {
     const linesBefore = code.slice(0, wait.position).split('\n');
     const entry = sourceMap.findEntry(linesBefore.length - 1, linesBefore.at(-1)?.length ?? 0);
-    return { ...wait, file, line: 'originalLine' in entry ? entry.originalLine + 1 : 0, isReached: isReached(wait, functions) };
+    const line = 'originalLine' in entry ? entry.originalLine + 1 : 0;
+    return { ...wait, file, line, lineText: sourceLines[line - 1] ?? '', isReached: false };
   });
 }
 
-function isExcepted(wait: MeasuredWait, { file, functionName = wait.functionName }: Exception): boolean {
-  return wait.file === file && wait.functionName === functionName;
+function isExcepted(wait: MeasuredWait, { file, functionName = wait.functionName, text = '' }: Exception): boolean {
+  return wait.file === file && wait.functionName === functionName && wait.lineText.includes(text);
 }
+
+const isMissed = (wait: MeasuredWait): boolean => !wait.isReached && !EXCEPTIONS.some((exception) => isExcepted(wait, exception));
 
 function checkWaits(waits: readonly MeasuredWait[]): void {
   for (const [file, ofFile] of groupBy(waits, (wait) => wait.file)) {
-    const missed = ofFile.filter((wait) => !wait.isReached && !EXCEPTIONS.some((exception) => isExcepted(wait, exception)));
+    const missed = ofFile.filter(isMissed);
     const fault = missed.length === 0 ? undefined : `${missed.length} of ${ofFile.length} waits are neither reached nor listed:`;
     checks.check(`src/${file}`, fault);
     for (const { line, kind, functionName } of missed) console.log(`    src/${file}:${line} ${kind} in ${functionName}`);
@@ -93,11 +110,11 @@ function formatShare(waits: readonly MeasuredWait[]): string {
   return `${reachedCount} of ${waits.length} (${((100 * reachedCount) / waits.length).toFixed(1)} %)`;
 }
 
-const coverage = await runSeeds();
-const allWaits = ROOMS.flatMap(listSourceFiles).flatMap((file) => measureFile(file, coverage));
+const allWaits = ROOMS.flatMap(listSourceFiles).flatMap(listWaits);
+await runSeeds(allWaits);
 checkWaits(allWaits);
 checkExceptions(allWaits);
 
-console.log(`Waits that seeds ${FIRST_SEED} to ${LAST_SEED} reach, with exceptions as misses: ${formatShare(allWaits)}`);
-for (const [kind, ofKind] of groupBy(allWaits, (wait) => wait.kind)) console.log(`    ${kind}: ${formatShare(ofKind)}`);
+for (const [kind, ofKind] of groupBy(allWaits, (wait) => wait.kind))
+  console.log(`Reached of the kind ${kind}: ${formatShare(ofKind)}`);
 checks.end();
