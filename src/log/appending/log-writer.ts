@@ -81,6 +81,8 @@ export class LogWriter {
   #unsyncedRolledSegments: Segment[] = [];
   /** True if the directory has new files whose names may be unsynced. */
   #isDirectoryDirty = false;
+  /** True while a power failure could undo the truncation of the active segment. */
+  #hasUnsyncedTruncation = false;
   #syncTargetOffset = 0;
   #isSyncing = false;
   #runningSync: Promise<void> | undefined;
@@ -105,6 +107,15 @@ export class LogWriter {
     this.writtenOffset = endOffset;
     this.recoveryPoint = Math.min(recoveryPoint, endOffset);
     this.#syncTargetOffset = Math.min(this.#syncTargetOffset, endOffset);
+  }
+
+  /** Call it after `reset`. The truncated segment is the active one, even if it was rolled before. */
+  onSegmentTruncated(segment: Segment): void {
+    // A round of syncs could otherwise take the segment's earlier roll for its next one.
+    this.#forgetRolledSegment(segment);
+
+    this.#hasUnsyncedTruncation = true;
+    this.#requestSync(this.fileEndOffset);
   }
 
   get writtenSize(): number {
@@ -177,12 +188,14 @@ export class LogWriter {
   /** Writes the queued batches before a roll. Throws StorageFailure. */
   finishActiveSegment(): void {
     this.writeQueuedBatches();
-    if (!this.#isSyncDue()) return;
+    if (!this.#isSyncDue() && !this.#hasUnsyncedTruncation) return;
 
     // Otherwise a power failure could lose these batches and keep later ones in the next segment.
-    // Apache Kafka leaves no such gap, because it syncs within the append.
+    // Apache Kafka leaves no such gap, because it syncs within the append. A power failure could
+    // also bring back truncated batches, whose offsets the next segment uses again.
     const { handles, path } = this.#options.segments.active;
     handles.getFile(path).syncNow?.();
+    this.#hasUnsyncedTruncation = false;
   }
 
   #isSyncDue(): boolean {
@@ -235,6 +248,10 @@ export class LogWriter {
 
   /** The segment is deleted and needs no sync. */
   onSegmentDeleted(segment: Segment): void {
+    this.#forgetRolledSegment(segment);
+  }
+
+  #forgetRolledSegment(segment: Segment): void {
     this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter(
       (rolledSegment) => rolledSegment !== segment,
     );
@@ -294,7 +311,9 @@ export class LogWriter {
 
       // When a segment is rolled, only this segment needs a sync, not the new active one.
       const shouldSyncActiveSegment =
-        this.#syncTargetOffset > activeSegment.baseOffset || this.#flushWaiters.length > 0;
+        this.#syncTargetOffset > activeSegment.baseOffset ||
+        this.#flushWaiters.length > 0 ||
+        this.#hasUnsyncedTruncation;
       if (shouldSyncActiveSegment && activeSegment === this.#options.segments.active) {
         await activeSegment.sync(false);
       }
@@ -318,9 +337,12 @@ export class LogWriter {
           ? targetOffset
           : Math.min(targetOffset, activeSegment.baseOffset);
         this.recoveryPoint = Math.max(this.recoveryPoint, syncedOffset);
+        this.#hasUnsyncedTruncation = false;
         this.lastSyncMs = this.#options.clock.now();
         this.advanceWrittenOffset();
       }
+
+      if (this.#hasUnsyncedTruncation) continue;
 
       this.#resolveFlushWaiters();
       const isAllSynced =

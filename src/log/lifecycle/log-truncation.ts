@@ -34,10 +34,9 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   const lastSegment = segments.floorSegment(offset) ?? segments.first;
   const position = lastSegment.findPositionOfOffset(offset, lastSegment.size);
 
-  discardSegments(
-    log,
-    segments.values().filter((segment) => segment.baseOffset > offset),
-  );
+  const laterSegments = segments.values().filter((segment) => segment.baseOffset > offset);
+  discardSegments(log, laterSegments);
+  if (laterSegments.length > 0) writer.markDirectoryDirty();
   lastSegment.truncateAtPosition({ position, nextOffset: offset });
 
   leaderEpochs.truncateFromEnd(offset);
@@ -45,6 +44,7 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
 
   log.startOffset = Math.min(log.startOffset, offset);
   resetLogEnd(log, offset);
+  writer.onSegmentTruncated(lastSegment);
 
   // Consumers may read from a follower while its producer state lacks the open transactions. A cut
   // below the high watermark may also remove the marker of any earlier transaction.

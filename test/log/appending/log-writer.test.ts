@@ -234,6 +234,56 @@ describe('The syncs of a log', () => {
     expect(log.recoveryPoint).to.equal(1);
   });
 
+  it('cover a truncation, and the removal of later segments', async () => {
+    const { disk, log } = await synced();
+    put(log, batch());
+    log.roll();
+    put(log, batch());
+    await log.flush();
+    disk.take();
+
+    await log.truncateTo(1);
+    await log.flush();
+    expect(disk.take(SYNCS)).to.include.members(['sync 0.log', 'sync topic-0']);
+  });
+
+  it('cover a truncation before the next segment exists', async () => {
+    const { disk, log } = await synced();
+    put(log, batch());
+    const resume = disk.pause();
+    await log.truncateTo(1);
+    disk.take();
+
+    log.roll();
+    expect(disk.take(/^sync 0\.log|1\.log/)[0]).to.equal('sync 0.log');
+    resume();
+  });
+
+  it('cover both rolls of a segment that was truncated in between', async () => {
+    for (let stepCount = 0; stepCount < 6; stepCount++) {
+      const { disk, log } = await synced();
+      put(log, batch());
+      let resume = disk.pause();
+      log.roll();
+      await log.truncateTo(1);
+
+      for (let step = 0; step < stepCount; step++) {
+        const resumeStep = resume;
+        resume = disk.pause();
+        resumeStep();
+        await turn();
+      }
+
+      put(log, batch());
+      log.roll();
+      const operations = disk.take(/^(write|sync) 0\.timeindex/);
+      resume();
+      await log.flush();
+      operations.push(...disk.take(/^(write|sync) 0\.timeindex/));
+      expect(operations.at(-1), `after ${stepCount} steps`).to.equal('sync 0.timeindex');
+    }
+  });
+
   it('cover the transaction index of a segment that is rolled meanwhile, before the recovery point passes it', async () => {
     const { disk, log } = await synced();
     put(log, batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }));
