@@ -1,6 +1,7 @@
 /** Faults that need several steps at the right moments, which random faults would take thousands of seeds to combine. */
 import type { Partition } from '../../src/partition/partition.ts';
 import { createTopic } from './admin.ts';
+import type { Replica } from './checker.ts';
 import { Client } from './client.ts';
 import { targetsOf } from './cluster-model.ts';
 import { ReplicaMover } from './directory-moves.ts';
@@ -11,7 +12,12 @@ import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { SimulatedWorld } from './world.ts';
 
-export const AIMED_EVENTS = ['power cut behind rolls', 'source failed while a move began', 'truncated during a move'];
+export const AIMED_EVENTS = [
+  'power cut behind rolls',
+  'source failed while a move began',
+  'truncated during a move',
+  'truncated during a search',
+];
 
 const TOPIC = 'rolling';
 const HANG_MS = 3000;
@@ -26,6 +32,7 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
       : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
     ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
+    ...(world.isSingle ? [] : [truncateDuringSearches]),
   ];
   if (aims.length === 0) return;
 
@@ -57,31 +64,71 @@ async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, wri
   if (!world.tolerance.allows(node, 'power cut')) return;
   // The names of the new segments are stored, as after a commit of the file system's journal.
   node.files.syncEverything('directory');
+  if (random.oneIn(2)) syncFutureLogs(node);
   node.die('power cut', random.below(500));
   world.count('power cut behind rolls');
+}
+
+/** The other disk has written its cache in time, so a copy may be longer than its source. */
+function syncFutureLogs({ broker, files }: SimulatedNode): void {
+  for (const directory of broker?.services.logDirectories ?? []) {
+    for (const { path } of directory.future(TOPIC, 0)?.segmentList() ?? []) files.syncFile(path);
+  }
+}
+
+/** The leader gets a record that no follower has, and `meanwhile` runs. Then another broker takes over. */
+async function loseLeadership(client: Client, { node }: Replica, meanwhile: () => Promise<void>): Promise<void> {
+  const { world } = client;
+  const others = world.nodes.filter((one) => one !== node);
+  const targets = targetsOf([...world.model.topics.values()].filter(({ name }) => name === TOPIC));
+  node.sicken(3 * HANG_MS);
+
+  for (const other of others) if (world.brokers.includes(other)) world.cut(other, node, HANG_MS);
+  await producePlainly(new Client(world, 'lost'), targets, 1, 1);
+  await meanwhile();
+  await client.pause(200);
+  for (const other of others) world.cut(node, other, HANG_MS - 500);
+  await world.scheduler.sleep(HANG_MS, 'fault');
+}
+
+const findLeader = (world: SimulatedWorld): Replica | undefined =>
+  world.replicas().find(({ partition }) => partition.topic === TOPIC && partition.isLeader);
+
+/** The reads of searches by timestamp wait until their record is truncated. An intact log shows no damage. */
+async function truncateDuringSearches(client: Client, _node: SimulatedNode, write: () => Promise<void>): Promise<void> {
+  const { world } = client;
+  const replica = findLeader(world);
+  if (replica === undefined) return;
+
+  const { node, partition } = replica;
+  const { clock, diskDelayMs } = node;
+  const searches: Promise<unknown>[] = [];
+  await loseLeadership(client, replica, async () => {
+    const { log } = partition;
+    const newest = await log.offsetOfMaxTimestamp();
+    node.diskDelayMs = (operation, path) => (operation === 'read' && path.includes(TOPIC) ? 2 * HANG_MS : 0);
+    for (const search of [log.offsetOfMaxTimestamp(), log.offsetForTimestamp(newest?.timestamp ?? 0)])
+      searches.push(world.supervise(Promise.race([search, clock.ended])));
+    await client.pause(100);
+    node.diskDelayMs = diskDelayMs;
+  });
+
+  if (!partition.isLeader) world.count('truncated during a search');
+  await Promise.all([write(), ...searches]);
 }
 
 /** The leader copies records that no follower has, and loses them while the last sync of its future log waits. */
 async function truncateDuringMove(mover: ReplicaMover, _node: SimulatedNode, write: () => Promise<void>): Promise<void> {
   const { world, random } = mover;
-  const replica = world.replicas().find(({ partition }) => partition.topic === TOPIC && partition.isLeader);
-  const topic = world.model.topics.get(TOPIC);
-  if (replica === undefined || topic === undefined) return;
+  const replica = findLeader(world);
+  if (replica === undefined) return;
 
   const { node, partition } = replica;
   const { diskDelayMs } = node;
-  const others = world.nodes.filter((one) => one !== node);
   const endMs = world.scheduler.nowMs + random.between(1, 3) * HANG_MS;
-  node.sicken(3 * HANG_MS);
   node.diskDelayMs = (_operation, path) => (/-future\/.*\.log$/.test(path) ? Math.max(0, endMs - world.scheduler.nowMs) : 0);
 
-  for (const other of others) if (world.brokers.includes(other)) world.cut(other, node, HANG_MS);
-  await producePlainly(new Client(world, 'lost'), [{ topic, index: 0 }], 1, 1);
-  await mover.move(replica, pickOtherDirectory(node, partition, random));
-  await mover.pause(200);
-  for (const other of others) world.cut(node, other, HANG_MS - 500);
-
-  await world.scheduler.sleep(HANG_MS, 'fault');
+  await loseLeadership(mover, replica, () => mover.move(replica, pickOtherDirectory(node, partition, random)));
   if (!partition.isLeader) world.count('truncated during a move');
   if (random.oneIn(3)) await mover.move(replica, random.pick(node.logDirectories));
   await write();

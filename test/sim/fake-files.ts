@@ -346,6 +346,12 @@ export class FakeFiles implements Files {
     for (const entry of node.entries.values()) this.syncEverything(onlyKind, entry);
   }
 
+  /** As the system does on its own. No hook sees it. */
+  syncFile(path: string): void {
+    const node = this.file(path);
+    if (node !== undefined) this.syncEverything(undefined, node);
+  }
+
   space(): { totalBytes: number; usableBytes: number } {
     return { totalBytes: 2 ** 40, usableBytes: 2 ** 39 };
   }

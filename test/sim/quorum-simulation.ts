@@ -139,10 +139,12 @@ async function raiseKraftVersion(world: QuorumWorld): Promise<void> {
   former.start();
 
   const featureUpdates = [{ feature: 'kraft.version', maxVersionLevel: 1, allowDowngrade: false, upgradeType: 1 }];
-  const findLeader = () => world.activeNodes.map(metadataOf).find((metadata) => metadata?.quorum.canUpgrade);
+  const knowsAllVoters = (metadata: MetadataLog | undefined): boolean =>
+    metadata?.quorum.canUpgrade === true && metadata.image.controllers.size === world.controllers.length;
+  const findLeader = () => world.activeNodes.map(metadataOf).find(knowsAllVoters);
   await world.within(
     RECOVERY_TIMEOUT_MS,
-    () => 'no leader knows the directories of all voters',
+    () => 'no leader knows the registrations and directories of all voters',
     () => findLeader() !== undefined,
   );
   const { message } = (await findLeader()?.submit('updateFeatures', { timeoutMs: 0, featureUpdates, validateOnly: false })) ?? {};

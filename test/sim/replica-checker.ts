@@ -77,6 +77,8 @@ export class ReplicaChecker extends Observer implements Checker {
   }
 
   atEnd(): void {
+    // After a restore, `afterStep` may not have seen the log start offsets yet.
+    for (const replica of this.world.replicas()) this.follow(replica);
     for (const replica of this.world.replicas()) this.look(replica);
   }
 

@@ -131,8 +131,8 @@ async function restartInTurn(world: ShareWorld, random: SeededRandom, isOver: ()
 async function createGroup(admin: Client, id: string, targets: readonly Target[]): Promise<ShareModel> {
   const { world, random } = admin;
   const queue = world.plan.like !== undefined || random.oneIn(6) ? undefined : `dlq.${id}`;
-  // Otherwise, the first dead letter creates the topic.
-  const isQueueCreated = queue !== undefined && !random.oneIn(3);
+  // Otherwise, the first dead letter creates the topic. In the worst case, it then waits for the metadata.
+  const isQueueCreated = queue !== undefined && !random.oneIn(world.plan.worstCase ? 1 : 4);
   const isQueueCompacted = isQueueCreated && random.oneIn(4);
   if (isQueueCreated) {
     await createTopic(admin, queue, random.between(1, 2), {

@@ -122,9 +122,10 @@ class Owner extends Client {
     const mayLoseDisk = world.plan.faults.some((fault) => fault.includes('replaced'));
     this.replicas = world.isSingle ? 1 : random.between(mayLoseDisk ? 2 : 1, 3);
     const isCompacted = !random.oneIn(3);
+    const mayBeDeferred = world.plan.isTemporary === true && this.replicas === 1;
     this.configs = {
       'segment.ms': random.pick(['1', '100']),
-      ...(random.oneIn(3) && { 'compression.type': 'zstd' }),
+      ...((random.oneIn(3) || mayBeDeferred) && { 'compression.type': 'zstd' }),
       ...(this.replicas === 1 && { 'min.insync.replicas': '1' }),
       ...(this.replicas === 1 && (isCompacted || !world.isSingle) && { 'flush.messages': '1' }),
       ...(isCompacted && { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': random.pick(['0.01', '0.5']) }),
