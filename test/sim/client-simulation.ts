@@ -99,7 +99,7 @@ async function scenario(world: ClientWorld, random: SeededRandom, { faults, clea
     () => 'a transaction is open',
     () => !world.logs.some(({ hasOpenTransaction }) => hasOpenTransaction),
   );
-  await settled(world, 'the consumers have not ended', Promise.all([reader.finish(), ranges, group.finish()]));
+  await Promise.all([reader.finish(), settled(world, 'the reads of ranges have not ended', ranges), group.finish()]);
   if (world.logs.some(({ abortedRecords }) => abortedRecords > 0)) world.count('aborted record');
   await finish(world);
 }

@@ -119,9 +119,16 @@ export class ClientWorld extends SimulatedWorld {
     }
   }
 
-  /** Waits for something that must happen once the faults have ended. */
-  progress(what: () => string, isDone: () => boolean): Promise<void> {
-    return this.within(PROGRESS_TIMEOUT_MS, () => `no progress after the last fault: ${what()}`, isDone);
+  /** Waits for something that must happen once the faults have ended. Tiny reads are slow, so each new state counts as progress. */
+  async progress(describeState: () => string, isDone: () => boolean): Promise<void> {
+    while (!isDone()) {
+      const state = describeState();
+      await this.within(
+        PROGRESS_TIMEOUT_MS,
+        () => `no progress after the last fault: ${state}`,
+        () => isDone() || describeState() !== state,
+      );
+    }
   }
 }
 
