@@ -72,7 +72,7 @@ async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, wri
 /** The other disk has written its cache in time, so a copy may be longer than its source. */
 function syncFutureLogs({ broker, files }: SimulatedNode): void {
   for (const directory of broker?.services.logDirectories ?? []) {
-    for (const { path } of directory.future(TOPIC, 0)?.segmentList() ?? []) files.syncFile(path);
+    for (const { path } of directory.future(TOPIC, 0)?.segmentList() ?? []) files.writeBack(path);
   }
 }
 

@@ -347,7 +347,7 @@ export class FakeFiles implements Files {
   }
 
   /** As the system does on its own. No hook sees it. */
-  syncFile(path: string): void {
+  writeBack(path: string): void {
     const node = this.file(path);
     if (node !== undefined) this.syncEverything(undefined, node);
   }

@@ -22,7 +22,7 @@ import { demand } from './violation.ts';
 
 interface SavedLog {
   /** Each batch has one record, always with the same key. Markers are left out, since they come while clients are held. */
-  readonly batches: readonly { readonly offset: number; readonly is: string }[];
+  readonly batches: readonly { readonly offset: number; readonly is: string; readonly isTransactional: boolean }[];
   /** The records from this offset on were not committed, so the snapshot may lack them. */
   readonly certainTo: number;
 }
@@ -53,7 +53,11 @@ const ledBy = (brokers: readonly BrokerServices[]): Partition[] =>
 function contentOf({ log }: Partition): SavedLog {
   const batches = [...batchesBetween(log, log.logStartOffset, Infinity)].filter((one) => one.count > 0 && !one.isControl);
   return {
-    batches: batches.map((batch) => ({ offset: batch.baseOffset, is: nameOfBatch(batch) })),
+    batches: batches.map((batch) => ({
+      offset: batch.baseOffset,
+      is: nameOfBatch(batch),
+      isTransactional: batch.isTransactional,
+    })),
     certainTo: log.highWatermark < log.logEndOffset ? log.highWatermark : Infinity,
   };
 }
@@ -170,9 +174,12 @@ export class LaboratoryChecker implements Checker {
       const found = this.reading(() => contentOf(partition)).batches.filter(
         ({ offset, is }) => !(isCompacted && saved?.visible.has(is) === true && offset < (batches.at(-1)?.offset ?? 0)),
       );
-      const foreign = found.find(
-        ({ offset, is }) => offset < certainTo && !batches.some((one) => one.offset === offset && one.is === is),
-      );
+      // A snapshot cannot wait for a verification by another broker, which is held, too. Such a batch may still arrive in time.
+      const mayBeLate = ({ offset, is, isTransactional }: SavedLog['batches'][number]): boolean =>
+        isTransactional && !this.world.isSingle && saved?.visible.has(is) === true && offset > (batches.at(-1)?.offset ?? -1);
+      const foreign = found
+        .filter((batch) => !mayBeLate(batch))
+        .find(({ offset, is }) => offset < certainTo && !batches.some((one) => one.offset === offset && one.is === is));
       if (foreign !== undefined) return `${partition.name} has ${foreign.is} at ${foreign.offset}`;
       const missing = (isCompacted ? batches.slice(-1) : batches)
         .filter(({ offset }) => offset < certainTo && !(this.hasJumped && offset < logStartOffset))

@@ -9,6 +9,7 @@ import type { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
 import { strike } from './faults.ts';
 import { untilServed } from './fetcher.ts';
+import { MIN_INSYNC_REPLICAS } from './layouts.ts';
 import { Link } from './link.ts';
 import { draftBatch, requestOf } from './producer.ts';
 import { batchesBetween } from './transaction-log.ts';
@@ -81,24 +82,28 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
     [...batchesBetween(log, firstOffset, log.writtenOffset)]
       .flatMap((batch) => decodeBatchRecords(batch).map(({ value }) => value?.toString('latin1') ?? ''))
       .filter((value) => value.startsWith(`${name}:`));
-  const hasMoved = (): boolean => partition.leaderEpoch !== leaderEpoch;
+  // With tiny reads, followers take seconds for hundreds of batches. If they leave the ISR, acks=all may be refused.
+  const hasSlowFollowers = acks === -1 && !world.isSingle && world.plan.sizes?.maxReadBytes !== undefined;
+  let hasLackedReplicas = false;
+  const isExcused = (): boolean => {
+    hasLackedReplicas ||= hasSlowFollowers && partition.isr.length < MIN_INSYNC_REPLICAS;
+    return hasLackedReplicas || partition.leaderEpoch !== leaderEpoch;
+  };
   const isStored = (): boolean => log.writtenOffset >= firstOffset + sent.length && stored().length >= sent.length;
   await world.within(
     BOUND_MS,
     () => `${what}: ${stored().length} of ${sent.length} records are stored`,
-    () => hasMoved() || isStored(),
+    () => isExcused() || isStored(),
   );
   await world.within(
     BOUND_MS,
     () => `${what}: the broker keeps the connection open`,
     () => !link.isOpen,
   );
-  if (!hasMoved()) {
+  if (!isExcused()) {
     demand(stored().join() === sent.join(), () => `${what}: its records are out of order`);
-    // With tiny reads, followers take seconds for hundreds of batches.
-    const mayTimeOut = acks === -1 && !world.isSingle && world.plan.sizes?.maxReadBytes !== undefined;
     const answered = errorCodes.filter(
-      (errorCode) => errorCode === ErrorCode.NONE || (mayTimeOut && errorCode === ErrorCode.REQUEST_TIMED_OUT),
+      (errorCode) => errorCode === ErrorCode.NONE || (hasSlowFollowers && errorCode === ErrorCode.REQUEST_TIMED_OUT),
     ).length;
     demand(
       acks === 0 || !isHalfClose || answered === count,

@@ -1,7 +1,7 @@
 /**
  * Checks progress, whatever the other nodes do. A change of metadata succeeds within a bound while a broker and a majority of the
  * voters are healthy. So does a write with acks=all, if enough in-sync replicas are healthy. No healthy broker stays fenced,
- * and a broker that no longer applies metadata gets fenced, unless it waits for the files of a partition.
+ * and a broker that no longer applies metadata gets fenced.
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -59,11 +59,7 @@ export async function watchProgress(world: SimulatedWorld, isOver: () => boolean
     for (const node of brokers) {
       const isFenced = world.image?.brokers.get(node.id)?.fenced === true;
       const offset = node.broker?.services.image.offset;
-      // Apache Kafka applies metadata under the lock with which it creates and moves logs, and its heartbeats go on.
-      const { metadataLog, otherFile } = node.heldUntilMs;
-      const mayWaitForPartition = otherFile > scheduler.nowMs && metadataLog <= scheduler.nowMs;
-      if (isFenced || mayWaitForPartition || applied.get(node)?.offset !== offset)
-        applied.set(node, { offset, atMs: scheduler.nowMs });
+      if (isFenced || applied.get(node)?.offset !== offset) applied.set(node, { offset, atMs: scheduler.nowMs });
       const behindMs = scheduler.nowMs - Math.max(applied.get(node)?.atMs ?? Infinity, canDecideSince());
       demand(behindMs < BOUND_MS, () => `broker ${node.id} is not fenced, and has applied no metadata for ${behindMs} ms`);
       if (!isFenced) unfencedAt.set(node, scheduler.nowMs);

@@ -61,8 +61,6 @@ export class SimulatedNode {
   beforeOperation: ((operation: string, path: string) => void) | undefined;
   /** Additional time for an asynchronous operation of the disk that begins now. */
   diskDelayMs: (operation: SlowOperation, path: string) => number = () => 0;
-  /** Until these times, a fault holds an operation on a segment of the metadata log, and one on any other file. */
-  readonly heldUntilMs = { metadataLog: 0, otherFile: 0 };
   /** Until this time, the disk refuses to remove the files of deleted segments and partitions. */
   deletedInUseUntilMs = 0;
   /** The paths that the running process has promised to remove later. */
@@ -121,22 +119,13 @@ export class SimulatedNode {
     };
   }
 
-  private holdOperation(operation: SlowOperation, path: string): number {
-    const delayMs = this.diskDelayMs(operation, path);
-    if (delayMs === 0) return 0;
-
-    const kind = /__cluster_metadata-0\/\d+\.log$/.test(path) ? 'metadataLog' : 'otherFile';
-    this.heldUntilMs[kind] = Math.max(this.heldUntilMs[kind], this.world.scheduler.nowMs + delayMs);
-    return delayMs;
-  }
-
   start(): void {
     if (this.state !== 'down') return;
     const { random, world, id } = this;
     const { plan, scheduler, trace } = world;
     const clock = new SimulatedClock(scheduler, random, this.clockError);
     const files = this.files.kill({
-      ...createDiskTiming(plan.disk, clock, random, (operation, path) => this.holdOperation(operation, path)),
+      ...createDiskTiming(plan.disk, clock, random, (operation, path) => this.diskDelayMs(operation, path)),
       beforeOperation: (operation, path) => {
         if (world.isChecking) return;
         if (!READING.has(operation)) this.checkNotStopped(`${operation} ${path}`);
