@@ -3,7 +3,6 @@
  * with any cluster, and a control interface for details about clients that only Blumfeld records.
  */
 import { escapeJsonControlCharacters, escapeMultilineText } from '../basics/control-characters.ts';
-import type { KafkaClient } from '../client/kafka-client.ts';
 import {
   buildExplanation,
   type Explanation,
@@ -14,7 +13,6 @@ import {
   explainViaKafkaProtocol,
   explainUnreachableBrokers,
 } from '../inspect/explain/with-kafka.ts';
-import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { NodeDocumentFetcher } from '../world/node/node-documents.ts';
@@ -104,9 +102,10 @@ async function fetchExplanation(
   const client = createKafkaClient(loadClientConfig({ servers, file }, env));
   try {
     const { clusterId } = await client.getClusterMetadata();
-    const queriedServer = `${formatBootstrapServers(client)}, cluster ${clusterId}`;
+    const queriedServer = `${client.bootstrapServers}, cluster ${clusterId}`;
     if (controlUrl === undefined) {
-      return { ...(await explainViaKafkaProtocol(question, client)), asked: queriedServer };
+      const explanation = await explainViaKafkaProtocol(question, client, undefined, file);
+      return { ...explanation, asked: queriedServer };
     }
 
     const controlClusterId = await fetchControlClusterId(controlUrl);
@@ -119,7 +118,7 @@ async function fetchExplanation(
     }
 
     throw new Error(
-      `--control ${new URL(controlUrl).origin} belongs to cluster ${controlClusterId}, and ${formatBootstrapServers(client)} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
+      `--control ${new URL(controlUrl).origin} belongs to cluster ${controlClusterId}, and ${client.bootstrapServers} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
     );
   } catch (error) {
     // A local broker on another port may still have its control interface at the default address.
@@ -134,9 +133,6 @@ async function fetchExplanation(
     client.close();
   }
 }
-
-const formatBootstrapServers = ({ config }: KafkaClient): string =>
-  config.brokers.map(formatHostAndPort).join(',');
 
 async function fetchControlExplanation(
   controlUrl: string,

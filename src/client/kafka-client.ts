@@ -107,6 +107,7 @@ export class KafkaClient implements Kafka {
   readonly config: ClientConfig;
   readonly clock: Clock;
   readonly random: Random;
+  readonly bootstrapServers: string;
   readonly backoff: Kafka['backoff'];
   readonly #network: ClientWorld['network'];
   readonly #onResponse: ResponseHook | undefined;
@@ -136,6 +137,7 @@ export class KafkaClient implements Kafka {
     this.config = config;
     this.clock = clock;
     this.random = random;
+    this.bootstrapServers = config.brokers.map(formatHostAndPort).join(',');
     this.backoff = config.backoff;
     this.#network = network;
     this.#outageReporter =

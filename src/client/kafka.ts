@@ -54,6 +54,8 @@ export interface RequestOptions {
 export interface Kafka {
   readonly clock: Clock;
   readonly random: Random;
+  /** The addresses at which other programs reach the cluster, if they are known. */
+  readonly bootstrapServers?: string | undefined;
   /** Sends a request to any broker. */
   readonly sendToAnyBroker: SendRequest;
   /** Sends a request to the controller. */

@@ -74,6 +74,7 @@ export function createLowImpactClient(
   const client: Kafka = {
     clock: kafka.clock,
     random: kafka.random,
+    bootstrapServers: kafka.bootstrapServers,
     readRate,
     sendToAnyBroker,
     sendToController: (name, request) => kafka.sendToController(name, request),

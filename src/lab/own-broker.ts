@@ -27,10 +27,15 @@ import {
   type Kafka,
   capApiVersion,
 } from '../client/kafka.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
+import type { Address } from '../client/connections/broker-connection.ts';
+import { isWildcardHost } from '../server/listener-config.ts';
 import { createNotFoundError } from '../client/protocol-errors.ts';
 
 export interface LocalBroker {
   readonly services: BrokerServices;
+  /** Those for clients. */
+  readonly listeners?: readonly Address[];
   /** Processes the broker's own requests, without ACLs. */
   getInternalDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
@@ -50,6 +55,7 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
   return {
     clock,
     random,
+    bootstrapServers: findBootstrapServer(localBroker),
     sendToAnyBroker: sendRequest,
     sendToController: sendRequest,
     async sendToBroker<N extends ApiName>(brokerId: number, name: N, request: ApiRequest<N>) {
@@ -69,6 +75,14 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
     listBrokerIds: () => Promise.resolve([nodeId]),
     supportsApi: isApiVersionServedLocally,
   };
+}
+
+export function findBootstrapServer({ listeners = [] }: LocalBroker): string | undefined {
+  const [listener] = listeners;
+  if (listener === undefined) return undefined;
+
+  const { host, port } = listener;
+  return formatHostAndPort({ host: isWildcardHost(host) ? 'localhost' : host, port });
 }
 
 export const isApiVersionServedLocally: Kafka['supportsApi'] = async (name, version = 0) =>

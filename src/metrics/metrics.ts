@@ -44,7 +44,11 @@ export interface MetricsSource {
 
 export interface MonitoredBroker {
   readonly services: BrokerServices;
-  readonly listeners: readonly { readonly name: string }[];
+  readonly listeners: readonly {
+    readonly name: string;
+    readonly host: string;
+    readonly port: number;
+  }[];
   readonly telemetry: Telemetry;
   /** Passes all client requests through a layer, until the returned function is called. */
   intercept(middleware: DispatchMiddleware): () => void;

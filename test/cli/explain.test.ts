@@ -2,6 +2,10 @@ import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { EXPLAIN_COMMAND } from '../../src/cli/explain.ts';
+import { splitShellWords } from '../../src/basics/shell-words.ts';
+import { buildOffsetResetCommand } from '../../src/inspect/explain/offset-actions.ts';
+import { buildConnectionFlags } from '../../src/inspect/explain/tool-command.ts';
+import { runCommand } from '../support/child-broker.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join } from '../support/kafkajs.ts';
 
@@ -61,6 +65,35 @@ describe('blumfeld explain', () => {
     );
     await transaction.abort();
     await producer.disconnect();
+  });
+
+  for (const way of ['--bootstrap-server', '--control'] as const) {
+    it(`prints a command that works as it is, with ${way}`, async () => {
+      await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+      await broker.produce('orders', 'first');
+      const admin = client(broker.bootstrapServers).admin();
+      await admin.connect();
+      await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '7' }] });
+
+      const output = await said(
+        'group',
+        'billing',
+        way,
+        (way === '--control' ? broker.controlUrl : broker.bootstrapServers) ?? '',
+      );
+      const [command = ''] = /kafka-consumer-groups .*/.exec(output) ?? [];
+      const { code, stderr } = await runCommand(splitShellWords(command)).ended;
+      const [{ partitions = [] } = {}] = await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] });
+      await admin.disconnect();
+      expect([code, partitions[0]?.offset], output + stderr).to.deep.equal([0, '0']);
+    });
+  }
+
+  it('names the input topic of a streams group as its tool does, and passes the login on', () => {
+    const flags = buildConnectionFlags({ bootstrapServers: 'kafka:9093' }, 'my client.properties');
+    expect(buildOffsetResetCommand({ groupId: 'counts', type: 'streams' }, 'orders', flags)).to.equal(
+      "kafka-streams-groups --bootstrap-server kafka:9093 --command-config 'my client.properties' --group counts --input-topic orders --reset-offsets --to-earliest --execute",
+    );
   });
 
   describe('in a cluster with ACLs', () => {

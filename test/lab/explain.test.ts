@@ -225,7 +225,9 @@ describe('explain', function () {
     await plain.call('createAcls', { creations: [{ ...acl, operation: 3, permissionType: 3 }] }, 3, 'test');
     expect(await first({ group: 'billing' })).to.match(/^No consumer is in the group billing/);
     await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'till');
-    expect(await first({ group: 'billing' })).to.match(/^User:ANONYMOUS may not read the group billing \|.*kafka-acls --add/);
+    expect(await first({ group: 'billing' })).to.match(
+      /^User:ANONYMOUS may not read the group billing \|.*kafka-acls --bootstrap-server \S+:\d+ --add/,
+    );
     plain.close();
   });
 
@@ -306,7 +308,8 @@ describe('explain', function () {
     await broker.waitFor({ group: 'billing', lag: 2 });
     const { causes, text } = await broker.explain({ group: 'billing' });
     expect(causes[0]?.cause).to.match(/reads the same records of orders-0 again and again/);
-    expect(causes[0]?.remedy).to.include('the record at offset 1 (blumfeld consume orders --partition 0 --from 1 --max 1)');
+    const command = `blumfeld consume orders --partition 0 --from 1 --max 1 --bootstrap-server ${broker.bootstrapServers}`;
+    expect(causes[0]?.remedy).to.include(`the record at offset 1 (${command})`);
     expect(text)
       .to.match(/^The group made no progress in \d+ s, and has 2 unread records\./)
       .and.not.match(/skip/i);

@@ -5,6 +5,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Action, Explanation } from '../../inspect/explain/cause.ts';
+import { endsWithCommand } from '../../inspect/explain/tool-command.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatNumber } from '../formatting.ts';
 import { showToast } from '../parts/change.tsx';
@@ -26,7 +27,8 @@ const LABEL_BY_BASIS = {
   guess: 'A guess, based on this',
 };
 
-const toSentence = (text: string): string => sanitizeText(/[.!?]$/.test(text) ? text : `${text}.`);
+const toSentence = (text: string): string =>
+  sanitizeText(/[.!?]$/.test(text) || endsWithCommand(text) ? text : `${text}.`);
 
 export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element {
   const {

@@ -1,6 +1,7 @@
 /** The parts of an explanation, and its text. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
+import { endsWithCommand } from './tool-command.ts';
 
 /** A request to the control interface that carries out the remedy of a cause. */
 export interface Action {
@@ -108,6 +109,10 @@ const LABEL_BY_BASIS = {
 
 type ExplanationCaveats = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
 
+/** A semicolon ends a command, for a reader and for a shell. */
+export const joinCauseSentences = (sentences: readonly string[], remedy: string): string =>
+  `${[...sentences, remedy].join('. ')}${endsWithCommand(remedy) ? ' ;' : '.'}`;
+
 /** Keeps only the first guess, which may be a cause or the reason for one. */
 function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
   const firstGuess = causes.find(
@@ -148,7 +153,7 @@ export function buildExplanation(
   const sentences = topCauses.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
     const guesses = possibilities.map((possibility) => `A guess: ${possibility}`);
     const causeText = basis === 'guess' ? `A guess: ${cause}` : cause;
-    return `${[causeText, evidence, ...guesses, remedy].join('. ')}.`;
+    return joinCauseSentences([causeText, evidence, ...guesses], remedy);
   });
   const lists = buildCheckLists(caveats).map(([title, items]) => `${title}: ${items.join('; ')}.`);
 
@@ -183,7 +188,7 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
       // The control interface of an earlier release names no basis.
       `  ${LABEL_BY_BASIS[basis] ?? 'Evidence'}: ${evidence}.`,
       ...possibilities.map((possibility) => `  A guess: ${possibility}.`),
-      `  What to do: ${remedy}.`,
+      `  What to do: ${remedy}${endsWithCommand(remedy) ? '' : '.'}`,
     ]
       .map(escapeControlCharacters)
       .join('\n'),

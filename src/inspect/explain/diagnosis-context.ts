@@ -4,6 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Cause, Summary } from './cause.ts';
+import { buildConnectionFlags, type ConnectionFlags } from './tool-command.ts';
 
 export interface MemberFetchPosition {
   readonly clientId: string;
@@ -75,6 +76,7 @@ export class DiagnosisContext {
   /** Undefined if only Kafka's protocol is available. */
   readonly brokerDiagnostics: BrokerDiagnostics | undefined;
   readonly resetHistory: ResetHistory;
+  readonly connectionFlags: ConnectionFlags;
   readonly completedChecks = new Set<string>();
   readonly skippedChecks = new Set<string>();
 
@@ -82,7 +84,9 @@ export class DiagnosisContext {
     kafka: Kafka,
     brokerDiagnostics?: BrokerDiagnostics,
     resetHistory: ResetHistory = brokerDiagnostics ?? EMPTY_RESET_HISTORY,
+    commandConfigFile?: string,
   ) {
+    this.connectionFlags = buildConnectionFlags(kafka, commandConfigFile);
     this.kafka = kafka;
     this.brokerDiagnostics = brokerDiagnostics;
     this.resetHistory = resetHistory;

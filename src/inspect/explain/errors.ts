@@ -128,10 +128,10 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
     'A commit is too large for __consumer_offsets',
     'Commit fewer partitions at once or shorter metadata, or raise max.message.bytes of __consumer_offsets',
   ],
-  TOPIC_AUTHORIZATION_FAILED: ['A user lacks a permission on the topic', GRANT_ACL_REMEDY],
-  GROUP_AUTHORIZATION_FAILED: ['A user lacks a permission on the group', GRANT_ACL_REMEDY],
+  TOPIC_AUTHORIZATION_FAILED: ['A user lacks a right on the topic', GRANT_ACL_REMEDY],
+  GROUP_AUTHORIZATION_FAILED: ['A user lacks a right on the group', GRANT_ACL_REMEDY],
   CLUSTER_AUTHORIZATION_FAILED: [
-    'A user lacks a permission on the cluster',
+    'A user lacks a right on the cluster',
     `${GRANT_ACL_REMEDY}. An idempotent producer needs WRITE on a topic, or IDEMPOTENT_WRITE on the cluster`,
   ],
   INVALID_TIMESTAMP: [
@@ -216,7 +216,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
     'The new coordinator ends it by itself',
   ],
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: [
-    'A user lacks a permission on the transactional id',
+    'A user lacks a right on the transactional id',
     GRANT_ACL_REMEDY,
   ],
   SECURITY_DISABLED: [
@@ -264,7 +264,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
     'Log in with SASL or a client certificate, and not with a token',
   ],
   DELEGATION_TOKEN_AUTHORIZATION_FAILED: [
-    'A user lacks a permission on the delegation token',
+    'A user lacks a right on the delegation token',
     GRANT_ACL_REMEDY,
   ],
   DELEGATION_TOKEN_EXPIRED: [

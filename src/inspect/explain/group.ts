@@ -247,6 +247,7 @@ async function observeGroup(
       initialGroup.members.length > 0 || listMembersDepartedSince(history, startTimeMs).length > 0,
     history,
     commitRateByMember,
+    connectionFlags: context.connectionFlags,
     nowMs: kafka.clock.now(),
     memberActivity,
     blockedPartitions,
@@ -311,7 +312,7 @@ async function explainStalledRecords(
     }
     return [
       ...(await explainUndecodableRecords(groupId, recordWindows, context.kafka)),
-      ...recordWindows.flatMap(guessPoisonRecord),
+      ...recordWindows.flatMap((window) => guessPoisonRecord(window, context.connectionFlags)),
     ];
   });
   return causes ?? [];

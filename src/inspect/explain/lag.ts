@@ -28,6 +28,7 @@ export const isOffsetOutOfRange = ({
 export function explainOutOfRangeOffsets({
   group,
   progress,
+  connectionFlags,
 }: GroupObservation): readonly CandidateCause[] {
   const outOfRangePartitions = progress.filter(isOffsetOutOfRange);
   const [firstPartition] = outOfRangePartitions;
@@ -46,7 +47,7 @@ export function explainOutOfRangeOffsets({
       isConsumerPositionLost: true,
       cause: `The group has committed an offset of ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
-      remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
+      remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic, connectionFlags)}`,
       action: buildOffsetResetAction(group, topic, progress),
     },
   ];
@@ -208,7 +209,7 @@ export function explainConsumerStartAtLogEnd(
 export function explainStalledPartitions(
   partition: ObservedPartition,
   stalledPartitions: readonly ObservedPartition[],
-  { memberActivity }: GroupObservation,
+  { memberActivity, connectionFlags }: GroupObservation,
 ): Cause {
   const position = memberActivity.positions.get(toPartitionKey(partition));
   const partitionList = formatPartitionList(stalledPartitions);
@@ -231,7 +232,7 @@ export function explainStalledPartitions(
       ? ''
       : `. The group also stands still at offset ${formatNameList(otherOffsets)}`;
 
-  const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset)} or one soon after it`;
+  const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset, connectionFlags)} or one soon after it`;
   const baseCause = {
     basis: 'seen',
     evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}${otherStallsText}`,
@@ -277,7 +278,11 @@ export function explainStalledPartitions(
   };
 }
 
-export function guessOffByOneCommit({ group, progress }: GroupObservation): readonly Cause[] {
+export function guessOffByOneCommit({
+  group,
+  progress,
+  connectionFlags,
+}: GroupObservation): readonly Cause[] {
   const committedPartitions = progress.filter(
     ({ committedOffset, memberId }) => committedOffset >= 0 && memberId !== null,
   );
@@ -286,7 +291,11 @@ export function guessOffByOneCommit({ group, progress }: GroupObservation): read
   const [partition] = committedPartitions;
   if (partition === undefined) return [];
 
-  const recordReference = formatRecordReference(partition, getNextUnreadOffset(partition));
+  const recordReference = formatRecordReference(
+    partition,
+    getNextUnreadOffset(partition),
+    connectionFlags,
+  );
   return [
     {
       basis: 'guess',

@@ -2,8 +2,8 @@
 import type { GroupDescription, GroupType } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Action } from './cause.ts';
+import { type ConnectionFlags, formatToolCommand } from './tool-command.ts';
 
 const TOOL_BY_GROUP_TYPE: Readonly<Record<GroupType, string>> = {
   classic: 'kafka-consumer-groups',
@@ -15,12 +15,14 @@ const TOOL_BY_GROUP_TYPE: Readonly<Record<GroupType, string>> = {
 export const buildOffsetResetCommand = (
   { groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>,
   topic: string,
+  connectionFlags: ConnectionFlags,
 ): string =>
-  formatShellCommand(
+  formatToolCommand(
     TOOL_BY_GROUP_TYPE[type],
+    connectionFlags,
     '--group',
     groupId,
-    '--topic',
+    type === 'streams' ? '--input-topic' : '--topic',
     topic,
     '--reset-offsets',
     '--to-earliest',

@@ -11,6 +11,7 @@ import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
 import type { RecordEntry } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
 import type { RecordWindow } from './samples.ts';
+import type { ConnectionFlags } from './tool-command.ts';
 
 /** Consumers commit after a whole poll, which has at most this number of records by default. */
 const DEFAULT_MAX_POLL_RECORDS = 500;
@@ -21,9 +22,10 @@ const BINARY_NUMBER_SIZES = [4, 8];
 export function formatRecordReference(
   { topic, partition }: TopicPartition,
   offset: number,
+  connectionFlags: ConnectionFlags,
 ): string {
   const flags = ['--partition', `${partition}`, '--from', `${offset}`, '--max', '1'];
-  const command = formatShellCommand('blumfeld', 'consume', topic, ...flags);
+  const command = formatShellCommand('blumfeld', 'consume', topic, ...flags, ...connectionFlags);
   return `the record at offset ${offset} (${command})`;
 }
 
@@ -47,7 +49,10 @@ function describeValueFormat({ record }: RecordEntry): string {
     : 'binary with the id of a schema';
 }
 
-export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] {
+export function guessPoisonRecord(
+  recordWindow: RecordWindow,
+  connectionFlags: ConnectionFlags,
+): readonly Cause[] {
   const consumedRecords = recordWindow.entries.filter(
     ({ record }) => record.offset < recordWindow.nextOffset,
   );
@@ -75,7 +80,7 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
       basis: 'guess',
       cause: `The consumer probably cannot deserialize or process the record at offset ${entry.record.offset} of ${toPartitionKey(recordWindow)}`,
       evidence: `The value of this record is ${describeValueFormat(entry)}, and other values nearby are ${usualFormat}`,
-      remedy: `Look in the consumer's log for an error with ${formatRecordReference(recordWindow, entry.record.offset)}, and make the consumer handle such records`,
+      remedy: `Look in the consumer's log for an error with ${formatRecordReference(recordWindow, entry.record.offset, connectionFlags)}, and make the consumer handle such records`,
     }),
   );
 

@@ -13,6 +13,7 @@ import { buildSummary, type Cause, type Summary, formatSeconds, formatNameList }
 import type { GroupHistory } from './history.ts';
 import type { MemberActivity } from './diagnosis-context.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
+import type { ConnectionFlags } from './tool-command.ts';
 
 /** A partition of a group, at the end of an observation. */
 export interface ObservedPartition extends ProgressWithDeliverableLag {
@@ -36,6 +37,7 @@ export interface GroupObservation {
   readonly memberActivity: MemberActivity;
   /** By member id, for the members whose next commit is not overdue. */
   readonly commitRateByMember: ReadonlyMap<string | null, CommitRate>;
+  readonly connectionFlags: ConnectionFlags;
 }
 
 /** How long a member has worked for its latest commit, and on how many offsets. */
@@ -282,7 +284,7 @@ function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
  */
 export function describeHealthyGroup(
   { text: cause }: Summary,
-  { group, progress }: GroupObservation,
+  { group, progress, connectionFlags }: GroupObservation,
 ): Cause {
   const examplePartition =
     progress.find(hasLagThroughoutObservation) ??
@@ -300,12 +302,12 @@ export function describeHealthyGroup(
   }
 
   const setting = group.type === 'share' ? 'share.auto.offset.reset' : 'auto.offset.reset';
-  const resetCommand = buildOffsetResetCommand(group, examplePartition.topic);
+  const resetCommand = buildOffsetResetCommand(group, examplePartition.topic, connectionFlags);
   return {
     basis: 'seen',
     cause,
     evidence,
-    remedy: `To read the records again, stop the consumers and reset the offsets: ${resetCommand}. ${setting}=earliest applies only while the group has no offset`,
+    remedy: `${setting}=earliest applies only while the group has no offset. To read the records again, stop the consumers and reset the offsets: ${resetCommand}`,
     action: buildOffsetResetAction(group, examplePartition.topic, progress),
   };
 }

@@ -4,7 +4,6 @@
  * refused, and needs no guess.
  */
 import { listMatchingAcls } from '../../admin/acls.ts';
-import { formatShellCommand } from '../../basics/shell-command.ts';
 import {
   type Acl,
   AclOperation,
@@ -17,6 +16,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, formatNameList } from './cause.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
+import { type ConnectionFlags, formatToolCommand } from './tool-command.ts';
 
 export const RESOURCE_TYPE_BY_LABEL = {
   group: 'GROUP',
@@ -62,7 +62,8 @@ export function buildAllowAclCommand(
   principal: string,
   resourceKind: AclResourceKind | 'delegation token' | 'user principal',
   name: string,
-  operation = 'READ',
+  operation: string,
+  connectionFlags: ConnectionFlags,
 ): string {
   const operationName = operation
     .split('_')
@@ -72,7 +73,7 @@ export function buildAllowAclCommand(
 
   const args = ['--allow-principal', principal, '--operation', operationName, resourceFlag];
   if (resourceKind !== 'cluster') args.push(name);
-  return formatShellCommand('kafka-acls', '--add', ...args);
+  return formatToolCommand('kafka-acls', connectionFlags, '--add', ...args);
 }
 
 const WILDCARD_PRINCIPAL = 'User:*';
@@ -157,7 +158,13 @@ export async function guessMissingReadAcls(
         basis: 'guess',
         cause: `No user may read the group ${groupId}, so no consumer can join it`,
         evidence: `No ACL allows READ on the group${topicReadersNote}. ${ACL_EXEMPTIONS_NOTE}`,
-        remedy: buildAllowAclCommand(suggestedPrincipal, 'group', groupId),
+        remedy: buildAllowAclCommand(
+          suggestedPrincipal,
+          'group',
+          groupId,
+          'READ',
+          context.connectionFlags,
+        ),
       },
     ];
   }
@@ -175,7 +182,13 @@ export async function guessMissingReadAcls(
         basis: 'guess',
         cause: `${cause}, but no topic`,
         evidence,
-        remedy: buildAllowAclCommand(firstPrincipal, 'topic', 'NAME'),
+        remedy: buildAllowAclCommand(
+          firstPrincipal,
+          'topic',
+          'NAME',
+          'READ',
+          context.connectionFlags,
+        ),
       },
     ];
   }
@@ -190,7 +203,7 @@ export async function guessMissingReadAcls(
       basis: 'guess',
       cause: `${cause}, but not its topic ${topic}`,
       evidence: 'No ACL allows READ on the topic to any user that may read the group',
-      remedy: buildAllowAclCommand(firstPrincipal, 'topic', topic),
+      remedy: buildAllowAclCommand(firstPrincipal, 'topic', topic, 'READ', context.connectionFlags),
       action: buildAllowAclAction(firstPrincipal, 'topic', topic),
     });
   }
@@ -223,7 +236,13 @@ export async function guessMissingWriteAcls(
       basis: 'guess',
       cause: `The producer may lack the ACL WRITE on the ${resourceLabel} ${name}`,
       evidence: `No ACL allows WRITE on it, also not to ${formatNameList(users)}, for whom there are other ACLs. ${ACL_EXEMPTIONS_NOTE}`,
-      remedy: buildAllowAclCommand(principal, resourceLabel, name, 'WRITE'),
+      remedy: buildAllowAclCommand(
+        principal,
+        resourceLabel,
+        name,
+        'WRITE',
+        context.connectionFlags,
+      ),
     },
   ];
 }

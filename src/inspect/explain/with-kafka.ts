@@ -12,12 +12,13 @@ export async function explainViaKafkaProtocol(
   question: Question,
   kafka: Kafka,
   resetHistory?: ResetHistory,
+  commandConfigFile?: string,
 ): Promise<Explanation> {
   validateExplainQuestion(question);
   const unreachableCauses = await explainUnreachableBrokers(kafka);
   if (unreachableCauses.length > 0) return buildExplanation(unreachableCauses);
 
-  const context = new DiagnosisContext(kafka, undefined, resetHistory);
+  const context = new DiagnosisContext(kafka, undefined, resetHistory, commandConfigFile);
   context.completedChecks.add('the advertised addresses of this listener, from this machine');
   try {
     return await runDiagnosis(question, context);

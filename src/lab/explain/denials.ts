@@ -7,6 +7,7 @@ import {
   RESOURCE_TYPE_BY_LABEL,
   formatOperationVerb,
 } from '../../inspect/explain/rights.ts';
+import type { ConnectionFlags } from '../../inspect/explain/tool-command.ts';
 import {
   type Acl,
   AclOperation,
@@ -68,11 +69,13 @@ export function buildDenialReport(
 
 /**
  * `nextOperation`: the operation that the client will need after DESCRIBE, and that includes it.
+ * A report has no `connectionFlags`, because its commands are meant for production.
  */
 export function explainDenial(
   denial: AuthorizationDenial,
   services: BrokerServices,
   nextOperation?: AclOperation,
+  connectionFlags: ConnectionFlags = [],
 ): DenialExplanation {
   const { requester, operation, resourceType, name, matchedDenyAcl: denyingAcl } = denial;
   const lacksDescribe = operation === DESCRIBE && denyingAcl === undefined;
@@ -105,7 +108,13 @@ export function explainDenial(
   }
 
   const buildCommand = (operationName: string): string =>
-    buildAllowAclCommand(principal, resourceTypeName, name ?? 'NAME', operationName);
+    buildAllowAclCommand(
+      principal,
+      resourceTypeName,
+      name ?? 'NAME',
+      operationName,
+      connectionFlags,
+    );
   // The first request for a topic does not show what the client will do with it. With Describe
   // alone, its next request would be refused.
   if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic') {

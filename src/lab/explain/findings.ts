@@ -4,6 +4,7 @@
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
+import { buildConnectionFlags } from '../../inspect/explain/tool-command.ts';
 import { explainMissingTopic } from '../../inspect/explain/topic.ts';
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -15,6 +16,7 @@ import { explainTopicDeletedByReset } from './reset.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { sumClearedOffsets } from '../clearing/lagging-consumers.ts';
 import type { ClientError } from '../client-errors.ts';
+import { findBootstrapServer } from '../own-broker.ts';
 
 /** Replaces parts of the general advice on an error. */
 export interface ErrorDiagnosis
@@ -210,7 +212,11 @@ function diagnoseAuthorizationFailure(
   if (allowedNames.size > 0) return RESOLVED_DIAGNOSIS;
 
   const nextOperation = role && REQUIRED_OPERATION_BY_ROLE[role];
-  return { wouldFailAgain: true, ...explainDenial(denial, runningBroker.services, nextOperation) };
+  const flags = buildConnectionFlags({ bootstrapServers: findBootstrapServer(runningBroker) });
+  return {
+    wouldFailAgain: true,
+    ...explainDenial(denial, runningBroker.services, nextOperation, flags),
+  };
 }
 
 const REQUIRED_OPERATION_BY_ROLE = {

@@ -10,6 +10,7 @@ import {
   type Cause,
   type Explanation,
   hasNoCauseBeyondSummary,
+  joinCauseSentences,
 } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -127,6 +128,5 @@ async function buildQuestionRounds(
 function formatCause({ basis, cause, evidence, possibilities = [], remedy }: Cause): string {
   const headline = basis === 'guess' ? `A guess: ${cause}` : cause;
   const possibilityTexts = possibilities.map((possibility) => `Possibly: ${possibility}`);
-  const sentences = [headline, evidence, ...possibilityTexts, remedy];
-  return `${sentences.join('. ')}.`;
+  return joinCauseSentences([headline, evidence, ...possibilityTexts], remedy);
 }

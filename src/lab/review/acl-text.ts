@@ -38,7 +38,7 @@ export function formatAclCommand(acl: ProfileAcl): string {
   const { principal, resourceType, resourceName, patternType, operation } = acl;
   const label = LABEL_BY_RESOURCE_TYPE[resourceType];
   const patternFlag = patternType === 'PREFIXED' ? ' --resource-pattern-type prefixed' : '';
-  const command = `${buildAllowAclCommand(principal, label, resourceName, operation)}${patternFlag}`;
+  const command = `${buildAllowAclCommand(principal, label, resourceName, operation, [])}${patternFlag}`;
 
   // kafka-acls trims names, and would take an escape for a part of the name.
   const canPassNamesAsArguments = [principal, resourceName].every(
@@ -51,6 +51,7 @@ export function formatAclCommand(acl: ProfileAcl): string {
 
 function* generateHints(acls: readonly NeededAcl[]): Iterable<string> {
   yield '# Add the --bootstrap-server and --command-config of your cluster.';
+  yield '# With allow.everyone.if.no.acl.found, the first ACL of a resource locks all other users out.';
   if (acls.some(({ clientId }) => clientId !== null)) {
     yield '# Replace User:ANONYMOUS with the user that each client has there.';
   }

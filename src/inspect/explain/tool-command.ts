@@ -1,0 +1,26 @@
+/** The commands in remedies, which work as they are printed. */
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import type { Kafka } from '../../client/kafka.ts';
+
+/** The flags with which a command reaches the cluster, such as `--bootstrap-server HOST:PORT`. */
+export type ConnectionFlags = readonly string[];
+
+export const buildConnectionFlags = (
+  { bootstrapServers = 'HOST:PORT' }: Pick<Kafka, 'bootstrapServers'>,
+  commandConfigFile?: string,
+): ConnectionFlags => [
+  '--bootstrap-server',
+  bootstrapServers,
+  ...(commandConfigFile === undefined ? [] : ['--command-config', commandConfigFile]),
+];
+
+/** A remedy has to end with this command. */
+export const formatToolCommand = (
+  tool: string,
+  connectionFlags: ConnectionFlags,
+  ...args: readonly string[]
+): string => formatShellCommand(tool, ...connectionFlags, ...args);
+
+/** A full stop would become a part of the command's last argument, such as the name of a topic. */
+export const endsWithCommand = (remedy: string): boolean =>
+  /\bkafka-[a-z-]+ --bootstrap-server /.test(remedy);
