@@ -257,6 +257,19 @@ describe('The harm that a broker sees', function () {
       expect(judgeRun().harms[0]?.evidence).to.include(hint);
     });
 
+  it('stays after a list of all topics, until the client uses the topic', async () => {
+    await start();
+    const client = connect();
+    await client.call('metadata', { topics: [{ name: 'late' }], allowAutoTopicCreation: false }, 9, 'app');
+    await kafka.createTopic('late', { partitions: 1 });
+    await client.call('metadata', { topics: null, allowAutoTopicCreation: false }, 9, 'app');
+    expect(judgeRun().harms.map(({ kind, topics }) => [kind, ...topics])).to.deep.equal([['gave-up', 'late']]);
+
+    const topicData = [{ name: 'late', partitionData: [{ index: 0, records: batchOf(['a']) }] }];
+    await client.call('produce', { transactionalId: null, acks: -1, timeoutMs: 20_000, topicData }, 12, 'app');
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
   it('is not certain for a client that refreshes the metadata of a deleted topic', async () => {
     await start({ 'auto.create.topics.enable': false });
     await connect().call('deleteTopics', { topicNames: ['orders'], timeoutMs: 20_000 }, 4, 'app');

@@ -121,9 +121,6 @@ export class ErrorTracker {
 
     const resources = extractRequestedResources(request.header, services);
     budget.spend(resources.length);
-    if (api === 'metadata' && request.body['topics'] === null) {
-      this.#attemptAtMsByKey.set(buildAnyResourceKey(clientId, api), monotonicMs);
-    }
 
     const retriedErrors = new Map<string, LastError>();
     for (const key of resources.flatMap((resource) => this.#listAttemptKeys(request, resource))) {
@@ -135,7 +132,10 @@ export class ErrorTracker {
     return retriedErrors;
   }
 
-  /** A client that uses a topic or a coordinator has found it. */
+  /**
+   * A client that uses a topic or a coordinator has found it. A list of all topics shows nothing,
+   * since clients fetch that in the background.
+   */
   #listAttemptKeys(
     { clientId, api }: ObservedRequest,
     resource: MessageResource,

@@ -36,6 +36,8 @@ export interface Harm {
   readonly exclusion?: string | undefined;
   /** The broker's setting that led to it, as `name=value`. */
   readonly setting?: string | undefined;
+  /** A test's own fault has caused it. */
+  readonly isInjected?: boolean | undefined;
   /** The report on a failed test has covered its time. */
   readonly isInFailedTest?: boolean | undefined;
   /** Its topics had no records, so the client has missed none. */
@@ -115,6 +117,7 @@ const buildEqualityKey = ({
   cause,
   remedy,
   hasOnlyEmptyTopics,
+  isInjected,
 }: Harm): string =>
   JSON.stringify([
     kind,
@@ -124,6 +127,7 @@ const buildEqualityKey = ({
     delays.toSorted(),
     setting,
     hasOnlyEmptyTopics === true,
+    isInjected === true,
     kind === 'refusal' && cause,
     kind === 'never-started' && remedy,
   ]);

@@ -65,6 +65,7 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
     isCertain,
     error: lastError,
     delays: toList(cause.worstCaseDelayName),
+    ...(write.isInjected && { isInjected: true }),
     cause: `${formatClient(clientId)} ${isCertain ? 'lost' : 'may have lost'} ${recordsText} for ${partitionName}`,
     evidence: sentences.join('. '),
     remedy: isOvertaken
