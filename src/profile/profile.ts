@@ -13,6 +13,8 @@ export const ALLOW_WITHOUT_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 /** With this gap, resources without any ACL are open, unless the setting is filled in. */
 export const UNCOVERED_RESOURCES_GAP = 'acls.uncovered';
 
+export const CANNOT_IMITATE_REASON = 'Blumfeld cannot imitate this';
+
 export interface Profile {
   /** As `--like` takes it. */
   readonly release?: string | undefined;
@@ -100,6 +102,15 @@ const CONFIGS_GAP_PATTERN = /^(?:settings|quotas|groups\.others)$|\.configs$/;
 const UNKNOWN_AUTO_CREATION_NOTE =
   'auto.create.topics.enable is unknown, so a misspelt topic may be created; write it into "settings"';
 
+/** What the gaps mean for a test, beyond their own parts. */
+export function listGapConsequences(profile: Profile): string[] {
+  if (getEnforcedRights(profile) !== undefined) return [UNCHECKED_RIGHTS_NOTE];
+
+  const lacksSettings = findMissingProfileParts(profile).has('settings');
+  const lacksAutoCreation = lacksSettings && !profile.settings.has('auto.create.topics.enable');
+  return lacksAutoCreation ? [UNKNOWN_AUTO_CREATION_NOTE] : [];
+}
+
 /** An application's login leaves many gaps, which get three lines: rights, configs and the rest. */
 export function summarizeProfileGaps(profile: Profile): string[] {
   const gaps = findMissingProfileParts(profile);
@@ -112,10 +123,7 @@ export function summarizeProfileGaps(profile: Profile): string[] {
   });
   return (['rights', 'configs', 'other'] as const).flatMap((kind) => {
     const texts = formatMissingProfileParts(new Map(gapsByKind.get(kind)));
-    if (kind === 'rights' && hasRights) texts.push(UNCHECKED_RIGHTS_NOTE);
-    if (kind === 'configs' && !hasRights && !profile.settings.has('auto.create.topics.enable')) {
-      texts.push(UNKNOWN_AUTO_CREATION_NOTE);
-    }
+    if (kind === (hasRights ? 'rights' : 'configs')) texts.push(...listGapConsequences(profile));
     return texts.length === 0 ? [] : texts.join(' | ');
   });
 }

@@ -150,6 +150,13 @@ export const PROFILE_TOPIC_CONFIGS = indexByName(
 
 export const PROFILE_GROUP_CONFIGS = indexByName(GROUP_CONFIGS);
 
+/** Blumfeld has no tiered storage, and stores one format of records. */
+const UNSUPPORTED_CONFIG_PATTERN =
+  /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
+
+export const canImitateTopicConfig = (name: string, value: string): boolean =>
+  !UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`);
+
 /** Returns why a profile cannot have this value. */
 export function findProfileValueProblem(definition: ConfigFact, text: string): string | undefined {
   if (text.includes('${')) return 'a profile cannot use a config provider; write the value itself';

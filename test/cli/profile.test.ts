@@ -162,8 +162,11 @@ describe('blumfeld profile', function () {
       'topics.prices.configs',
     ]);
     expect(unknown.get('acls')).to.equal('the login lacks DESCRIBE on the cluster');
-    expect(stderr.trim().split('\n')).to.have.length(3);
-    for (const [what, why] of unknown) expect(stderr).to.include(what).and.include(why);
+    for (const reason of unknown.values()) expect(stderr).to.include(reason);
+    expect(stderr)
+      .to.include('\n  the ACLs: the login lacks DESCRIBE on the cluster\n')
+      .and.include('\n  the configs of prices: the login lacks DESCRIBE_CONFIGS on the topic\n')
+      .and.include('A login with DESCRIBE and DESCRIBE_CONFIGS');
     await expectToStart(parsed(stdout));
   });
 

@@ -5,15 +5,19 @@
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
+import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../../config/rebalance-delays.ts';
 import { listSynonymNames } from '../../config/sources.ts';
+import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import {
   ALLOW_WITHOUT_ACL_SETTING,
+  CANNOT_IMITATE_REASON,
   findMissingProfileParts,
   getEnforcedRights,
   type Profile,
   UNCOVERED_RESOURCES_GAP,
 } from '../../profile/profile.ts';
 import { type ProfileFile, readProfile } from '../../profile/profile-file.ts';
+import { canImitateTopicConfig } from '../../profile/settings.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
@@ -59,19 +63,18 @@ export async function loadProfile(
   files: Files = new NodeFiles(),
 ): Promise<LoadedProfile> {
   const profileFile = readProfile(file, files);
-  const profile = isChecked ? withoutRefusals(profileFile.profile) : profileFile.profile;
   const release = await resolveProfileRelease(profileFile);
+  const applicableProfile = withUnappliedConfigsAsGaps(profileFile.profile, release);
+  const profile = isChecked ? withoutRefusals(applicableProfile) : applicableProfile;
   const brokers = createImitatedBrokers(profile, release);
 
   const topics = [
     ...buildSchemasTopics(profile, brokers),
-    ...buildProfileTopics(profileFile, release),
+    ...buildProfileTopics({ ...profileFile, profile }, release),
   ];
-  const settings = new Map(
-    [...profile.settings].filter(
-      ([name]) => keepsInitialRebalanceDelay || !name.endsWith('.initial.rebalance.delay.ms'),
-    ),
-  );
+  const settings = keepsInitialRebalanceDelay
+    ? profile.settings
+    : withoutInitialRebalanceDelays(profile.settings);
 
   let schemas: SchemaImport | undefined;
   if (profile.schemas !== undefined) {
@@ -102,6 +105,9 @@ export async function loadProfile(
   };
 }
 
+export const withoutInitialRebalanceDelays = (settings: Profile['settings']): Profile['settings'] =>
+  new Map([...settings].filter(([name]) => !INITIAL_REBALANCE_DELAY_SETTINGS.includes(name)));
+
 async function resolveProfileRelease({
   profile: { release, features },
   createErrorAtPath,
@@ -113,6 +119,30 @@ async function resolveProfileRelease({
     sourceNounInError: 'member',
     createError: (problem) => createErrorAtPath(['release'], problem),
   });
+}
+
+/** A file that was written from a team's own declarations has configs that a read one leaves out. */
+function withUnappliedConfigsAsGaps(profile: Profile, release: OlderRelease | undefined): Profile {
+  const knownConfigs = release?.topicConfigs ?? TOPIC_CONFIGS_BY_NAME;
+  const gaps = new Map(profile.unknown);
+  const topics = new Map(profile.topics);
+
+  for (const [topicName, topic] of profile.topics) {
+    for (const [name, value] of topic.configs) {
+      if (knownConfigs.has(name) && canImitateTopicConfig(name, value)) continue;
+
+      const reason = knownConfigs.has(name)
+        ? CANNOT_IMITATE_REASON
+        : `${release?.name ?? `kafka:${RELEASE}`} has no such config`;
+      gaps.set(`topics.${topicName}.configs.${name}`, reason);
+
+      const configs = new Map(topics.get(topicName)?.configs);
+      configs.delete(name);
+      topics.set(topicName, { ...topic, configs });
+    }
+  }
+
+  return { ...profile, topics, unknown: gaps };
 }
 
 function getSettingsNotOverridden(

@@ -1,6 +1,7 @@
 /** The work of `blumfeld profile`, which other commands do not load. */
 import { APIS_WITH_ALL_VERSIONS } from '../../api/older/codecs.ts';
 import { parseOlderRelease } from '../../api/older/release.ts';
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -12,9 +13,11 @@ import type { ClientConfig } from '../../client/kafka-client.ts';
 import { readClusterProfile, type ProfileSelection } from '../../profile/cluster-profile.ts';
 import { type ProfileChange, diffProfiles } from '../../profile/differences.ts';
 import { formatProfileJsonSchema } from '../../profile/format.ts';
+import { describeGaps } from '../../profile/gap-text.ts';
 import {
+  findMissingProfileParts,
   formatMissingProfileParts,
-  summarizeProfileGaps,
+  listGapConsequences,
   type Profile,
 } from '../../profile/profile.ts';
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
@@ -89,8 +92,22 @@ export async function printProfile(
       `no topic matches ${selection.topicPattern} with its whole name, among those that the login may describe`,
     );
   }
-  for (const line of summarizeProfileGaps(profile)) {
-    warn(`unknown: ${line}`);
+  warnOfGaps(profile);
+}
+
+function warnOfGaps(profile: Profile): void {
+  const gaps = findMissingProfileParts(profile);
+  const gapLines = describeGaps(gaps).map(({ subject, reason }) => `  ${subject}: ${reason}`);
+  if (gapLines.length > 0) {
+    const lines = ['The profile is written, but it leaves out:', ...gapLines];
+    warn(lines.map(escapeControlCharacters).join('\n'));
+  }
+
+  for (const consequence of listGapConsequences(profile)) warn(`With this profile, ${consequence}`);
+  if (gaps.has('acls') && gaps.has('settings')) {
+    warn(
+      'A login with DESCRIBE and DESCRIBE_CONFIGS on the cluster and on all topics can read the ACLs and limits (docs/check.md)',
+    );
   }
 }
 

@@ -11,7 +11,8 @@ import { normalizeTimeSettingsToMs } from '../../config/millisecond-settings.ts'
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { AUTHORIZER_SETTINGS, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
-import { type ReasonByUnreadablePart, CANNOT_IMITATE_REASON, explainReadError } from './gaps.ts';
+import { CANNOT_IMITATE_REASON } from '../profile.ts';
+import { type ReasonByUnreadablePart, explainReadError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 /** Null if a config is not set, or if its value is hidden. */

@@ -11,7 +11,6 @@ import { type JsonShape, WrongValue } from '../shape.ts';
 export type ReasonByUnreadablePart = Map<string, string>;
 
 export const NO_RESPONSE_REASON = 'the connection failed, was closed or timed out';
-export const CANNOT_IMITATE_REASON = 'Blumfeld cannot imitate this';
 
 const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,

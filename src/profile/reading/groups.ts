@@ -6,14 +6,9 @@ import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { ProfileGroup } from '../profile.ts';
+import { CANNOT_IMITATE_REASON, type ProfileGroup } from '../profile.ts';
 import { findProfileValueProblem, PROFILE_GROUP_CONFIGS } from '../settings.ts';
-import {
-  CANNOT_IMITATE_REASON,
-  explainReadError,
-  explainReadErrorCode,
-  type ReasonByUnreadablePart,
-} from './gaps.ts';
+import { explainReadError, explainReadErrorCode, type ReasonByUnreadablePart } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 const RELEASE_WITHOUT_GROUP_CONFIGS_PATTERN = /^kafka:[0-3]\./;

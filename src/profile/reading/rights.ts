@@ -9,6 +9,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';
 import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
 import {
+  CANNOT_IMITATE_REASON,
   ALLOW_WITHOUT_ACL_SETTING,
   type Profile,
   type ProfileQuota,
@@ -17,12 +18,7 @@ import {
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
 import { type AclEvidence, collectAclEvidence } from './acl-evidence.ts';
 import { type BrokerConfigs, usesNonApacheClass } from './brokers.ts';
-import {
-  tryParseWithShape,
-  type ReasonByUnreadablePart,
-  CANNOT_IMITATE_REASON,
-  explainReadError,
-} from './gaps.ts';
+import { tryParseWithShape, type ReasonByUnreadablePart, explainReadError } from './gaps.ts';
 import { withListedGroupIds } from './groups.ts';
 import { buildLoginRights, type ObservedRights, observeOtherRights } from './observed-rights.ts';
 

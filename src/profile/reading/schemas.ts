@@ -6,8 +6,14 @@ import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
-import type { Profile, ProfileSchemas, ProfileSubject, ProfileTopic } from '../profile.ts';
-import { tryParseWithShape, type ReasonByUnreadablePart, CANNOT_IMITATE_REASON } from './gaps.ts';
+import {
+  CANNOT_IMITATE_REASON,
+  type Profile,
+  type ProfileSchemas,
+  type ProfileSubject,
+  type ProfileTopic,
+} from '../profile.ts';
+import { tryParseWithShape, type ReasonByUnreadablePart } from './gaps.ts';
 
 const MAX_CONCURRENT_SUBJECTS = 8;
 const { signal } = new AbortController();

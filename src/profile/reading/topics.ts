@@ -7,14 +7,14 @@ import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts'
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SCHEMAS_TOPIC, findTopicNameError } from '../../wire/topic-name.ts';
 import { findTopicNameCollisions, isBrokerManagedTopic } from '../format.ts';
-import type { ProfileTopic } from '../profile.ts';
-import { PROFILE_TOPIC_CONFIGS, getBrokerSynonyms, findProfileValueProblem } from '../settings.ts';
+import { CANNOT_IMITATE_REASON, type ProfileTopic } from '../profile.ts';
 import {
-  type ReasonByUnreadablePart,
-  CANNOT_IMITATE_REASON,
-  explainReadError,
-  explainReadErrorCode,
-} from './gaps.ts';
+  canImitateTopicConfig,
+  PROFILE_TOPIC_CONFIGS,
+  getBrokerSynonyms,
+  findProfileValueProblem,
+} from '../settings.ts';
+import { type ReasonByUnreadablePart, explainReadError, explainReadErrorCode } from './gaps.ts';
 import { fetchMetadataWithOperations, toObservedTopicRights } from './observed-rights.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
@@ -36,10 +36,6 @@ const TOPICS_PER_REQUEST = 200;
 const REQUIRED_PERMISSION = 'DESCRIBE_CONFIGS on the topic';
 /** Reassignments set and remove these configs, which name brokers. */
 const TRANSIENT_CONFIG_PATTERN = /\.replication\.throttled\.replicas$/;
-
-/** Blumfeld has no tiered storage, and stores one format of records. */
-const UNSUPPORTED_CONFIG_PATTERN =
-  /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
 
 /** `gaps` collects a reason for each part of the cluster that the profile cannot capture. */
 export async function readTopics(
@@ -196,7 +192,7 @@ function extractTopicOverrides(
     const isSupported =
       definition !== undefined &&
       findProfileValueProblem(definition, value) === undefined &&
-      !UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`);
+      canImitateTopicConfig(name, value);
     if (isSupported) overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
     else gaps.set(gapPath, CANNOT_IMITATE_REASON);
   }
