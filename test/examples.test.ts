@@ -40,7 +40,7 @@ const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 /** The three steps of the README. Two of them need an application, so they have their own tests. */
 const [DEVELOP_STEP, ...STEPS_WITH_TESTS] = examplesIn('README.md')
   .filter(({ language }) => language === 'sh')
-  .map(({ text }) => text.trim())
+  .flatMap(({ text }) => text.trim().split('\n'))
   .filter((text) => text.startsWith('blumfeld '));
 
 /** The examples of these pages have to fail, or depend on each other. */
@@ -220,7 +220,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
 
       const settings = { 'auto.create.topics.enable': false };
       await using production = await Broker.start({ port: 0, settings, topics: { orders: 1, invoices: 1 } });
-      writeFileSync(join(project, 'client.properties'), 'security.protocol=PLAINTEXT');
+      writeFileSync(join(project, 'describe.properties'), 'security.protocol=PLAINTEXT');
       await run(readProfile.replace('prod:9093', production.bootstrapServers), project);
     });
 

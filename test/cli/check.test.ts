@@ -2,86 +2,28 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect } from 'chai';
+import { listSettings } from '../../src/admin/settings.ts';
 import { splitShellWords } from '../../src/basics/shell-words.ts';
 import { createTestOnlyMatcher, suggestPattern } from '../../src/cli/check/test-only.ts';
-import type { Verdict } from '../../src/cli/check/verdict.ts';
-import type { Risk } from '../../src/lab/review/risks.ts';
+import { ACLS, ADMINISTRATOR, allow, AS_BILLING, checker, LOGIN, runScript, SERVICE, TOPICS } from '../support/check-runs.ts';
 import { MAIN, runCommand } from '../support/child-broker.ts';
 import { openDockerApi } from '../support/docker-api.ts';
 import { client, createTopic } from '../support/kafkajs.ts';
-import { profileWriter } from '../support/profiles.ts';
-
-const CLIENTS = `
-const { Broker, Cluster } = require(${JSON.stringify(`${dirname(MAIN)}/broker.cjs`)});
-const { env } = process;
-const sasl = env.KAFKA_SASL_USERNAME && { mechanism: 'plain', username: env.KAFKA_SASL_USERNAME, password: env.KAFKA_SASL_PASSWORD };
-let address = env.KAFKA_BOOTSTRAP_SERVERS;
-async function open(kind, options) {
-  const kafka = new (require('kafkajs').Kafka)({ clientId: 'billing', brokers: address.split(','), sasl, logLevel: 0, retry: { initialRetryTime: 30, retries: 12 } });
-  const client = kafka[kind](options);
-  await client.connect();
-  return client;
-}
-const write = async (topic, value = 'a') => (await open('producer')).send({ topic, messages: [{ value }] });
-const create = async (topic) => (await open('admin')).createTopics({ topics: [{ topic, numPartitions: 1 }], waitForLeaders: false });
-async function read(topic, groupId) {
-  const consumer = await open('consumer', { groupId, maxWaitTimeInMs: 50 });
-  await consumer.subscribe({ topic, fromBeginning: true });
-  await new Promise((resolve) => consumer.run({ eachMessage: async () => resolve() }));
-  await consumer.disconnect();
-}`;
-
-const SERVICE =
-  "await write('orders'); await read('orders', 'billing'); await write('invoices'); await read('invoices', 'test-reader');";
-const allow = (operation: string, resourceType: string, resourceName: string) => ({
-  principal: 'User:billing',
-  operation,
-  resourceType,
-  resourceName,
-});
-const ACLS = [allow('READ', 'TOPIC', 'orders'), allow('WRITE', 'TOPIC', 'invoices'), allow('READ', 'GROUP', 'billing')];
-const TOPICS = { orders: 3, invoices: { configs: { 'max.message.bytes': 1000 } } };
-const ADMINISTRATOR = { release: 'kafka:4.1', settings: { 'auto.create.topics.enable': false }, topics: TOPICS, acls: ACLS };
-const LOGIN = {
-  topics: TOPICS,
-  rights: { cluster: [], topics: { orders: ['READ', 'DESCRIBE'], invoices: ['WRITE', 'DESCRIBE'] }, groups: {} },
-  unknown: { acls: 'refused', 'topics.orders.configs': 'refused' },
-};
-const AS_BILLING = ['--principal', 'billing'];
-
-const runScript = (args: readonly string[], script: string) =>
-  runCommand([
-    ...args,
-    '--',
-    process.execPath,
-    // Node.js 24 warns of a negative timeout in kafkajs.
-    '--no-warnings',
-    '-e',
-    `${CLIENTS}\n(async () => { ${script}; process.exit(); })().catch((error) => { console.error(error.message); process.exit(7); })`,
-  ]).ended;
+import { withClient } from '../support/profiles.ts';
 
 describe('blumfeld check', function () {
   this.timeout(120_000);
-  const writeProfile = profileWriter();
-
-  async function check(profile: object, script: string, flags: readonly string[] = AS_BILLING) {
-    const file = writeProfile(profile);
-    const ended = await runScript(
-      ['check', '--like', file, '--worst-case=0', `--report=${file}.out`, ...flags],
-      script.replace('PROFILE', JSON.stringify(file)),
-    );
-    const report = JSON.parse(readFileSync(`${file}.out`, 'utf8')) as { verdict: Verdict; risks: Risk[] };
-    return { ...ended, ...report.verdict, risks: report.risks, lacking: report.verdict.lacks.map(({ text }) => text) };
-  }
+  const { writeProfile, check } = checker();
 
   it('prints the verdict of its guide, whose beginning the README shows', async () => {
     const { code, stderr } = await runScript(
-      ['check', '--like', writeProfile(ADMINISTRATOR), ...AS_BILLING],
+      ['check', '--like', writeProfile(ADMINISTRATOR), ...AS_BILLING, '--strict'],
       `${SERVICE} await write('refunds')`,
     );
     expect(stderr).to.equal(/^blumfeld check failed[^`]+/m.exec(readFileSync('docs/check.md', 'utf8'))?.[0]);
     const [beginning] = /^blumfeld check failed[^`]+/m.exec(readFileSync('README.md', 'utf8')) ?? [];
     expect(stderr.slice(0, beginning?.length)).to.equal(beginning);
+    expect(stderr).to.include(/^If the application does none.*/m.exec(readFileSync('README.md', 'utf8'))?.[0]);
     expect(code).to.equal(1);
   });
 
@@ -215,7 +157,7 @@ describe('blumfeld check', function () {
         ['check', '--like', writeProfile(LOGIN)],
         `await write('invoices', 'a'.repeat(2000))${ending}`,
       );
-      expect(stderr.slice(stderr.indexOf('blumfeld check ')).split('\n', 4).join()).to.include('MESSAGE_TOO_LARGE');
+      expect(stderr.slice(stderr.indexOf('blumfeld check ')).split('\n', 5).join()).to.include('MESSAGE_TOO_LARGE');
       expect(code).to.equal(exitCode);
     });
   }
@@ -254,6 +196,97 @@ describe('blumfeld check', function () {
     const { code, stderr } = await docker.end();
     expect(stderr).to.include(`kafka-topics --create --topic ${topic}`);
     expect(code).to.equal(1);
+  });
+
+  for (const [flags, delayMs, isKept] of [
+    [[], '0', true],
+    [['--worst-case=0'], '0', true],
+    [['--worst-case'], '5000', false],
+    [['--override', 'group.initial.rebalance.delay.ms=7'], '7', false],
+  ] as const) {
+    it(`gives a container with its own rebalance delay ${delayMs} ms, with [${flags.join(' ')}]`, async () => {
+      const file = writeProfile({ ...LOGIN, settings: { 'group.initial.rebalance.delay.ms': 5000 } });
+      const docker = await openDockerApi(dirname(file), ['check', '--testcontainers', '--like', file, ...flags]);
+      const { address } = await docker.startKafka();
+      const settings = await withClient({ bootstrapServers: address }, (kafka) => listSettings('brokers', '1', kafka));
+      await createTopic(client(address), 'refunds');
+
+      const { stderr } = await docker.end();
+      expect(settings.find(({ name }) => name === 'group.initial.rebalance.delay.ms')?.value).to.equal(delayMs);
+      expect(/^Not checked: .*a container has set group.initial.rebalance.delay.ms=0/m.test(stderr), stderr).to.equal(isKept);
+    });
+  }
+
+  it('says in two lines whether production lacks anything, and how to rule out the delays', async () => {
+    const file = writeProfile({ ...LOGIN, settings: { 'group.initial.rebalance.delay.ms': 5000 } });
+    const script = `await write('invoices');
+      const request = { resources: [{ type: 4, name: '1', configNames: ['group.initial.rebalance.delay.ms'] }] };
+      clientId = 'blumfeld';
+      const { resources } = await (await open('admin')).describeConfigs(request);
+      process.exitCode = Number(resources[0].configEntries[0].configValue > 0)`;
+
+    const { stderr } = await runScript(['check', '--like', file], script);
+    expect(stderr.split('\n', 2)).to.deep.equal([
+      'blumfeld check failed: the tests failed with exit code 1, and production lacks nothing that was checked.',
+      'To see whether the delays are the cause, run the same command with --worst-case=0.',
+    ]);
+    expect((await runScript(['check', '--like', file, '--worst-case=0'], script)).code).to.equal(0);
+  });
+
+  it('advises a topic with the partitions and configs that its creator has asked for', async () => {
+    const script = `const configEntries = [{ name: 'cleanup.policy', value: 'compact,delete' }];
+      await (await open('admin')).createTopics({ topics: [{ topic: 'changelog', numPartitions: 3, replicationFactor: 1, configEntries }] })`;
+    const { lacks } = await check(LOGIN, script, ['--topic', 'option:2']);
+
+    expect(lacks.filter(({ operation }) => operation === null).map(({ command }) => command)).to.deep.equal([
+      'kafka-topics --create --topic changelog --partitions 3 --config cleanup.policy=compact,delete',
+      'kafka-topics --create --topic option --partitions 2',
+    ]);
+  });
+
+  it('names a config that it cannot apply, and refuses a misspelt one', async () => {
+    const withConfigs = (configs: object) => ({ topics: { orders: { configs }, unused: { configs } } });
+    const configs = { 'remote.storage.enable': true, 'local.retention.ms': 1000, 'message.timestamp.difference.max.ms': 5 };
+    const { code, notChecked } = await check(withConfigs(configs), "await write('orders')", ['--strict']);
+    expect(code).to.equal(0);
+    expect(notChecked)
+      .to.include('remote.storage.enable of orders (Blumfeld cannot imitate this)')
+      .and.include('message.timestamp.difference.max.ms of orders (kafka:4.4 has no such config)');
+
+    const misspelt = await runScript(['check', '--like', writeProfile(withConfigs({ 'remote.storage.enabled': true }))], '');
+    expect([misspelt.code, misspelt.stderr.includes('did you mean remote.storage.enable?')]).to.deep.equal([2, true]);
+  });
+
+  describe('with a client that does not fit the release', () => {
+    /** The body does not matter, because the broker refuses the header. */
+    const send = (apiKey: number, version: number): string => `
+      const socket = require('net').connect(address.split(':')[1], address.split(':')[0]);
+      socket.end(Buffer.from([0, 0, 0, 14, 0, ${apiKey}, 0, ${version}, 0, 0, 0, 1, 0, 3, 97, 112, 112, 0])).resume();
+      await require('events').once(socket, 'close');`;
+
+    for (const [name, like] of [
+      ['release', () => 'kafka:2.8'],
+      ['profile', () => writeProfile({ release: 'kafka:2.8', topics: TOPICS })],
+    ] as const) {
+      it(`fails for a refused version, with a ${name}`, async () => {
+        for (const script of [send(3, 12), `${send(3, 12)} await write('orders')`]) {
+          const { code, stderr } = await runScript(['check', '--like', like(), '--worst-case=0'], script);
+          expect(stderr).to.include('check failed: the tests passed, but kafka:2.8 refuses Metadata version 12.');
+          expect(code).to.equal(1);
+        }
+      });
+    }
+
+    it('passes a client that tries a newer version of ApiVersions, and a fixture with its own release', async () => {
+      const script = `{ ${send(18, 4)} } await write('orders');
+        address = (await Broker.start({ port: 0, like: 'kafka:2.0' })).bootstrapServers; ${send(3, 9)}`;
+      expect((await runScript(['check', '--like', 'kafka:2.8', '--worst-case=0'], script)).code).to.equal(0);
+    });
+
+    it('names the release if the clients of failed tests left after ApiVersions', async () => {
+      const { code, stderr } = await runScript(['check', '--like', 'kafka:2.0'], `${send(18, 3)} process.exitCode = 1`);
+      expect([code, stderr.includes('they may not support that release')]).to.deep.equal([1, true]);
+    });
   });
 
   describe('and run', () => {

@@ -4,10 +4,14 @@
  */
 import { basename, join } from 'node:path';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { loadProfile } from '../../broker/like/imitation.ts';
+import { loadProfile, withoutInitialRebalanceDelays } from '../../broker/like/imitation.ts';
 import { splitCommaList } from '../../config/list.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
-import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
+import {
+  type DelaySelection,
+  formatDelaySelection,
+  parseDelaySelection,
+} from '../../lab/worst-case/selection.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
@@ -20,10 +24,12 @@ import { formatFullReport, formatJsonReport, listScreenLines } from '../run/repo
 import { buildRunReport, type RunReport } from '../run/report.ts';
 import { runCommandWithKafka } from '../run/run.ts';
 import { createRunDirectories, type RunDirectories } from '../run/summaries.ts';
+import { EXIT_CODE_BY_RESULT } from './conclusion.ts';
 import { describeProduction, type Production } from './production.ts';
+import { isRefusedRecord, listRefusedRecords } from './refusals.ts';
 import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
-import { buildVerdict, EXIT_CODE_BY_RESULT, type Verdict } from './verdict.ts';
+import { buildVerdict, type Verdict } from './verdict.ts';
 
 /** Production has long had its first group and its first transaction. */
 const DEFAULT_DELAYS = '-coordinators';
@@ -35,7 +41,7 @@ const CHECK_FLAGS = {
     { parse: (text) => splitCommaList(text) },
   ),
   strict: booleanFlag(
-    'does not guess which actions come from the tests: each missing right fails, unless `--test-only` names it',
+    'does not guess which actions come from the tests: each missing right and each refused record fails, unless `--test-only` names it. Exits with 2 if [nothing was compared](check.md#with---strict)',
   ),
   principal: valueFlag(
     'NAME',
@@ -75,31 +81,50 @@ export const CHECK_COMMAND = defineCommand({
     const production = await loadProduction(like, values);
 
     const directories = createRunDirectories(process.env['BLUMFELD_REPORT_DIR'], true);
-    const delays = process.env['BLUMFELD_WORST_CASE']?.trim() || DEFAULT_DELAYS;
+    const givenDelays = values['worst-case'] ?? parseDelaysVariable();
+    const delays = givenDelays ?? parseDelaySelection(DEFAULT_DELAYS);
     const runValues = {
       ...values,
-      like: like && production ? writeCheckedProfile(like, production, directories) : values.like,
-      'worst-case': values['worst-case'] ?? parseDelaySelection(delays, 'BLUMFELD_WORST_CASE'),
+      like:
+        like && production
+          ? writeCheckedProfile(like, production, directories, isOn(delays))
+          : values.like,
+      'worst-case': delays,
     };
 
-    const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories);
+    // Tests size their waits for the delay that their container has.
+    const hasGivenRebalanceDelay = isOn(givenDelays) && givenDelays?.delays.has('rebalance');
+    const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories, {
+      keepsRebalanceDelayOfContainers: !hasGivenRebalanceDelay,
+    });
     if (!endedRun.hasCommandStarted) return EXIT_CODE_BY_RESULT.unchecked;
 
     await finishSummaries(directories);
+    const { broker } = endedRun.options;
     const verdict = buildVerdict({
       exitCode: endedRun.exitCode,
-      usage: collectUsage(directories),
+      usage: collectUsage(directories, broker.like),
       production,
-      release: production === undefined ? like : undefined,
-      hasWorstCase: endedRun.options.broker.worstCase !== undefined,
+      release: production === undefined ? like : production.profile.release,
+      hasWorstCase: broker.worstCase !== undefined,
+      containerDelays: endedRun.containerDelays ?? [],
+      refusedRecords: values.strict ? listRefusedRecords(directories) : [],
       isStrict: values.strict,
       testOnlyPatterns: values['test-only'].flat(),
     });
 
-    printVerdict(verdict, endedRun);
+    printVerdict(verdict, endedRun, values.strict);
     return EXIT_CODE_BY_RESULT[verdict.result];
   },
 });
+
+function parseDelaysVariable(): DelaySelection | undefined {
+  const text = process.env['BLUMFELD_WORST_CASE']?.trim();
+  return text ? parseDelaySelection(text, 'BLUMFELD_WORST_CASE') : undefined;
+}
+
+const isOn = (delays: DelaySelection | undefined): boolean =>
+  delays !== undefined && formatDelaySelection(delays) !== '0';
 
 function parsePrincipal(text: string): string {
   const principal = text.trim();
@@ -126,33 +151,37 @@ function writeCheckedProfile(
   path: string,
   production: Production,
   { runBrokers }: RunDirectories,
+  hasDelays: boolean,
 ): string {
   const files = new NodeFiles();
   const folder = join(runBrokers.path, CHECKED_PROFILE_FOLDER);
   const copyPath = join(folder, basename(path));
   files.makeDirectory(folder);
 
-  // An unchanged copy keeps the line numbers of errors true.
+  // A run without the delays has to show whether they have failed the tests.
   const { profile, visibleTopics: topics } = production;
-  const hasHiddenTopics = topics.size < profile.topics.size;
+  const settings = hasDelays ? profile.settings : withoutInitialRebalanceDelays(profile.settings);
+
+  // An unchanged copy keeps the line numbers of errors true.
+  const isChanged = topics.size < profile.topics.size || settings.size < profile.settings.size;
   files.writeFile(
     copyPath,
-    hasHiddenTopics ? formatProfile({ ...profile, topics }) : files.readFile(path),
+    isChanged ? formatProfile({ ...profile, topics, settings }) : files.readFile(path),
   );
   return copyPath;
 }
 
-function printVerdict(verdict: Verdict, endedRun: EndedRun): void {
+function printVerdict(verdict: Verdict, endedRun: EndedRun, isStrict: boolean): void {
   const { exitCode, directories, reportFile } = endedRun;
   const report = buildRunReport(directories, endedRun.options);
   const isFull = reportFile !== undefined;
   if (isFull) process.stderr.write(`${formatFullReport(report, exitCode)}\n\n`);
 
-  const verdictLines = formatVerdict(verdict, [], false).split('\n');
+  const verdictLines = formatVerdict(verdict, [], { isFull: false, isStrict }).split('\n');
   const harmLines = isFull
     ? []
     : listScreenLines(selectHarms(report, exitCode), verdictLines, 'check');
-  process.stderr.write(`${formatVerdict(verdict, harmLines, isFull)}\n`);
+  process.stderr.write(`${formatVerdict(verdict, harmLines, { isFull, isStrict })}\n`);
 
   const warnings = printWarnings(endedRun);
   if (reportFile) {
@@ -160,9 +189,11 @@ function printVerdict(verdict: Verdict, endedRun: EndedRun): void {
   }
 }
 
-const isRefusal = ({ kind, error, delays, isCertain }: Harm): boolean =>
-  kind === 'refusal' ||
-  (kind === 'lost-write' && isCertain && error !== undefined && delays.length === 0);
+function isRefusal(harm: Harm): boolean {
+  const { kind, error, delays, isCertain } = harm;
+  if (kind === 'refusal' || isRefusedRecord(harm)) return true;
+  return kind === 'lost-write' && isCertain && error !== undefined && delays.length === 0;
+}
 
 /** Tests may pass although a limit of production has refused a record. */
 const selectHarms = (report: RunReport, exitCode: number): RunReport =>

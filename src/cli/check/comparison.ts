@@ -1,5 +1,6 @@
 /** Compares what the clients of a run have used with what production gives. */
 import { groupBy } from '../../basics/grouped-by.ts';
+import type { RequestedTopic } from '../../lab/review/client-requests.ts';
 import type { UsedRight } from '../../lab/review/needed-acls.ts';
 import { AclOperation, IMPLYING_OPERATIONS } from '../../wire/acl.ts';
 import type { Production } from './production.ts';
@@ -9,16 +10,21 @@ export interface Usage {
   readonly rights: readonly UsedRight[];
   /** The topics that flags, variables or the options of fixtures have created. */
   readonly configuredTopics: readonly string[];
+  /** What clients and options have asked for when they created topics. */
+  readonly requestedTopics: readonly RequestedTopic[];
 }
 
 export interface Comparison {
   readonly missingTopics: readonly string[];
   /** Production lacks them, but would let the clients create them as they did here. */
   readonly creatableTopics: readonly string[];
+  /** Those of the profile that clients have used. */
   readonly presentTopics: readonly string[];
   readonly unknownTopics: readonly string[];
   readonly allowedRights: readonly UsedRight[];
   readonly lackingRights: readonly UsedRight[];
+  /** Those of `lackingRights` that only `--strict` does not take for the tests' own. */
+  readonly probableRightsOfTests: ReadonlySet<UsedRight>;
   readonly unknownRights: readonly UsedRight[];
   /** Production refuses them, but tests usually need them. */
   readonly rightsOfTests: readonly UsedRight[];
@@ -70,13 +76,17 @@ export function compareWithProduction(
       isTestOnly(resourceName) ? resourceName : `${resourceName}:${operation}`,
     ),
   ];
+  const isUsedInProfile = (name: string): boolean =>
+    rightsByTopic.has(name) && production.profile.topics.has(name);
+  const lackingRights = rightsByState.get('lacking') ?? [];
   return {
     missingTopics: [...missingTopics],
     creatableTopics: topicsByState.get('creatable') ?? [],
-    presentTopics: topicsByState.get('present') ?? [],
+    presentTopics: topicsByState.get('present')?.filter(isUsedInProfile) ?? [],
     unknownTopics: topicsByState.get('unknown') ?? [],
     allowedRights: rightsByState.get('allowed') ?? [],
-    lackingRights: rightsByState.get('lacking') ?? [],
+    lackingRights,
+    probableRightsOfTests: new Set(lackingRights.filter(isUsualInTests)),
     unknownRights: rightsByState.get('unknown') ?? [],
     rightsOfTests: rightsByState.get('of-tests') ?? [],
     testOnlyNames: [...new Set(testOnlyNames)],

@@ -1,6 +1,7 @@
 /** Says what a comparison with production has checked, and what it has not. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
+import { describeGaps } from '../../profile/gap-text.ts';
 import { findMissingProfileParts, UNCOVERED_RESOURCES_GAP } from '../../profile/profile.ts';
 import { WILDCARD } from '../../wire/acl.ts';
 import type { Comparison } from './comparison.ts';
@@ -59,11 +60,13 @@ export function* listUnchecked(
   if (profile.schemas === undefined) yield 'schemas';
 
   const isConfigOfUsedTopic = (path: string): boolean =>
-    presentTopics.some((name) => path.startsWith(`topics.${name}.configs.`));
-  const otherGaps = [...gaps.keys()].filter(
-    (path) => !COVERED_GAP_PATTERN.test(path) || isConfigOfUsedTopic(path),
+    usedTopics.has(/^topics\.(.+)\.configs\./.exec(path)?.[1] ?? '');
+  const otherGaps = [...gaps].filter(
+    ([path]) => !COVERED_GAP_PATTERN.test(path) || isConfigOfUsedTopic(path),
   );
-  if (otherGaps.length > 0) yield `${formatNames(otherGaps)} (see "unknown" in the profile)`;
+  for (const { subject, reason } of describeGaps(new Map(otherGaps))) {
+    yield `${subject} (${reason})`;
+  }
 
   if (usage.hasStrictBrokers) yield 'the clients of brokers with a profile of their own';
   if (usage.hasBrokersWithoutProfile) {

@@ -2,11 +2,12 @@
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/review/acl-text.ts';
+import type { RequestedTopic } from '../../lab/review/client-requests.ts';
 import type { UsedRight } from '../../lab/review/needed-acls.ts';
 import { findPrefixBeforeUuid } from '../../lab/review/stable-names.ts';
 import type { Comparison, Usage } from './comparison.ts';
 import type { Production, Right } from './production.ts';
-import { suggestPattern } from './test-only.ts';
+import { createTestOnlyMatcher, suggestPattern, toTypableName } from './test-only.ts';
 
 export interface Lack {
   readonly resourceType: Right['resourceType'];
@@ -18,6 +19,8 @@ export interface Lack {
   readonly command: string;
   /** The value of `--test-only` that leaves it out. */
   readonly testOnly: string;
+  /** With `--strict`: tests usually do this, and the application usually does not. */
+  readonly isProbablyOfTests: boolean;
 }
 
 /** A profile does not name the login that has read it. */
@@ -42,6 +45,7 @@ export function listLacks(comparison: Comparison, usage: Usage, production: Prod
 
   const topicRights = usage.rights.filter(({ resourceType }) => resourceType === 'TOPIC');
   const rightsByTopic = groupBy(topicRights, ({ resourceName }) => resourceName);
+  const requestsByTopic = groupBy(usage.requestedTopics, ({ name }) => name);
   const topicLacks = comparison.missingTopics.map(
     (name): Lack => ({
       resourceType: 'TOPIC',
@@ -49,24 +53,62 @@ export function listLacks(comparison: Comparison, usage: Usage, production: Prod
       operation: null,
       text: `the topic ${name}`,
       clientIds: listClientIds(rightsByTopic.get(name) ?? []),
-      command: formatShellCommand('kafka-topics', '--create', '--topic', name),
+      command: formatCreateCommand(name, requestsByTopic.get(name)?.[0]),
       testOnly: suggestPattern(name, productionNames),
+      isProbablyOfTests: false,
     }),
   );
 
   const equalRights = groupBy(comparison.lackingRights, (right) =>
     JSON.stringify([production.findPrincipal(right), formatResource(right), right.operation]),
   );
+  const isOfTests = (right: UsedRight): boolean => comparison.probableRightsOfTests.has(right);
+  const checkedNames = [
+    ...productionNames,
+    ...comparison.missingTopics,
+    ...comparison.lackingRights.flatMap((right) => (isOfTests(right) ? [] : right.resourceName)),
+  ];
   const rightLacks = [...equalRights.values()].flatMap((rights) =>
-    rights.slice(0, 1).map((right) => ({
-      ...describeRight(right, production, productionNames),
-      clientIds: listClientIds(rights),
-    })),
+    rights.slice(0, 1).map((right): Lack => {
+      const isProbablyOfTests = rights.every(isOfTests);
+      return {
+        ...describeRight(right, production, productionNames),
+        ...(isProbablyOfTests && { testOnly: suggestNarrowPattern(right, checkedNames) }),
+        clientIds: listClientIds(rights),
+        isProbablyOfTests,
+      };
+    }),
   );
 
   // Random names are mostly those of tests, and must not push the others off the screen.
   const isRandom = ({ testOnly }: Lack): number => Number(/[*?]/.test(testOnly));
   return [...topicLacks, ...rightLacks].sort((a, b) => isRandom(a) - isRandom(b));
+}
+
+/**
+ * An application may refuse a topic with other partitions or configs than it has asked for, as
+ * Kafka Streams does. Tests ask for one replica, so production's default applies to those.
+ */
+function formatCreateCommand(name: string, request: RequestedTopic | undefined): string {
+  const { partitions = -1, configs = {} } = request ?? {};
+  const flags = [
+    ...(partitions > 0 ? ['--partitions', String(partitions)] : []),
+    ...Object.entries(configs).flatMap(([config, value]) => ['--config', `${config}=${value}`]),
+  ];
+  return formatShellCommand('kafka-topics', '--create', '--topic', name, ...flags);
+}
+
+/** Users paste this pattern unread, so it must hide neither a missing topic nor another right. */
+function suggestNarrowPattern(right: Right, checkedNames: readonly string[]): string {
+  const { resourceType, resourceName, operation } = right;
+  const isChecked = checkedNames.includes(resourceName);
+  const pattern = isChecked
+    ? toTypableName(resourceName)
+    : suggestPattern(resourceName, checkedNames);
+
+  const matches = createTestOnlyMatcher([pattern]);
+  const isOwnGroup = resourceType === 'GROUP' && !checkedNames.some((name) => matches(name));
+  return isOwnGroup ? pattern : `${pattern}:${operation}`;
 }
 
 /** A topic that the tests create may have another name in the next run. */

@@ -24,10 +24,12 @@ export function createTestOnlyMatcher(patterns: readonly string[]): TestOnlyMatc
   return (name, operation) => matchers.some((matches) => matches(name, operation));
 }
 
+/** The flag splits its value at commas, and trims the parts. */
+export const toTypableName = (name: string): string => name.replaceAll(/[,*:\s\p{Cc}]/gu, '?');
+
 /** Returns a pattern that also fits the next run, and hides none of production's names. */
 export function suggestPattern(name: string, productionNames: readonly string[]): string {
-  // The flag splits its value at commas, and trims the parts.
-  const typableName = name.replaceAll(/[,*:\s\p{Cc}]/gu, '?');
+  const typableName = toTypableName(name);
   const widePattern = replaceRandomParts(typableName, () => '*');
   if (widePattern === typableName) return typableName;
 

@@ -1,4 +1,9 @@
 /** Collects from the summaries of all nodes what the clients of a run have used. */
+import type {
+  ClientRequestNotes,
+  RefusedVersion,
+  RequestedTopic,
+} from '../../lab/review/client-requests.ts';
 import { UsedRights } from '../../lab/review/needed-acls.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from '../run/summaries.ts';
 import type { Usage } from './comparison.ts';
@@ -11,12 +16,21 @@ export interface RunUsage extends Usage {
   /** Tests have used a broker with a profile of its own, or one that did not get `--like`. */
   readonly hasStrictBrokers: boolean;
   readonly hasBrokersWithoutProfile: boolean;
+  /** Kafka's names of the APIs that clients have sent to brokers with production's release. */
+  readonly apis: ReadonlySet<string>;
+  readonly refusedVersions: readonly RefusedVersion[];
 }
 
-export function collectUsage({ runBrokers, fixtures }: RunDirectories): RunUsage {
+/** `release`: the value of `--like`, unless that is a profile. */
+export function collectUsage(
+  { runBrokers, fixtures }: RunDirectories,
+  release: string | undefined,
+): RunUsage {
   const usedRights = new UsedRights(Infinity);
   const configuredTopics = new Set<string>();
   const usedProfiles = new Set<string>();
+  const requestedTopics: (readonly RequestedTopic[])[] = [];
+  const requestNotes: ClientRequestNotes[] = [];
   let isComplete = runBrokers.exists() && fixtures.exists();
 
   for (const directory of [runBrokers, fixtures]) {
@@ -35,12 +49,21 @@ export function collectUsage({ runBrokers, fixtures }: RunDirectories): RunUsage
       isComplete &&= !hasDroppedRows;
       for (const right of rows) usedRights.add(right);
       for (const topic of setup.topics) configuredTopics.add(topic);
+
+      const { clientRequests } = reviewNotes;
+      requestedTopics.push(setup.requestedTopics ?? [], clientRequests?.requestedTopics ?? []);
+
+      const hasProductionRelease = setup.profile === 'checked' || setup.like === release;
+      if (clientRequests !== undefined && hasProductionRelease) requestNotes.push(clientRequests);
     }
   }
 
   return {
     rights: usedRights.toNotes().rows,
     configuredTopics: [...configuredTopics],
+    requestedTopics: requestedTopics.flat(),
+    apis: new Set(requestNotes.flatMap(({ apis }) => apis)),
+    refusedVersions: requestNotes.flatMap(({ refusedVersions }) => refusedVersions),
     hasClients: usedProfiles.size > 0,
     isComplete,
     hasStrictBrokers: usedProfiles.has('strict'),

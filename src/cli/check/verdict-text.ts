@@ -16,36 +16,68 @@ const TITLE_BY_RESULT = {
   unchecked: 'blumfeld check cannot judge',
 };
 
+interface TextOptions {
+  readonly isFull: boolean;
+  readonly isStrict: boolean;
+}
+
 /** `harmLines` follow what production lacks, so that each cause stands above the details. */
 export function formatVerdict(
   verdict: Verdict,
   harmLines: readonly string[],
-  isFull: boolean,
+  { isFull, isStrict }: TextOptions,
 ): string {
-  const { result, summary, lacks, testOnlyFlag, takenForTests, checked, notChecked } = verdict;
+  const { result, summary, nextStep, takenForTests, checked, notChecked } = verdict;
   const formatSentence = (title: string, text: string): string[] =>
     text === '' ? [] : [`${title}: ${text}.`];
 
   const lines = [
     `${TITLE_BY_RESULT[result]}: ${summary}.`,
-    ...(testOnlyFlag === null
-      ? []
-      : [
-          'Production lacks:',
-          ...formatLacks(lacks, isFull),
-          `For what the application needs, run the commands with production's --bootstrap-server, and read the profile again.`,
-          `If only the tests need these, add: ${testOnlyFlag}`,
-        ]),
+    ...(nextStep === null ? [] : [nextStep]),
+    ...formatOtherLacks(verdict, { isFull, isStrict }),
+    ...formatActionsOfTests(verdict, isFull),
     ...harmLines,
     ...verdict.notes,
     ...formatSentence(
-      "Taken for the tests' own",
+      'Left out as actions of the tests',
       formatTruncatedList(takenForTests, isFull ? Infinity : MAX_USES, 'more (see --report)'),
     ),
     ...formatSentence('Checked', checked.join(', ')),
     ...formatSentence('Not checked', notChecked.join('; ')),
   ];
   return lines.map(escapeControlCharacters).join('\n');
+}
+
+/** With `--strict`, they get no flag that could be pasted unread. */
+function formatOtherLacks(verdict: Verdict, { isFull, isStrict }: TextOptions): string[] {
+  const lacks = verdict.lacks.filter(({ isProbablyOfTests }) => !isProbablyOfTests);
+  if (lacks.length === 0) return [];
+
+  const patterns = [...new Set(lacks.map(({ testOnly }) => testOnly))];
+  const patternList = formatTruncatedList(patterns, isFull ? Infinity : MAX_USES);
+  return [
+    'Production lacks:',
+    ...formatLacks(lacks, isFull),
+    `For what the application needs, run the commands with production's --bootstrap-server, and read the profile again.`,
+    isStrict
+      ? `If only the tests use one of these, add its name to --test-only: ${patternList}`
+      : `If only the tests need these, add: ${verdict.testOnlyFlag}`,
+  ];
+}
+
+/** The flag has them all, so none is left off the screen. */
+function formatActionsOfTests({ lacks, probableTestOnlyFlag }: Verdict, isFull: boolean): string[] {
+  if (probableTestOnlyFlag === null) return [];
+
+  const actions = lacks.filter(({ isProbablyOfTests }) => isProbablyOfTests);
+  const entries = groupBy(actions, ({ text, testOnly }) => (isFull ? text : testOnly));
+  return [
+    'These actions probably come from the tests, and production would refuse them:',
+    ...[...entries.values()].flatMap(([first, ...others]) =>
+      first === undefined ? [] : formatEntry(first, others).slice(0, isFull ? undefined : 1),
+    ),
+    `If the application does none of these itself, add: ${probableTestOnlyFlag}`,
+  ];
 }
 
 /** A topic and its rights share one entry. On one screen, so do the names of one pattern. */

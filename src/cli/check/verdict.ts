@@ -2,42 +2,34 @@
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { getEnforcedRights } from '../../profile/profile.ts';
 import { type Comparison, compareWithProduction } from './comparison.ts';
+import { type CheckedRun, conclude, concludeWithoutUsage, type Conclusion } from './conclusion.ts';
 import { formatNames, listChecked, listUnchecked } from './coverage.ts';
 import { formatResource, type Lack, listLacks, PLACEHOLDER_PRINCIPAL } from './lacks.ts';
 import type { Production, Right } from './production.ts';
+import { findRefusingTopics, listVersionNotes, type RefusingTopics } from './refusals.ts';
 import { createTestOnlyMatcher } from './test-only.ts';
-import type { RunUsage } from './usage.ts';
 
-export const EXIT_CODE_BY_RESULT = { passed: 0, failed: 1, unchecked: 2 } as const;
-
-export interface Verdict {
-  readonly result: keyof typeof EXIT_CODE_BY_RESULT;
-  readonly summary: string;
+export interface Verdict extends Conclusion {
   readonly lacks: readonly Lack[];
   /** The flag that leaves out all of `lacks`. */
   readonly testOnlyFlag: string | null;
+  /** The flag that leaves out only those of `lacks` that probably come from the tests. */
+  readonly probableTestOnlyFlag: string | null;
+  /** After failed tests: how to tell whether the delays are the cause. */
+  readonly nextStep: string | null;
   readonly takenForTests: readonly string[];
   readonly notes: readonly string[];
   readonly checked: readonly string[];
   readonly notChecked: readonly string[];
 }
 
-interface CheckedRun {
-  readonly exitCode: number;
-  readonly usage: RunUsage;
-  /** Undefined unless `--like` names a profile. */
-  readonly production: Production | undefined;
-  readonly release: string | undefined;
-  readonly hasWorstCase: boolean;
-  readonly isStrict: boolean;
-  readonly testOnlyPatterns: readonly string[];
-}
-
-type Findings = Omit<Verdict, 'result' | 'summary'>;
+type Findings = Omit<Verdict, keyof Conclusion>;
 
 const NO_FINDINGS: Findings = {
   lacks: [],
   testOnlyFlag: null,
+  probableTestOnlyFlag: null,
+  nextStep: null,
   takenForTests: [],
   notes: [],
   checked: [],
@@ -52,69 +44,64 @@ const VERB_BY_OPERATION: Partial<Record<Right['operation'], string>> = {
 };
 
 export function buildVerdict(run: CheckedRun): Verdict {
-  const { exitCode, usage, production, release, hasWorstCase } = run;
-  const testsText =
-    exitCode === 0 ? 'the tests passed' : `the tests failed with exit code ${exitCode}`;
+  const { usage, production } = run;
   if (!usage.hasClients && usage.isComplete) {
-    const summary = `${testsText}, but none of their clients used a broker of this run`;
-    return { result: 'unchecked', summary, ...NO_FINDINGS };
+    return { ...concludeWithoutUsage(run), ...NO_FINDINGS, notes: listVersionNotes(usage) };
   }
 
   const isTestOnly = createTestOnlyMatcher(run.testOnlyPatterns);
   const comparison =
     production && compareWithProduction(usage, production, { isTestOnly, isStrict: run.isStrict });
+  const refusingTopics = findRefusingTopics(run.refusedRecords, isTestOnly);
   const findings =
     production && comparison
       ? collectFindings(run, comparison, production)
       : {
           ...NO_FINDINGS,
-          checked: release === undefined ? [] : [`the release ${release}`],
+          checked: run.release === undefined ? [] : [`the release ${run.release}`],
           notChecked: ["production's topics, rights and limits (name its profile with --like)"],
         };
 
-  const timingList = hasWorstCase ? 'checked' : 'notChecked';
+  const timing = 'the timing of a slow cluster';
   return {
-    ...conclude(run, testsText, findings, comparison),
+    ...conclude(run, findings.lacks, comparison, refusingTopics),
     ...findings,
-    [timingList]: [...findings[timingList], 'the timing of a slow cluster'],
+    nextStep: chooseNextStep(run),
+    notes: [...listVersionNotes(usage), ...listRecordNotes(refusingTopics), ...findings.notes],
+    checked: [...findings.checked, ...(run.hasWorstCase ? [timing] : [])],
+    notChecked: [
+      ...findings.notChecked,
+      ...listUncheckedRecords(refusingTopics),
+      ...(run.hasWorstCase ? [] : [timing]),
+      ...run.containerDelays.map(
+        (setting) => `production's wait for a new group (a container has set ${setting})`,
+      ),
+    ],
   };
 }
 
-function conclude(
-  { exitCode, usage, production }: CheckedRun,
-  testsText: string,
-  { lacks }: Findings,
-  comparison: Comparison | undefined,
-): Pick<Verdict, 'result' | 'summary'> {
-  if (lacks.length > 0) {
-    const conjunction = exitCode === 0 ? 'but' : 'and';
-    const summary = `${testsText}, ${conjunction} they used what production lacks`;
-    return { result: 'failed', summary };
-  }
-  if (exitCode !== 0) return { result: 'failed', summary: testsText };
-
-  if (!usage.isComplete && (production !== undefined || !usage.hasClients)) {
-    const remedy = 'use one release of Blumfeld for check and fixtures, or run fewer tests at once';
-    const summary = `${testsText}, but a broker has not reported all that they used; ${remedy}`;
-    return { result: 'unchecked', summary };
-  }
-
-  if (comparison === undefined) return { result: 'passed', summary: testsText };
-
-  const comparisonText =
-    comparison.presentTopics.length === 0
-      ? "but they used none of production's topics, so they say little about it"
-      : 'and production lacks nothing that was checked';
-  const lacksPrincipal =
-    production?.profile.acls !== undefined && comparison.unknownRights.length > 0;
-  const principalText = lacksPrincipal
-    ? '; the rights of clients without a login were NOT checked, so add --principal User:NAME'
-    : '';
-  return { result: 'passed', summary: `${testsText}, ${comparisonText}${principalText}` };
+/** The command itself is not repeated, because its arguments may contain secrets. */
+function chooseNextStep({ exitCode, hasWorstCase }: CheckedRun): string | null {
+  if (exitCode === 0) return null;
+  return hasWorstCase
+    ? 'To see whether the delays are the cause, run the same command with --worst-case=0.'
+    : 'The delays were off, so they are not the cause.';
 }
 
+function listRecordNotes({ certain }: RefusingTopics): string[] {
+  if (certain.length === 0) return [];
+
+  const flag = formatTestOnlyFlag(certain.map((topic) => `${topic}:WRITE`));
+  return [`If a test sends such a record on purpose, add ${flag}, which also hides that right.`];
+}
+
+const listUncheckedRecords = ({ possible }: RefusingTopics): string[] =>
+  possible.length === 0
+    ? []
+    : [`whether a batch that was too large for ${formatNames(possible)} was stored in parts`];
+
 const ASSUMPTION_NOTE =
-  "Production would refuse what is taken for the tests' own. If the application itself does any of that, add --strict.";
+  'Without --strict, check guesses which actions come from the tests. If the application itself does one of them, production will refuse it.';
 
 function collectFindings(
   run: CheckedRun,
@@ -123,17 +110,20 @@ function collectFindings(
 ): Findings {
   const { usage } = run;
   const lacks = listLacks(comparison, usage, production);
-  const patterns = new Set(lacks.map(({ testOnly }) => testOnly));
+  const formatFlag = (someLacks: readonly Lack[]): string | null =>
+    someLacks.length === 0 ? null : formatTestOnlyFlag(someLacks.map(({ testOnly }) => testOnly));
 
   return {
     lacks,
-    testOnlyFlag: lacks.length === 0 ? null : formatTestOnlyFlag([...patterns].join()),
+    testOnlyFlag: formatFlag(lacks),
+    probableTestOnlyFlag: formatFlag(lacks.filter(({ isProbablyOfTests }) => isProbablyOfTests)),
     takenForTests: [
       ...new Set(comparison.rightsOfTests.map(describeUse).sort().reverse()),
       ...(comparison.testOnlyNames.length === 0
         ? []
         : [`${formatNames(comparison.testOnlyNames)} (--test-only)`]),
     ],
+    nextStep: null,
     notes: [
       ...listTopicNotes(run, comparison, production),
       ...listPrincipalNotes(comparison, production),
@@ -145,8 +135,10 @@ function collectFindings(
 }
 
 /** After a space, a value with a leading dash would be taken for a flag. */
-const formatTestOnlyFlag = (value: string): string =>
-  `--test-only${value.startsWith('-') ? '=' : ' '}${formatShellCommand(value)}`;
+function formatTestOnlyFlag(patterns: readonly string[]): string {
+  const value = [...new Set(patterns)].join();
+  return `--test-only${value.startsWith('-') ? '=' : ' '}${formatShellCommand(value)}`;
+}
 
 function describeUse(right: Right): string {
   if (right.resourceType === 'GROUP') return formatResource(right);

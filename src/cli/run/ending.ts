@@ -13,6 +13,8 @@ export interface CommandResult {
   readonly exitCode: number;
   readonly hasCommandStarted: boolean;
   readonly containerWarnings?: readonly string[] | undefined;
+  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  readonly containerDelays?: readonly string[] | undefined;
 }
 
 export interface EndedRun extends CommandResult {

@@ -89,6 +89,8 @@ export interface RunOptions {
   readonly addressVariables: readonly string[];
   /** With `--testcontainers`: the images that it serves besides the known ones. */
   readonly furtherImages: readonly string[] | undefined;
+  /** Whether their own initial rebalance delay wins over the profile and the worst case. */
+  readonly keepsRebalanceDelayOfContainers?: boolean;
   readonly command: readonly string[];
 }
 

@@ -27,7 +27,11 @@ const MAX_UNMERGED_REVIEWS = 100;
 /** No later request can undo these. */
 const IRREVERSIBLE_HARM_KINDS: readonly Harm['kind'][] = ['refusal', 'skipped-records'];
 
-export function buildRunReport(directories: RunDirectories, options?: RunOptions): RunReport {
+export function buildRunReport(
+  directories: RunDirectories,
+  options?: RunOptions,
+  isIncluded: (summary: NodeSummary) => boolean = () => true,
+): RunReport {
   let findings = mergeHarmFindings([]);
   let reviews: Review[] = [];
   const gaps = new Set(listMissingSources(directories));
@@ -41,7 +45,7 @@ export function buildRunReport(directories: RunDirectories, options?: RunOptions
         if (problem !== undefined) gaps.add(`a broker is missing, because ${problem}`);
         return summary ?? [];
       });
-      if (summaries.length === 0) continue;
+      if (!summaries.some(isIncluded)) continue;
 
       const unfinishedSummaries = summaries.filter(({ isFinal }) => !isFinal);
       unfinishedBrokers.push(...unfinishedSummaries.map(formatLastSave));

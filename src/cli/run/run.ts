@@ -65,8 +65,9 @@ export async function runCommandWithKafka(
   { values, positionals, givenFlags }: ParsedArguments<typeof RUN_FLAGS>,
   name: string,
   directories: RunDirectories,
+  furtherOptions: Pick<RunOptions, 'keepsRebalanceDelayOfContainers'> = {},
 ): Promise<EndedRun> {
-  const options = parseRunOptions(name, values, positionals, process.env);
+  const options = { ...parseRunOptions(name, values, positionals, process.env), ...furtherOptions };
   const reportFile = values.report;
   // A wrong path shows before the tests, and no former report passes for that of this run.
   if (reportFile) writeReportFile(reportFile, '');
@@ -124,7 +125,7 @@ async function runWithBroker(
     }
     if (options.furtherImages !== undefined) {
       const { openTestcontainersSocket } = await import('../testcontainers/testcontainers.ts');
-      socket = await openTestcontainersSocket(options.furtherImages, options.broker);
+      socket = await openTestcontainersSocket(options);
     }
     broker = await startKafka();
     // If a signal arrives during startup, the command does not run.
@@ -146,7 +147,12 @@ async function runWithBroker(
     });
 
     const exitCode = await program.exitCodePromise;
-    return { exitCode, hasCommandStarted, containerWarnings: socket?.listWarnings(exitCode) };
+    return {
+      exitCode,
+      hasCommandStarted,
+      containerWarnings: socket?.listWarnings(exitCode),
+      containerDelays: socket && [...socket.keptDelays],
+    };
   } finally {
     await Promise.all([socket?.close(), broker?.stop()]);
   }

@@ -5,6 +5,8 @@ import { hasMultipleControllers } from '../../broker/roles.ts';
 import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
+import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../../config/rebalance-delays.ts';
+import { formatDelayExclusion } from '../../lab/worst-case/selection.ts';
 import { Broker, type BrokerSources } from '../../library/broker.ts';
 import { isLoopback, parseListenerConfigs } from '../../server/listener-config.ts';
 import { createLogger } from '../../server/logger.ts';
@@ -21,6 +23,8 @@ import { selectRelease } from './images.ts';
 export interface ServerContext {
   /** The options of the broker of `run`. */
   readonly runBroker: BrokerSources;
+  /** Set if a container's own initial rebalance delay wins. It collects them as `name=value`. */
+  readonly keptDelays?: Set<string>;
   readonly listContainers: () => readonly Container[];
   /** Aborted when the run ends. */
   readonly signal: AbortSignal;
@@ -61,7 +65,7 @@ export async function startContainerBroker(
 
   const broker = await Broker.startFrom({
     ...(like && { like }),
-    worstCase: runBroker.worstCase ?? false,
+    ...chooseRunSettings(values, context),
     kafkaDefaults: runBroker.kafkaDefaults === true,
     ...(runBroker.schemaRegistry?.schemas && {
       schemaRegistry: { ...runBroker.schemaRegistry, port: 0 },
@@ -70,7 +74,6 @@ export async function startContainerBroker(
       ...sources.map((source) => withHostPaths(source, container)),
       ...listChangedSettings(container),
     ],
-    sources: runBroker.sources.filter(({ origin }) => origin === '--override'),
     topics: [...runBroker.topics, ...topics],
     formatting,
     ...(clusterId && { clusterId }),
@@ -94,6 +97,27 @@ export async function startContainerBroker(
       nodeId: broker.nodeId,
       findPlaintextPort: () => findPlaintextPort(settings),
     },
+  };
+}
+
+function chooseRunSettings(
+  containerValues: ReadonlyMap<string, string>,
+  { runBroker, keptDelays }: ServerContext,
+): Pick<BrokerSources, 'worstCase' | 'sources'> {
+  const { worstCase = false } = runBroker;
+  const overrides = runBroker.sources.filter(({ origin }) => origin === '--override');
+  const ownDelays = [...containerValues].filter(
+    ([name]) =>
+      INITIAL_REBALANCE_DELAY_SETTINGS.includes(name) &&
+      !overrides.some(({ values }) => values.has(name)),
+  );
+  if (keptDelays === undefined || ownDelays.length === 0) return { worstCase, sources: overrides };
+
+  for (const [name, value] of ownDelays) keptDelays.add(`${name}=${value}`);
+  return {
+    // The flags that a report suggests must not bring the delay back.
+    worstCase: worstCase && formatDelayExclusion(worstCase, 'rebalance'),
+    sources: [{ origin: 'the container', values: new Map(ownDelays) }, ...overrides],
   };
 }
 

@@ -34,7 +34,7 @@ export class ServedContainers {
   readonly #folder: string;
   readonly #context: ServerContext;
 
-  constructor(folder: string, context: Pick<ServerContext, 'runBroker' | 'warn'>) {
+  constructor(folder: string, context: Omit<ServerContext, 'listContainers' | 'signal'>) {
     this.#folder = folder;
     this.#context = {
       ...context,

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { BrokerSources } from '../../library/broker.ts';
 import { serveOnUnixSocket } from '../../world/node/node-http-proxy.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import { SharedDirectory } from '../../world/node/node-shared-directory.ts';
 import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
+import type { RunOptions } from '../run/options.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { parseEngineRequest, toJsonResponse } from './messages.ts';
@@ -21,6 +21,8 @@ import { ServedContainers } from './served-containers.ts';
 export interface TestcontainersSocket {
   /** For the command. */
   readonly variables: Environment;
+  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  readonly keptDelays: ReadonlySet<string>;
   /** Removes all containers. */
   close(): Promise<void>;
   /** What the run has not checked, and what may have failed its command. */
@@ -43,10 +45,11 @@ const LIBRARY_VARIABLES: Environment = {
   TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
 };
 
-export async function openTestcontainersSocket(
-  furtherImages: readonly string[],
-  runBroker: BrokerSources,
-): Promise<TestcontainersSocket> {
+export async function openTestcontainersSocket({
+  furtherImages = [],
+  broker: runBroker,
+  keepsRebalanceDelayOfContainers,
+}: RunOptions): Promise<TestcontainersSocket> {
   if (process.platform === 'win32') {
     throw createUnsupportedError(
       'run on Windows, where Node.js cannot limit a named pipe to one user',
@@ -56,7 +59,12 @@ export async function openTestcontainersSocket(
   const engine = (await findRealEngine(process.env)) ?? new MissingEngine();
   const { folder, socketPath } = createPrivateFolder();
   const warn = createWarningPrinter();
-  const served = new ServedContainers(folder, { runBroker, warn });
+  const keptDelays = new Set<string>();
+  const served = new ServedContainers(folder, {
+    runBroker,
+    warn,
+    ...(keepsRebalanceDelayOfContainers && { keptDelays }),
+  });
   const dispatcher = new Dispatcher(served, engine, furtherImages);
 
   let isUsed = false;
@@ -75,6 +83,7 @@ export async function openTestcontainersSocket(
 
   return {
     variables: { ...LIBRARY_VARIABLES, ...engine.variables, DOCKER_HOST: `unix://${socketPath}` },
+    keptDelays,
     close: () => {
       closeSocket();
       return served.removeAll();

@@ -19,6 +19,7 @@ import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody, decodeResponseBody, type Struct } from '../decoding.ts';
 import { isRequestOfOtherBroker } from '../faults/fetches.ts';
 import { tapResponse } from '../requests/recording.ts';
+import { type ClientRequestNotes, ClientRequestTracker } from './client-requests.ts';
 import { type NeededAcl, NeededAclCollector, type UsedRights } from './needed-acls.ts';
 import { isBlumfeldClient } from './own-clients.ts';
 import { summarizeProduceRequest } from './produce-summary.ts';
@@ -30,6 +31,8 @@ export interface ReviewNotes {
   readonly acls: readonly NeededAcl[];
   /** A fixture of release 1.2 leaves them out. */
   readonly usedRights?: ReturnType<UsedRights['toNotes']>;
+  /** A fixture of release 1.3 leaves them out. */
+  readonly clientRequests?: ClientRequestNotes;
   readonly risks: RiskNotes;
   readonly gaps: readonly string[];
 }
@@ -52,6 +55,7 @@ interface ObservedConnection {
 export class ReviewObserver {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #aclCollector = new NeededAclCollector();
+  readonly #requestTracker = new ClientRequestTracker();
   readonly #riskTracker = new RiskTracker();
   readonly #observedConnections = new WeakMap<MutableConnection, ObservedConnection>();
   readonly #gaps = new Set<string>();
@@ -91,6 +95,7 @@ export class ReviewObserver {
     return {
       acls,
       usedRights: usedRights.toNotes(),
+      clientRequests: this.#requestTracker.getNotes(),
       risks: this.#riskTracker.getNotes(),
       gaps: [...this.#gaps, ...gaps],
     };
@@ -101,14 +106,14 @@ export class ReviewObserver {
     connection: MutableConnection,
     services: BrokerServices,
   ): ResponseListener | undefined {
-    const { servedApi, apiVersion, clientId } = header;
+    const { servedApi, clientId } = header;
     const observedConnection = this.#getObservedConnection(clientId, connection, services);
     const { client, repeatedRequests } = observedConnection;
     if (repeatedRequests.handleIfRepeated(header)) return undefined;
 
-    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return undefined;
     if (isBlumfeldClient(clientId, connection.clientSoftwareName)) return undefined;
     if (isRequestOfOtherBroker(header, connection, services)) return undefined;
+    if (!this.#requestTracker.trackHeader(header)) return undefined;
 
     const request = decodeRequestBody(header);
     const tracker = this.#riskTracker;
@@ -124,6 +129,7 @@ export class ReviewObserver {
       return undefined;
     }
 
+    if (name === 'createTopics') this.#requestTracker.trackCreateTopics(request as never);
     if (name !== 'offsetCommit' || updateLastCommit(observedConnection, request)) {
       this.#recordRequiredPermissions(observedConnection, header, request);
     }

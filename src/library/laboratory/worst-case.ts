@@ -1,5 +1,6 @@
 /** Turns the option `worstCase` into the settings and the delays of a broker. */
 import type { OlderRelease } from '../../api/context.ts';
+import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../../config/rebalance-delays.ts';
 import { DELAYS } from '../../lab/worst-case/delays.ts';
 import { type DelaySelection, parseDelaySelection } from '../../lab/worst-case/selection.ts';
 import { WorstCase } from '../../lab/worst-case/worst-case.ts';
@@ -70,12 +71,11 @@ function buildRebalanceSettings(
   options: BrokerSources,
   scale: number,
 ): ReadonlyMap<string, string> {
-  const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
   const kafkaDefaultMs = DELAYS.rebalance.maxWaitMs;
   const defaultMs = usesKafkaDefaults(options) ? kafkaDefaultMs : 0;
   const delayMs = Math.round(kafkaDefaultMs * scale);
 
-  const shorterSettings = names.filter(
+  const shorterSettings = INITIAL_REBALANCE_DELAY_SETTINGS.filter(
     (name) => Number(options.imitation?.profile.settings.get(name) ?? defaultMs) < delayMs,
   );
   return new Map(shorterSettings.map((name) => [name, String(delayMs)]));

@@ -3,6 +3,7 @@
  * the variable keeps a summary there, whichever process or language has started the node.
  */
 import type { HarmObservations } from '../../lab/harm/observations.ts';
+import type { RequestedTopic } from '../../lab/review/client-requests.ts';
 import type { ReviewNotes } from '../../lab/review/review-observer.ts';
 
 /** A fixture creates this file if it uses the Kafka in BLUMFELD_KAFKA. */
@@ -21,6 +22,10 @@ export interface NodeSetup {
   readonly profile: 'checked' | 'strict' | 'none';
   /** Those of the options. */
   readonly topics: readonly string[];
+  /** The same topics in full. A fixture of release 1.3 leaves them out, as it does `like`. */
+  readonly requestedTopics?: readonly RequestedTopic[];
+  /** The imitated release. */
+  readonly like?: string | undefined;
 }
 
 export interface NodeSummary {

@@ -63,10 +63,17 @@ export async function loadSummaryWriterFactory(
   };
 }
 
-function describeSetup({ imitation, topics, topicsOfCluster = [] }: BrokerSources): NodeSetup {
-  const names = [...topics, ...topicsOfCluster].map(({ name }) => name);
-  if (imitation === undefined) return { profile: 'none', topics: names };
-  return { profile: imitation.isChecked ? 'checked' : 'strict', topics: names };
+function describeSetup(options: BrokerSources): NodeSetup {
+  const { imitation, like, topics, topicsOfCluster = [] } = options;
+  const requestedTopics = [...topics, ...topicsOfCluster].map(({ name, partitions, configs }) => ({
+    name,
+    partitions,
+    configs,
+  }));
+
+  const setup = { topics: requestedTopics.map(({ name }) => name), requestedTopics, like };
+  if (imitation === undefined) return { profile: 'none', ...setup };
+  return { profile: imitation.isChecked ? 'checked' : 'strict', ...setup };
 }
 
 function chooseFileName({ services, remoteBrokers }: RunningBroker): string {

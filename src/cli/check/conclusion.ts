@@ -1,0 +1,134 @@
+/** Decides the result of `blumfeld check`, and says why in the first line of the verdict. */
+import type { Harm } from '../../lab/harm/harm.ts';
+import type { Comparison } from './comparison.ts';
+import { formatNames } from './coverage.ts';
+import type { Lack } from './lacks.ts';
+import type { Production } from './production.ts';
+import {
+  describeRefusedVersions,
+  hasOnlyAskedForVersions,
+  type RefusingTopics,
+} from './refusals.ts';
+import type { RunUsage } from './usage.ts';
+
+export const EXIT_CODE_BY_RESULT = { passed: 0, failed: 1, unchecked: 2 } as const;
+
+export interface Conclusion {
+  readonly result: keyof typeof EXIT_CODE_BY_RESULT;
+  readonly summary: string;
+}
+
+export interface CheckedRun {
+  readonly exitCode: number;
+  readonly usage: RunUsage;
+  /** Undefined unless `--like` names a profile. */
+  readonly production: Production | undefined;
+  /** That of production, if `--like` names it or its profile does. */
+  readonly release: string | undefined;
+  readonly hasWorstCase: boolean;
+  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  readonly containerDelays: readonly string[];
+  /** Empty without `--strict`. */
+  readonly refusedRecords: readonly Harm[];
+  readonly isStrict: boolean;
+  readonly testOnlyPatterns: readonly string[];
+}
+
+const describeTests = ({ exitCode }: CheckedRun): string =>
+  exitCode === 0 ? 'the tests passed' : `the tests failed with exit code ${exitCode}`;
+
+const createFailure = (run: CheckedRun, reasons: readonly string[]): Conclusion => ({
+  result: 'failed',
+  summary: `${describeTests(run)}, ${run.exitCode === 0 ? 'but' : 'and'} ${reasons.join(', and ')}`,
+});
+
+const listVersionReasons = ({ usage: { refusedVersions }, release }: CheckedRun): string[] =>
+  release === undefined || refusedVersions.length === 0
+    ? []
+    : [describeRefusedVersions(refusedVersions, release)];
+
+/** No client has named a topic or a group. */
+export function concludeWithoutUsage(run: CheckedRun): Conclusion {
+  const { usage, release, exitCode } = run;
+
+  const versionReasons = listVersionReasons(run);
+  if (versionReasons.length > 0) return createFailure(run, versionReasons);
+  if (release !== undefined && exitCode !== 0 && hasOnlyAskedForVersions(usage)) {
+    return createFailure(run, [
+      `their clients only asked for the versions of ${release}; they may not support that release`,
+    ]);
+  }
+
+  const usedText = usage.apis.size === 0 ? 'a broker of this run' : 'a topic or a group';
+  const summary = `${describeTests(run)}, but none of their clients used ${usedText}`;
+  return { result: 'unchecked', summary };
+}
+
+export function conclude(
+  run: CheckedRun,
+  lacks: readonly Lack[],
+  comparison: Comparison | undefined,
+  refusingTopics: RefusingTopics,
+): Conclusion {
+  const { exitCode, usage, production } = run;
+  const testsText = describeTests(run);
+
+  const refusedTopics = formatNames(refusingTopics.certain);
+  const reasons = [
+    ...listLackReasons(lacks),
+    ...listVersionReasons(run),
+    ...(refusedTopics === '' ? [] : [`production refuses a record for ${refusedTopics}`]),
+  ];
+  if (reasons.length > 0) return createFailure(run, reasons);
+
+  if (exitCode !== 0) {
+    const canCompare = comparison !== undefined && usage.isComplete;
+    const comparisonText = canCompare ? ', and production lacks nothing that was checked' : '';
+    return { result: 'failed', summary: `${testsText}${comparisonText}` };
+  }
+
+  if (!usage.isComplete && (production !== undefined || !usage.hasClients)) {
+    const remedy = 'use one release of Blumfeld for check and fixtures, or run fewer tests at once';
+    const summary = `${testsText}, but a broker has not reported all that they used; ${remedy}`;
+    return { result: 'unchecked', summary };
+  }
+
+  return production === undefined || comparison === undefined
+    ? { result: 'passed', summary: testsText }
+    : concludeWithoutFailure(run, comparison, production);
+}
+
+function listLackReasons(lacks: readonly Lack[]): string[] {
+  if (lacks.length === 0) return [];
+  return lacks.every(({ isProbablyOfTests }) => isProbablyOfTests)
+    ? ['production lacks the rights for actions that probably are their own']
+    : ['they used what production lacks'];
+}
+
+/** With `--strict`, a green result needs a topic and a principal to compare. */
+function concludeWithoutFailure(
+  run: CheckedRun,
+  { presentTopics, unknownRights }: Comparison,
+  production: Production,
+): Conclusion {
+  const testsText = describeTests(run);
+  const hasAcls = production.profile.acls !== undefined;
+  const hasPrincipal = run.usage.rights.some((right) => production.findPrincipal(right));
+  const noTopicsText = "but they used none of production's topics, so they say little about it";
+
+  if (run.isStrict && hasAcls && !hasPrincipal) {
+    const remedy = "name the application's user with --principal User:NAME";
+    return { result: 'unchecked', summary: `${testsText}, but no right was checked; ${remedy}` };
+  }
+  if (run.isStrict && presentTopics.length === 0) {
+    return { result: 'unchecked', summary: `${testsText}, ${noTopicsText}` };
+  }
+
+  const comparisonText =
+    presentTopics.length === 0 ? noTopicsText : 'and production lacks nothing that was checked';
+  const principalText =
+    hasAcls && unknownRights.length > 0
+      ? '; the rights of clients without a login were NOT checked, so add --principal User:NAME'
+      : '';
+  return { result: 'passed', summary: `${testsText}, ${comparisonText}${principalText}` };
+}

@@ -1,0 +1,68 @@
+/** What production refuses although it lacks nothing: records, and versions of requests. */
+import type { Harm } from '../../lab/harm/harm.ts';
+import type { RefusedVersion } from '../../lab/review/client-requests.ts';
+import type { ErrorName } from '../../wire/generated/errors.ts';
+import { buildRunReport } from '../run/report.ts';
+import type { RunDirectories } from '../run/summaries.ts';
+import { formatNames } from './coverage.ts';
+import type { TestOnlyMatcher } from './test-only.ts';
+import type { RunUsage } from './usage.ts';
+
+/** Older releases answer a record without a key in a compacted topic with CORRUPT_MESSAGE. */
+const ERRORS_OF_TOPIC_CONFIGS: ReadonlySet<string | undefined> = new Set<ErrorName>([
+  'CORRUPT_MESSAGE',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+]);
+
+export const isRefusedRecord = ({ kind, error, isInjected }: Harm): boolean =>
+  kind === 'lost-write' && ERRORS_OF_TOPIC_CONFIGS.has(error) && isInjected !== true;
+
+/** A broker with another profile, or with none, does not have production's limits. */
+export const listRefusedRecords = (directories: RunDirectories): readonly Harm[] =>
+  buildRunReport(directories, undefined, ({ setup }) => setup?.profile === 'checked').harms.filter(
+    isRefusedRecord,
+  );
+
+export interface RefusingTopics {
+  readonly certain: readonly string[];
+  /** A producer may have split its batch, and stored the parts among too many other records. */
+  readonly possible: readonly string[];
+}
+
+export function findRefusingTopics(
+  refusedRecords: readonly Harm[],
+  isTestOnly: TestOnlyMatcher,
+): RefusingTopics {
+  const listTopics = (isCertain: boolean): string[] =>
+    refusedRecords
+      .filter((harm) => (harm.isCertain || harm.error !== 'MESSAGE_TOO_LARGE') === isCertain)
+      .flatMap(({ topics }) => topics)
+      .filter((topic) => !isTestOnly(topic, 'WRITE'));
+
+  return { certain: [...new Set(listTopics(true))], possible: listTopics(false) };
+}
+
+const formatVersion = ({ api, version }: RefusedVersion): string => `${api} version ${version}`;
+
+export const describeRefusedVersions = (
+  refusedVersions: readonly RefusedVersion[],
+  release: string,
+): string => `${release} refuses ${formatNames(refusedVersions.map(formatVersion))}`;
+
+export function listVersionNotes({ refusedVersions }: RunUsage): string[] {
+  return refusedVersions.slice(0, 1).map((refusal) => {
+    const { clientId, version, minVersion, maxVersion } = refusal;
+    const remedy =
+      version < minVersion
+        ? "Update the client's library, or raise its fixed protocol version"
+        : "Lower the client's fixed protocol version to production's release";
+    return `${clientId || 'A client'} sent ${formatVersion(refusal)}, and the broker has versions ${minVersion} to ${maxVersion}. ${remedy}.`;
+  });
+}
+
+/** Most clients send no request in a version that the broker does not list. They give up instead. */
+export const hasOnlyAskedForVersions = ({ apis }: RunUsage): boolean =>
+  apis.size === 1 && apis.has('ApiVersions');

@@ -1,0 +1,71 @@
+/** What `blumfeld check` has to know of the requests of clients, apart from their rights. */
+import type { Request } from '../../api/context.ts';
+import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../../wire/header.ts';
+import { BoundedTable } from './bounded-table.ts';
+import { toClientIdPattern } from './stable-names.ts';
+
+/** A topic as its creator has asked for it. */
+export interface RequestedTopic {
+  readonly name: string;
+  /** -1 stands for `num.partitions`. */
+  readonly partitions: number;
+  readonly configs: Readonly<Record<string, string>>;
+}
+
+export interface RefusedVersion {
+  readonly clientId: string;
+  readonly api: string;
+  readonly version: number;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+}
+
+/** Plain JSON. */
+export interface ClientRequestNotes {
+  /** Kafka's names of all APIs that clients have used. */
+  readonly apis: readonly string[];
+  readonly requestedTopics: readonly RequestedTopic[];
+  readonly refusedVersions: readonly RefusedVersion[];
+}
+
+export class ClientRequestTracker {
+  readonly #apis = new Set<string>();
+  readonly #requestedTopics = new BoundedTable<RequestedTopic>();
+  readonly #refusedVersions = new BoundedTable<RefusedVersion>();
+
+  /** Returns whether the broker serves the version of the request. */
+  trackHeader({ servedApi, apiVersion: version, clientId }: ParsedRequestHeader): boolean {
+    const { api, minVersion, maxVersion } = servedApi;
+    this.#apis.add(api.name);
+    if (version >= minVersion && version <= maxVersion) return true;
+
+    // Clients begin with their newest version of ApiVersions, and then take an older one.
+    if (api.key === API_VERSIONS_KEY) return false;
+
+    const client = toClientIdPattern(clientId);
+    const refusal = { clientId: client, api: api.name, version, minVersion, maxVersion };
+    this.#refusedVersions.getOrAdd([client, api.name, version], refusal);
+    return false;
+  }
+
+  trackCreateTopics({ topics, validateOnly }: Request<'createTopics'>): void {
+    if (validateOnly) return;
+
+    for (const { name, numPartitions, assignments, configs } of topics) {
+      const entries = configs.flatMap(({ name: config, value }) =>
+        value === null ? [] : [[config, value] as const],
+      );
+      const partitions = assignments.length > 0 ? assignments.length : numPartitions;
+      const topic = { name, partitions, configs: Object.fromEntries(entries) };
+      this.#requestedTopics.getOrAdd([JSON.stringify(topic)], topic);
+    }
+  }
+
+  getNotes(): ClientRequestNotes {
+    return {
+      apis: [...this.#apis],
+      requestedTopics: this.#requestedTopics.rows,
+      refusedVersions: this.#refusedVersions.rows,
+    };
+  }
+}

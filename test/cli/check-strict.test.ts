@@ -1,0 +1,82 @@
+/** With `--strict`, a green result has compared something, and the flag to paste hides no lack of the application. */
+import { expect } from 'chai';
+import { splitShellWords } from '../../src/basics/shell-words.ts';
+import { ACLS, ADMINISTRATOR, allow, AS_BILLING, checker, SERVICE } from '../support/check-runs.ts';
+
+const STRICT = [...AS_BILLING, '--strict'];
+
+describe('blumfeld check --strict', function () {
+  this.timeout(120_000);
+  const { check } = checker();
+
+  it('passes after one paste, and then fails for a lost right', async () => {
+    const script = `${SERVICE} await asTest(() => read('invoices', 'reader-' + Date.now()))`;
+    const { code, probableTestOnlyFlag } = await check(ADMINISTRATOR, script, STRICT);
+    expect([code, probableTestOnlyFlag]).to.deep.equal([1, "--test-only 'orders:WRITE,invoices:READ,test-reader,reader-*'"]);
+
+    const flags = [...STRICT, ...splitShellWords(probableTestOnlyFlag ?? '')];
+    expect((await check(ADMINISTRATOR, script, flags)).code).to.equal(0);
+    expect((await check({ ...ADMINISTRATOR, acls: ACLS.slice(0, 2) }, script, flags)).lacking).to.deep.equal([
+      'READ on the group billing',
+    ]);
+  });
+
+  it('prints a flag that hides no missing topic, also if a right or a group has its name', async () => {
+    const profile = { ...ADMINISTRATOR, acls: [...ACLS, allow('READ', 'TOPIC', 'refunds')] };
+    const script =
+      "await write('invoices'); await asTest(async () => { await write('refunds'); await read('invoices', 'refunds'); })";
+    const { stderr, probableTestOnlyFlag, testOnlyFlag } = await check(profile, script, STRICT);
+    expect(stderr).to.include(`add: ${probableTestOnlyFlag}\n`).and.not.include(`${testOnlyFlag}`);
+
+    const { lacking } = await check(profile, script, [...STRICT, ...splitShellWords(probableTestOnlyFlag ?? '')]);
+    expect(lacking).to.deep.equal(['the topic refunds']);
+  });
+
+  for (const [situation, script, flags, phrase] of [
+    ["the tests use none of production's topics", "await write('test')", [...AS_BILLING, '--test-only', 'test'], 'none of'],
+    [
+      'only an option names a topic of production',
+      "await write('test')",
+      [...AS_BILLING, '--test-only', 'test', '--topic', 'orders'],
+      'none of',
+    ],
+    ['nothing names a principal', "await write('invoices')", [], '--principal'],
+  ] as const) {
+    it(`exits with 2 if ${situation}, and with 0 without the flag`, async () => {
+      const { code, summary } = await check(ADMINISTRATOR, script, [...flags, '--strict']);
+      expect([code, summary.includes(phrase)], summary).to.deep.equal([2, true]);
+      expect((await check(ADMINISTRATOR, script, flags)).code).to.equal(0);
+    });
+  }
+
+  for (const [config, value] of [
+    ['cleanup.policy', 'compact'],
+    ['max.message.bytes', 100],
+  ] as const) {
+    it(`fails if ${config}=${value} refuses a record that no test looks for, unless --test-only names the write`, async () => {
+      const profile = { ...ADMINISTRATOR, topics: { orders: 1, invoices: { configs: { [config]: value } } } };
+      const script =
+        "await asTest(() => write('orders')); await read('orders', 'billing'); await write('invoices', 'a'.repeat(200)).catch(() => {})";
+      const flags = [...AS_BILLING, '--test-only', 'orders:WRITE'];
+
+      const { code, summary } = await check(profile, script, [...flags, '--strict']);
+      expect([code, summary]).to.deep.equal([1, 'the tests passed, but production refuses a record for invoices']);
+      expect((await check(profile, script, [...flags, '--strict', '--test-only', 'invoices:WRITE'])).code).to.equal(0);
+      expect((await check(profile, script, flags)).code).to.equal(0);
+    });
+  }
+
+  it("passes a record that a test's own fault or profile refuses", async () => {
+    const script = `
+      await write('invoices');
+      const faulty = await Broker.start({ port: 0, like: env.BLUMFELD_LIKE });
+      faulty.faults.on('Produce').error('MESSAGE_TOO_LARGE').once();
+      const brokers = [faulty, await Broker.start({ port: 0, like: PROFILE, settings: { 'super.users': 'User:ANONYMOUS' } })];
+      for (const broker of brokers) {
+        address = broker.bootstrapServers;
+        console.log(await write('invoices', broker === faulty ? 'a' : 'a'.repeat(2000)).catch((error) => error.type));
+      }`;
+    const { code, stdout } = await check(ADMINISTRATOR, script, STRICT);
+    expect([code, stdout]).to.deep.equal([0, 'MESSAGE_TOO_LARGE\n'.repeat(2)]);
+  });
+});
