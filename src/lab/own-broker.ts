@@ -29,7 +29,6 @@ import {
 } from '../client/kafka.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
-import { isWildcardHost } from '../server/listener-config.ts';
 import { createNotFoundError } from '../client/protocol-errors.ts';
 
 export interface LocalBroker {
@@ -43,6 +42,7 @@ export interface LocalBroker {
 }
 
 const CLIENT_ID = 'blumfeld-control';
+const WILDCARD_HOST_PATTERN = /^[0.:]*$/;
 const LOOPBACK_HOST = '127.0.0.1';
 /** Length of the size and the correlation id at the beginning of a response. */
 const RESPONSE_PREFIX_BYTES = 8;
@@ -82,7 +82,7 @@ export function findBootstrapServer({ listeners = [] }: LocalBroker): string | u
   if (listener === undefined) return undefined;
 
   const { host, port } = listener;
-  return formatHostAndPort({ host: isWildcardHost(host) ? 'localhost' : host, port });
+  return formatHostAndPort({ host: WILDCARD_HOST_PATTERN.test(host) ? 'localhost' : host, port });
 }
 
 export const isApiVersionServedLocally: Kafka['supportsApi'] = async (name, version = 0) =>

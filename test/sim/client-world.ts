@@ -119,7 +119,7 @@ export class ClientWorld extends SimulatedWorld {
     }
   }
 
-  /** Waits for something that must happen once the faults have ended. Tiny reads are slow, so each new state counts as progress. */
+  /** Waits for something that must happen once the faults have ended. Each new state counts as progress. */
   async progress(describeState: () => string, isDone: () => boolean): Promise<void> {
     while (!isDone()) {
       const state = describeState();
