@@ -184,7 +184,8 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   broker: { values: BELOW_BROKER, types: [] },
   library: { values: [...BELOW_BROKER, 'broker'], types: [] },
   prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'server', 'broker', 'library'] },
-  cli: { values: [...BELOW_BROKER, 'broker', 'library', 'prove'], types: [] },
+  containers: { values: ['wire', 'config', 'server', 'lab', 'api', 'broker', 'library'], types: ['world'] },
+  cli: { values: [...BELOW_BROKER, 'broker', 'library', 'prove', 'containers'], types: [] },
 };
 
 /** Files that may import types from more rooms than their own room allows. */
@@ -208,6 +209,7 @@ const VALUES_FOR_CONSOLE = new Set([
   'src/inspect/filter/field-paths.ts',
   'src/inspect/filter/message-filter.ts',
   'src/inspect/explain/errors.ts',
+  'src/inspect/explain/tool-command.ts',
   'src/wire/topic-name.ts',
 ]);
 
@@ -218,7 +220,7 @@ function misdirected(one: Import): boolean {
   if (from === to || to === 'basics') return false;
   const rule = ROOMS[from];
   if (rule === undefined) return true;
-  if (one.to.startsWith('src/world/node/')) return !['broker', 'library', 'cli'].includes(from);
+  if (one.to.startsWith('src/world/node/')) return !['broker', 'library', 'containers', 'cli'].includes(from);
   if (rule.values.includes(to)) return false;
   if (from === 'console' && VALUES_FOR_CONSOLE.has(one.to)) return false;
   if (one.typeOnly && (rule.types.includes(to) || (FURTHER[one.from]?.types.includes(to) ?? false))) return false;
@@ -392,9 +394,9 @@ describe('the code', () => {
       ).to.deep.equal([]);
     });
 
-    it('does not use the `process` and `console` objects, except in broker, library and cli', () => {
+    it('does not use the `process` and `console` objects, except in broker, library, containers and cli', () => {
       expect(
-        linesWith(outside('world', 'broker', 'library', 'cli'), /\bprocess\.\w+|\bconsole\.\w+/, withoutStrings),
+        linesWith(outside('world', 'broker', 'library', 'containers', 'cli'), /\bprocess\.\w+|\bconsole\.\w+/, withoutStrings),
       ).to.deep.equal([]);
     });
   });

@@ -31,7 +31,7 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
     case CLUSTER_NODE_COMMAND:
       return (await import('./cluster/node.ts')).runClusterNode(args);
     case CONTAINER_PROCESS_COMMAND:
-      return (await import('./testcontainers/container-process.ts')).runContainerProcess(
+      return (await import('./container-process.ts')).runContainerProcess(
         args,
         await import('./client.ts'),
       );

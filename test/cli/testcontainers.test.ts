@@ -10,7 +10,7 @@ import { expect } from 'chai';
 import { packTar } from 'modern-tar';
 import { freePort } from '../../compat/free-port.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
-import { findImageKind, selectRelease } from '../../src/cli/testcontainers/images.ts';
+import { findImageKind, selectRelease } from '../../src/containers/images.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { type DockerApi, isolateEngine, openDockerApi } from '../support/docker-api.ts';
 import { client, createTopic } from '../support/kafkajs.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../world/node/node-program.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { defineCommand } from '../command.ts';
-import type { TestcontainersSocket } from '../testcontainers/testcontainers.ts';
+import type { TestcontainersSocket } from '../../containers/testcontainers.ts';
 import { type CommandResult, type EndedRun, reportEndOfRun } from './ending.ts';
 import {
   buildCommandEnvironment,
@@ -124,8 +124,8 @@ async function runWithBroker(
       );
     }
     if (options.furtherImages !== undefined) {
-      const { openTestcontainersSocket } = await import('../testcontainers/testcontainers.ts');
-      socket = await openTestcontainersSocket(options);
+      const { serveContainers } = await import('./containers.ts');
+      socket = await serveContainers(options);
     }
     broker = await startKafka();
     // If a signal arrives during startup, the command does not run.

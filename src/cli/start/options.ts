@@ -47,7 +47,7 @@ import {
   parseControlConfig,
   parseBuiltInRegistryConfig,
 } from './control-options.ts';
-import { findDataDirectory, buildVolumeWarnings } from './data-volumes.ts';
+import { findDataDirectory, buildVolumeWarnings } from '../../broker/settings/data-volumes.ts';
 import { readNodeControlFile } from '../cluster/node-control.ts';
 import { readStorageFormatOptionsFromEnv } from './format-variables.ts';
 import { SECURITY_FLAGS, parseSecurityOptions } from './security-options.ts';

@@ -9,7 +9,7 @@ import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
-import { formatKafkaReadyLines } from './container.ts';
+import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
 import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
 import { defineCommand } from '../command.ts';
 import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node-control.ts';

@@ -1,7 +1,7 @@
 /** The data directory of the image, depending on mounted volumes. */
 import { expect } from 'chai';
-import { findDataDirectory, buildVolumeWarnings } from '../../src/cli/start/data-volumes.ts';
-import { FilesInMemory } from '../support/files-in-memory.ts';
+import { findDataDirectory, buildVolumeWarnings } from '../../../src/broker/settings/data-volumes.ts';
+import { FilesInMemory } from '../../support/files-in-memory.ts';
 
 const USUAL = '/var/lib/kafka/data';
 

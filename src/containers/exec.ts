@@ -2,8 +2,8 @@
  * The commands that tests may run in a container: probes of its ports, Kafka's tools, and `echo`,
  * with which some libraries write their start script.
  */
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { KAFKA_TOOL_NAMES } from '../client-commands.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import type { CommandLine } from './command-line.ts';
 import type { ContainerFiles } from './container-files.ts';
 import { startContainerProcess } from './container-process.ts';
 import { type Container, createId } from './container.ts';
@@ -54,7 +54,10 @@ export class Exec {
   exitCode: number | null = null;
   isRunning = false;
 
-  constructor(container: Container, config: ContainerConfig) {
+  readonly #commandLine: CommandLine;
+
+  constructor(container: Container, config: ContainerConfig, commandLine: CommandLine) {
+    this.#commandLine = commandLine;
     this.container = container;
     this.config = config;
   }
@@ -122,7 +125,7 @@ export class Exec {
     if (echoedText !== undefined) return () => this.#echo(echoedText, statement);
 
     const tool = words[0]?.split('/').at(-1)?.replace(/\.sh$/, '') ?? '';
-    if (!KAFKA_TOOL_NAMES.includes(tool) || this.container.kind !== 'broker') {
+    if (!this.#commandLine.toolNames.includes(tool) || this.container.kind !== 'broker') {
       throw createUnknownStatementError(words, `in ${this.container.member.image}`);
     }
     if (redirection !== undefined || terminator === '&') {
@@ -166,6 +169,7 @@ export class Exec {
 
     const variables = { ...container.variables, ...parseVariables(this.config.Env) };
     const child = startContainerProcess(
+      this.#commandLine,
       [tool, ...translateFileArgs(args, files)],
       { routes: container.buildOwnRoutes(), variables: files.translateVariables(variables) },
       (stream, bytes) => output.write(stream, bytes),

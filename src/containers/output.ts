@@ -1,7 +1,7 @@
 /** The output of a container or of a command in it, which clients read in Docker's frames. */
-import { ConditionWaiters } from '../../basics/conditions.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
-import type { ProxyResponse } from '../../world/node/node-http-proxy.ts';
+import { ConditionWaiters } from '../basics/conditions.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { MIB } from './messages.ts';
 
 export type StreamName = 'stdout' | 'stderr';

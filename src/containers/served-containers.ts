@@ -1,8 +1,8 @@
 /** The containers that Blumfeld serves, and the requests of Docker's API about one of them. */
 import { basename } from 'node:path';
-import { sleep } from '../../basics/sleep.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
-import type { ProxyResponse } from '../../world/node/node-http-proxy.ts';
+import { sleep } from '../basics/sleep.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { type ServerContext, startContainerBroker } from './container-broker.ts';
 import { MAX_ARCHIVE_BYTES } from './container-files.ts';
 import { startContainerRegistry } from './container-registry.ts';
@@ -110,7 +110,7 @@ export class ServedContainers {
         return { status: 200 };
       }
       case 'POST exec': {
-        const exec = new Exec(container, await readJson(request));
+        const exec = new Exec(container, await readJson(request), this.#context.commandLine);
         container.requireRunning();
         if (container.status === 'paused') {
           throw new EngineError(409, `container ${container.id} is paused; unpause it first`);
@@ -197,7 +197,11 @@ export class ServedContainers {
     if (!container.isServing) return 'starting';
     if (this.#healthyContainers.has(container)) return 'healthy';
 
-    const check = new Exec(container, { Cmd: form === 'CMD' ? words : ['sh', '-c', ...words] });
+    const check = new Exec(
+      container,
+      { Cmd: form === 'CMD' ? words : ['sh', '-c', ...words] },
+      this.#context.commandLine,
+    );
     await check.run(this.#context.warn);
     if (check.exitCode === EXIT_CODE_OF_REFUSAL) return 'unhealthy';
     if (check.exitCode !== 0) return 'starting';

@@ -1,5 +1,5 @@
 /** Gives each request of Docker's API either to Blumfeld's containers or to the engine. */
-import type { ProxyResponse } from '../../world/node/node-http-proxy.ts';
+import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { describeImage, imageIdOf, summarizeContainer } from './descriptions.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { findImageKind, type ImageKind, looksLikeBroker } from './images.ts';

@@ -1,18 +1,18 @@
 /** Finds the container engine that the tests would have used without Blumfeld. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { Environment } from '../../basics/environment.ts';
-import { decodeTextFile } from '../../basics/file-text.ts';
-import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
-import { parseProperties } from '../../broker/settings/properties.ts';
-import { isLoopback } from '../../server/listener-config.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import type { Environment } from '../basics/environment.ts';
+import { decodeTextFile } from '../basics/file-text.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
+import { parseProperties } from '../broker/settings/properties.ts';
+import { isLoopback } from '../server/listener-config.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 import {
   getFromUpstream,
   type ProxyResponse,
   type TextResponse,
   type UpstreamAddress,
-} from '../../world/node/node-http-proxy.ts';
+} from '../world/node/node-http-proxy.ts';
 import { createUnsupportedError } from './failures.ts';
 import type { EngineRequest } from './messages.ts';
 import type { NetworkName } from './network-member.ts';

@@ -1,21 +1,20 @@
 /** Starts the broker of a container in this process, with the settings that the image would use. */
 import { join } from 'node:path';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { hasMultipleControllers } from '../../broker/roles.ts';
-import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
-import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
-import { splitCommaList } from '../../config/list.ts';
-import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../../config/rebalance-delays.ts';
-import { formatDelayExclusion } from '../../lab/worst-case/selection.ts';
-import { Broker, type BrokerSources } from '../../library/broker.ts';
-import { isLoopback, parseListenerConfigs } from '../../server/listener-config.ts';
-import { createLogger } from '../../server/logger.ts';
-import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
-import { parseArguments } from '../arguments.ts';
-import { formatKafkaReadyLines } from '../start/container.ts';
-import { DATA_DIRECTORIES } from '../start/data-volumes.ts';
-import { parseStartOptions, START_FLAGS, type StartOptions } from '../start/options.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import { hasMultipleControllers } from '../broker/roles.ts';
+import { DATA_DIRECTORIES } from '../broker/settings/data-volumes.ts';
+import { withDerivedListeners } from '../broker/settings/older-listeners.ts';
+import { Settings, type SettingsSource } from '../broker/settings/settings.ts';
+import { splitCommaList } from '../config/list.ts';
+import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../config/rebalance-delays.ts';
+import { formatDelayExclusion } from '../lab/worst-case/selection.ts';
+import { Broker, type BrokerSources } from '../library/broker.ts';
+import { formatKafkaReadyLines } from '../server/kafka-ready-lines.ts';
+import { isLoopback, parseListenerConfigs } from '../server/listener-config.ts';
+import { createLogger } from '../server/logger.ts';
+import { SecurityProtocol } from '../wire/security-protocol.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import type { CommandLine } from './command-line.ts';
 import { type Container, type ContainerServer, EXIT_CODE_AFTER } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
 import { selectRelease } from './images.ts';
@@ -25,6 +24,7 @@ export interface ServerContext {
   readonly runBroker: BrokerSources;
   /** Set if a container's own initial rebalance delay wins. It collects them as `name=value`. */
   readonly keptDelays?: Set<string>;
+  readonly commandLine: CommandLine;
   readonly listContainers: () => readonly Container[];
   /** Aborted when the run ends. */
   readonly signal: AbortSignal;
@@ -47,7 +47,7 @@ export async function startContainerBroker(
 ): Promise<ContainerServer> {
   const { runBroker, warn } = context;
   const { image } = container.member;
-  const { sources, topics, formatting, clusterId } = readImageOptions(container);
+  const { sources, topics, formatting, clusterId } = readImageOptions(container, context);
   const values = new Map(sources.flatMap((source) => [...source.values]));
   const hasZooKeeper = values.has('zookeeper.connect');
   const like = runBroker.like ?? (await selectRelease(image, hasZooKeeper, warn));
@@ -136,11 +136,9 @@ function listChangedSettings({ changedAdvertisedListeners }: Container): Setting
   ];
 }
 
-function readImageOptions({ files, variables }: Container): StartOptions {
-  const propertiesFile = PROPERTIES_FILES.find((path) => files.isFile(path)) ?? [];
-  const syntax = { usage: '', description: '', flags: START_FLAGS };
-  const args = parseArguments('start', syntax, ['--in-container', propertiesFile].flat());
-  return parseStartOptions(args, variables, files);
+function readImageOptions({ files, variables }: Container, context: ServerContext): BrokerSources {
+  const propertiesFile = PROPERTIES_FILES.find((path) => files.isFile(path));
+  return context.commandLine.readStartOptions(propertiesFile, variables, files);
 }
 
 function withHostPaths(source: SettingsSource, { files }: Container): SettingsSource {

@@ -1,11 +1,11 @@
 /** The life cycle of a container that Blumfeld serves. Its server is a broker or a registry. */
 import { join } from 'node:path';
-import { ConditionWaiters } from '../../basics/conditions.ts';
-import type { Environment } from '../../basics/environment.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
-import { NodeRandom } from '../../world/node/node-random.ts';
+import { ConditionWaiters } from '../basics/conditions.ts';
+import type { Environment } from '../basics/environment.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
+import { NodeRandom } from '../world/node/node-random.ts';
 import { ContainerFiles } from './container-files.ts';
 import { ContainerPorts, LOCAL_HOSTS } from './container-ports.ts';
 import { EngineError } from './failures.ts';

@@ -1,8 +1,8 @@
 /** Serves a container of Confluent's schema registry with `blumfeld schema-registry`. */
-import { sleep } from '../../basics/sleep.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { splitCommaList } from '../../config/list.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
+import { sleep } from '../basics/sleep.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import { splitCommaList } from '../config/list.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
 import type { ServerContext } from './container-broker.ts';
 import { startContainerProcess } from './container-process.ts';
 import {
@@ -33,13 +33,18 @@ export async function startContainerRegistry(
 
   let startupOutput = '';
   const command = ['schema-registry', '--host', '127.0.0.1', '--port', '0'];
-  const child = startContainerProcess(command, { routes, variables }, (stream, bytes) => {
-    if (container.isServing) return container.log.write(stream, bytes);
+  const child = startContainerProcess(
+    context.commandLine,
+    command,
+    { routes, variables },
+    (stream, bytes) => {
+      if (container.isServing) return container.log.write(stream, bytes);
 
-    container.log.write(stream, bytes.toString().replace(READY_PORT_PATTERN, `${relay.port}`));
-    startupOutput += bytes.toString();
-    container.waiters.recheckAll();
-  });
+      container.log.write(stream, bytes.toString().replace(READY_PORT_PATTERN, `${relay.port}`));
+      startupOutput += bytes.toString();
+      container.waiters.recheckAll();
+    },
+  );
 
   const findPort = (): string | undefined => READY_PORT_PATTERN.exec(startupOutput)?.[0];
   await Promise.race([child.exitCode, container.waiters.waitUntil(() => findPort() !== undefined)]);

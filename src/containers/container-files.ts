@@ -5,12 +5,12 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { packTar, unpackTar } from 'modern-tar';
-import type { Environment } from '../../basics/environment.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { readSettingsFile } from '../../broker/settings/properties-file.ts';
-import { formatProperties } from '../../broker/settings/properties.ts';
-import type { FileStat } from '../../world/files.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import type { Environment } from '../basics/environment.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import { readSettingsFile } from '../broker/settings/properties-file.ts';
+import { formatProperties } from '../broker/settings/properties.ts';
+import type { FileStat } from '../world/files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { type ContainerConfig, MIB } from './messages.ts';
 

@@ -83,7 +83,7 @@ function readKafkaVersion(image: string, tag: string): string {
 }
 
 async function isImitated(release: string): Promise<boolean> {
-  const { parseOlderRelease } = await import('../../api/older/release.ts');
+  const { parseOlderRelease } = await import('../api/older/release.ts');
   try {
     parseOlderRelease(release);
     return true;

@@ -1,5 +1,5 @@
 /** Without a real engine, this answers what the libraries ask before and after their containers. */
-import type { TextResponse } from '../../world/node/node-http-proxy.ts';
+import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { createId } from './container.ts';
 import { ARCHITECTURE } from './descriptions.ts';
 import { EngineError, NOT_SUPPORTED_STATUS } from './failures.ts';

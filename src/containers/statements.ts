@@ -2,8 +2,8 @@
  * Cuts a command of a container into statements, so that they can be compared with the known ones.
  * This is no shell: it knows quotes and redirections, and refuses all other syntax.
  */
-import { splitShellWords } from '../../basics/shell-words.ts';
-import { truncateText } from '../../basics/shortened.ts';
+import { splitShellWords } from '../basics/shell-words.ts';
+import { truncateText } from '../basics/shortened.ts';
 import { createUnsupportedError, type EngineError } from './failures.ts';
 
 export interface Statement {

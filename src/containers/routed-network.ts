@@ -1,6 +1,6 @@
 /** The network as a process in a container sees it. It reaches nothing else on this machine. */
-import type { Connection, TlsCaller } from '../../world/network.ts';
-import { NodeNetwork } from '../../world/node/node-network.ts';
+import type { Connection, TlsCaller } from '../world/network.ts';
+import { NodeNetwork } from '../world/node/node-network.ts';
 
 /** The port on loopback behind each `HOST:PORT`. */
 export type Routes = Readonly<Record<string, number>>;

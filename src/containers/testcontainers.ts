@@ -3,20 +3,31 @@
  * Kafka container becomes a broker in this process, and all else goes to the real engine.
  */
 import { join } from 'node:path';
-import { escapeControlCharacters } from '../../basics/control-characters.ts';
-import type { Environment } from '../../basics/environment.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import { serveOnUnixSocket } from '../../world/node/node-http-proxy.ts';
-import { NodeRandom } from '../../world/node/node-random.ts';
-import { SharedDirectory } from '../../world/node/node-shared-directory.ts';
-import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
-import type { RunOptions } from '../run/options.ts';
+import { escapeControlCharacters } from '../basics/control-characters.ts';
+import type { Environment } from '../basics/environment.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import type { BrokerSources } from '../library/broker.ts';
+import { serveOnUnixSocket } from '../world/node/node-http-proxy.ts';
+import { NodeRandom } from '../world/node/node-random.ts';
+import { SharedDirectory } from '../world/node/node-shared-directory.ts';
+import { reserveTemporaryPath } from '../world/node/node-temporary.ts';
+import type { CommandLine } from './command-line.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { parseEngineRequest, toJsonResponse } from './messages.ts';
 import { MissingEngine } from './missing-engine.ts';
 import { findRealEngine } from './real-engine.ts';
 import { ServedContainers } from './served-containers.ts';
+
+interface SocketOptions {
+  /** The images of brokers besides the known ones. */
+  readonly furtherImages: readonly string[];
+  /** The options of the broker of `run`. */
+  readonly runBroker: BrokerSources;
+  /** Whether a container's initial rebalance delay wins over the profile and the worst case. */
+  readonly keepsRebalanceDelay: boolean;
+  readonly commandLine: CommandLine;
+}
 
 export interface TestcontainersSocket {
   /** For the command. */
@@ -46,10 +57,11 @@ const LIBRARY_VARIABLES: Environment = {
 };
 
 export async function openTestcontainersSocket({
-  furtherImages = [],
-  broker: runBroker,
-  keepsRebalanceDelayOfContainers,
-}: RunOptions): Promise<TestcontainersSocket> {
+  furtherImages,
+  runBroker,
+  keepsRebalanceDelay,
+  commandLine,
+}: SocketOptions): Promise<TestcontainersSocket> {
   if (process.platform === 'win32') {
     throw createUnsupportedError(
       'run on Windows, where Node.js cannot limit a named pipe to one user',
@@ -63,7 +75,8 @@ export async function openTestcontainersSocket({
   const served = new ServedContainers(folder, {
     runBroker,
     warn,
-    ...(keepsRebalanceDelayOfContainers && { keptDelays }),
+    commandLine,
+    ...(keepsRebalanceDelay && { keptDelays }),
   });
   const dispatcher = new Dispatcher(served, engine, furtherImages);
 

@@ -2,9 +2,9 @@
  * The ports of a container. Each has a relay on loopback, because libraries need a published port
  * before the broker starts, and because many containers use the same ports inside.
  */
-import { getErrorMessage } from '../../basics/thrown.ts';
-import type { GivenNetwork } from '../../world/network.ts';
-import { PortRelay } from '../../world/node/node-relay.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import type { GivenNetwork } from '../world/network.ts';
+import { PortRelay } from '../world/node/node-relay.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import type { ContainerConfig } from './messages.ts';
 import { RoutedNetwork, type Routes } from './routed-network.ts';

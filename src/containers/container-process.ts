@@ -2,16 +2,11 @@
  * Runs one of Blumfeld's own commands for a container: a tool of Kafka, or the schema registry. The
  * child process reaches only the container's routes, and ends with its parent.
  */
-import type { Environment } from '../../basics/environment.ts';
-import {
-  disconnectFromParent,
-  forkChild,
-  onParentDisconnect,
-} from '../../world/node/node-children.ts';
-import { CONTAINER_PROCESS_COMMAND } from '../client-commands.ts';
-import type * as ClientModule from '../client.ts';
+import type { Environment } from '../basics/environment.ts';
+import { forkChild } from '../world/node/node-children.ts';
+import type { CommandLine } from './command-line.ts';
 import type { StreamName } from './output.ts';
-import { RoutedNetwork, type Routes } from './routed-network.ts';
+import type { Routes } from './routed-network.ts';
 
 /** The tests' own variables must not reach into a container. */
 const CLIENT_VARIABLE_PATTERN = /^(?:KAFKA_|SCHEMA_REGISTRY_|BLUMFELD_SCHEMA_|NODE_OPTIONS$)/;
@@ -22,6 +17,7 @@ export interface ContainerProcess {
 }
 
 export function startContainerProcess(
+  { childCommand }: CommandLine,
   command: readonly string[],
   { routes, variables }: { readonly routes: Routes; readonly variables: Environment },
   onOutput: (stream: StreamName, bytes: Buffer) => void,
@@ -32,7 +28,7 @@ export function startContainerProcess(
     ...Object.entries(variables).filter(([name]) => /^(?:KAFKA_OPTS$|SCHEMA_REGISTRY_)/.test(name)),
   ]);
 
-  const args = [CONTAINER_PROCESS_COMMAND, JSON.stringify(routes), ...command];
+  const args = [childCommand, JSON.stringify(routes), ...command];
   const child = forkChild(args, environment);
   child.stdout?.on('data', (bytes: Buffer) => onOutput('stdout', bytes));
   child.stderr?.on('data', (bytes: Buffer) => onOutput('stderr', bytes));
@@ -45,22 +41,4 @@ export function startContainerProcess(
     });
   });
   return { exitCode, kill: () => void child.kill('SIGKILL') };
-}
-
-/** The child's side. Returns the exit code. */
-export async function runContainerProcess(
-  args: readonly string[],
-  { runKafkaTool, SCHEMA_REGISTRY_COMMAND, setClientNetwork }: typeof ClientModule,
-): Promise<number> {
-  const [routesJson = '{}', name = '', ...commandArgs] = args;
-  const routes = JSON.parse(routesJson) as Routes;
-  onParentDisconnect(() => process.exit(1));
-
-  setClientNetwork(new RoutedNetwork(() => routes));
-
-  const exitCode = await (name === 'schema-registry'
-    ? SCHEMA_REGISTRY_COMMAND.main(name, commandArgs)
-    : runKafkaTool(name, commandArgs));
-  disconnectFromParent();
-  return exitCode;
 }

@@ -1,6 +1,6 @@
 /** Reads the requests of Docker's API, and builds its responses. */
-import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
-import type { ProxyRequest, ProxyResponse } from '../../world/node/node-http-proxy.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
+import type { ProxyRequest, ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { EngineError } from './failures.ts';
 
 export const MIB = 1024 * 1024;

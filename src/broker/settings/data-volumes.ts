@@ -3,7 +3,7 @@
  * volume may be mounted at any of them.
  */
 import { resolve } from 'node:path';
-import type { SettingsSource } from '../../broker/settings/settings.ts';
+import type { SettingsSource } from './settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';

@@ -1,0 +1,28 @@
+/** `--testcontainers`: opens the socket, and lends the containers parts of the command line. */
+import type { CommandLine } from '../../containers/command-line.ts';
+import {
+  openTestcontainersSocket,
+  type TestcontainersSocket,
+} from '../../containers/testcontainers.ts';
+import { parseArguments } from '../arguments.ts';
+import { CONTAINER_PROCESS_COMMAND, KAFKA_TOOL_NAMES } from '../client-commands.ts';
+import { parseStartOptions, START_FLAGS } from '../start/options.ts';
+import type { RunOptions } from './options.ts';
+
+const COMMAND_LINE: CommandLine = {
+  toolNames: KAFKA_TOOL_NAMES,
+  childCommand: CONTAINER_PROCESS_COMMAND,
+  readStartOptions(propertiesFile, variables, files) {
+    const syntax = { usage: '', description: '', flags: START_FLAGS };
+    const args = parseArguments('start', syntax, ['--in-container', propertiesFile ?? []].flat());
+    return parseStartOptions(args, variables, files);
+  },
+};
+
+export const serveContainers = (options: RunOptions): Promise<TestcontainersSocket> =>
+  openTestcontainersSocket({
+    furtherImages: options.furtherImages ?? [],
+    runBroker: options.broker,
+    keepsRebalanceDelay: options.keepsRebalanceDelayOfContainers === true,
+    commandLine: COMMAND_LINE,
+  });

@@ -1,0 +1,16 @@
+/** The parts of the `blumfeld` command that a container uses, as a real one uses its image. */
+import type { Environment } from '../basics/environment.ts';
+import type { BrokerSources } from '../library/broker.ts';
+import type { Files } from '../world/files.ts';
+
+export interface CommandLine {
+  readonly toolNames: readonly string[];
+  /** The internal command that runs a tool or the registry in a child process. */
+  readonly childCommand: string;
+  /** Reads what `blumfeld start --in-container` would. */
+  readStartOptions(
+    propertiesFile: string | undefined,
+    variables: Environment,
+    files: Files,
+  ): BrokerSources;
+}
