@@ -143,8 +143,10 @@ function createToolClient(toolName: string, tool: KafkaTool, options: ToolOption
   const maxBlockMs = toolName.includes('producer')
     ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
     : undefined;
+  const isAdminTool = !/producer|consumer(?!-groups)/.test(toolName);
+  const hasOwnTimeout = isAdminTool && config.properties.has('default.api.timeout.ms');
   const timeouts = {
-    unreachableTimeoutMs: maxBlockMs ?? CONNECT_TIMEOUT_MS,
+    unreachableTimeoutMs: maxBlockMs ?? (hasOwnTimeout ? config.timeoutMs : CONNECT_TIMEOUT_MS),
     timeoutMs: maxBlockMs ?? config.timeoutMs,
   };
   return createKafkaClient({ ...config, ...timeouts });
