@@ -401,6 +401,13 @@ describe('the code', () => {
     });
   });
 
+  it('reads files through `getClientFiles` in the commands that run in a container', () => {
+    const commands = sources.filter((path) =>
+      /^src\/cli\/(?:client|kafka-tools|schema-registry)[/.](?!client-machine)/.test(path),
+    );
+    expect(linesWith(commands, /\bnew Node(?:Files|Network)\b/)).to.deep.equal([]);
+  });
+
   it('has no `any` type, no non-null assertions and no suppressed checks', () => {
     expect(linesWith(codeFiles, /(?::\s*|<|\|\s*)any(?=\s*[;)=[>|])|\bas any\b|\bany\[\]/, withoutStrings)).to.deep.equal([]);
     const silenced = new RegExp(

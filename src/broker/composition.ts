@@ -57,7 +57,6 @@ import { createRefusedGroupProtocolLogger } from './refused-protocols.ts';
 import { createRequestDispatchFactories } from './request-layers.ts';
 import { LazyShareServices } from './share-groups.ts';
 import { watchSchemaValidationConfigs } from './registry/schema-validation.ts';
-import type { Settings } from './settings/settings.ts';
 import type { StorageOptions } from './cluster-node/cluster-node.ts';
 import type { NodeListeners } from './cluster-node/listening.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
@@ -140,7 +139,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
 
-    const securityByListener = await loadListenerSecurity(configuredListeners, settings);
+    const securityByListener = await loadListenerSecurity(configuredListeners, options);
     if (isBrokerOnly(settings) || hasMultipleControllers(settings)) {
       await listeners.refuseConnections();
     }
@@ -305,7 +304,7 @@ type SecurityByListener = RunningBroker['securities'];
 
 async function loadListenerSecurity(
   { clientListeners, controllerListeners }: ListenerConfigs,
-  settings: Settings,
+  { settings, configuredFiles }: ComposeBrokerOptions,
 ): Promise<SecurityByListener> {
   const securedListeners = [...clientListeners, ...controllerListeners].filter(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
@@ -314,7 +313,10 @@ async function loadListenerSecurity(
 
   const { createListenerSecurity } = await import('./security/security.ts');
   return new Map(
-    securedListeners.map((listener) => [listener.name, createListenerSecurity(listener, settings)]),
+    securedListeners.map((listener) => [
+      listener.name,
+      createListenerSecurity(listener, settings, configuredFiles),
+    ]),
   );
 }
 

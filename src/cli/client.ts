@@ -21,7 +21,7 @@ import { KAFKA_DELETE_RECORDS } from './kafka-tools/kafka-delete-records.ts';
 import { KAFKA_LOG_DIRS } from './kafka-tools/kafka-log-dirs.ts';
 import { runTool, type KafkaTool } from './kafka-tools/tool.ts';
 
-export { setClientNetwork } from './client/client-config.ts';
+export { setClientMachine } from './client/client-machine.ts';
 export { CONFIG_COMMAND } from './config.ts';
 export { CONSOLE_COMMAND } from './console/console.ts';
 export { CONSUME_COMMAND } from './consume.ts';

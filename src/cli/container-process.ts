@@ -1,18 +1,20 @@
 /** The child process in which `--testcontainers` runs a tool or the registry of a container. */
-import { RoutedNetwork, type Routes } from '../containers/routed-network.ts';
+import type { ContainerMachine } from '../containers/container-process.ts';
+import { RoutedNetwork } from '../containers/routed-network.ts';
 import { disconnectFromParent, onParentDisconnect } from '../world/node/node-children.ts';
+import { ViewedFiles } from '../world/node/node-file-view.ts';
 import type * as ClientModule from './client.ts';
 
 /** Returns the exit code. */
 export async function runContainerProcess(
   args: readonly string[],
-  { runKafkaTool, SCHEMA_REGISTRY_COMMAND, setClientNetwork }: typeof ClientModule,
+  { runKafkaTool, SCHEMA_REGISTRY_COMMAND, setClientMachine }: typeof ClientModule,
 ): Promise<number> {
-  const [routesJson = '{}', name = '', ...commandArgs] = args;
-  const routes = JSON.parse(routesJson) as Routes;
+  const [machineJson = '', name = '', ...commandArgs] = args;
+  const { routes, fileView } = JSON.parse(machineJson) as ContainerMachine;
   onParentDisconnect(() => process.exit(1));
 
-  setClientNetwork(new RoutedNetwork(() => routes));
+  setClientMachine({ network: new RoutedNetwork(() => routes), files: new ViewedFiles(fileView) });
 
   const exitCode = await (name === 'schema-registry'
     ? SCHEMA_REGISTRY_COMMAND.main(name, commandArgs)

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { hasMultipleControllers } from '../broker/roles.ts';
-import { DATA_DIRECTORIES } from '../broker/settings/data-volumes.ts';
 import { withDerivedListeners } from '../broker/settings/older-listeners.ts';
 import { Settings, type SettingsSource } from '../broker/settings/settings.ts';
 import { splitCommaList } from '../config/list.ts';
@@ -17,7 +16,13 @@ import { NodeClock } from '../world/node/node-clock.ts';
 import type { CommandLine } from './command-line.ts';
 import { type Container, type ContainerServer, EXIT_CODE_AFTER } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
+import {
+  findMissingVariable,
+  listDefaultDataDirectories,
+  withImagePresets,
+} from './image-presets.ts';
 import { selectRelease } from './images.ts';
+import type { RunOutcome } from './run-outcome.ts';
 
 export interface ServerContext {
   /** The options of the broker of `run`. */
@@ -30,6 +35,7 @@ export interface ServerContext {
   readonly signal: AbortSignal;
   /** Prints each message once. */
   readonly warn: (message: string) => void;
+  readonly outcome: RunOutcome;
 }
 
 const PROPERTIES_FILES = ['/mnt/shared', '/bitnami/kafka', '/opt/bitnami/kafka'].map(
@@ -48,13 +54,25 @@ export async function startContainerBroker(
   const { runBroker, warn } = context;
   const { image } = container.member;
   const { sources, topics, formatting, clusterId } = readImageOptions(container, context);
-  const values = new Map(sources.flatMap((source) => [...source.values]));
+  // The source `--data-dir` has the default of Blumfeld's image, which is not that of this one.
+  const ownSources = sources.filter(({ origin }) => origin !== '--data-dir');
+  const values = new Map(ownSources.flatMap((source) => [...source.values]));
   const hasZooKeeper = values.has('zookeeper.connect');
   const like = runBroker.like ?? (await selectRelease(image, hasZooKeeper, warn));
   const settings = new Settings(withDerivedListeners(sources), { like });
 
   refuseCluster(container, settings, context);
-  refuseDataVolume(container, values);
+  const dataDir = chooseDataDir(container, values);
+
+  const missingVariable = findMissingVariable(image, container.variables, values);
+  if (missingVariable !== undefined) {
+    warn(`the real image ${image} would not start, because the container lacks ${missingVariable}`);
+  }
+
+  const { clientListeners, advertisedByListener } = parseListenerConfigs(settings);
+  container.ports.unadvertisedPorts = clientListeners
+    .filter(({ name }) => !advertisedByListener.has(name))
+    .map(({ port }) => port);
 
   const clock = new NodeClock();
   const log = createLogger(clock, (line) => {
@@ -70,14 +88,12 @@ export async function startContainerBroker(
     ...(runBroker.schemaRegistry?.schemas && {
       schemaRegistry: { ...runBroker.schemaRegistry, port: 0 },
     }),
-    baseSources: [
-      ...sources.map((source) => withHostPaths(source, container)),
-      ...listChangedSettings(container),
-    ],
+    baseSources: [...sources.map(withoutDirectories), ...listChangedSettings(container)],
     topics: [...runBroker.topics, ...topics],
     formatting,
     ...(clusterId && { clusterId }),
-    dataDir: join(container.folder, 'data'),
+    dataDir,
+    configuredFiles: container.files,
     world: { network: container.ports.createBrokerNetwork(() => container.buildOwnRoutes()) },
     log,
     logLevel: 'warn',
@@ -136,13 +152,17 @@ function listChangedSettings({ changedAdvertisedListeners }: Container): Setting
   ];
 }
 
-function readImageOptions({ files, variables }: Container, context: ServerContext): BrokerSources {
+function readImageOptions(container: Container, context: ServerContext): BrokerSources {
+  const { files, member, variables, hasImagePresets } = container;
   const propertiesFile = PROPERTIES_FILES.find((path) => files.isFile(path));
-  return context.commandLine.readStartOptions(propertiesFile, variables, files);
+  const allVariables = hasImagePresets
+    ? withImagePresets(member.image, variables, propertiesFile !== undefined)
+    : variables;
+  return context.commandLine.readStartOptions(propertiesFile, allVariables, files);
 }
 
-function withHostPaths(source: SettingsSource, { files }: Container): SettingsSource {
-  const values = files.translateSettings(source.values);
+function withoutDirectories(source: SettingsSource): SettingsSource {
+  const values = new Map(source.values);
   for (const name of DIRECTORY_SETTINGS) values.delete(name);
   return { ...source, values };
 }
@@ -167,11 +187,23 @@ function findSharedZooKeeper({ variables }: Container): string | undefined {
   return isLoopback(address?.split(':')[0] ?? '') ? undefined : address;
 }
 
-/** The test would expect the data in the volume, or in its next container. */
-function refuseDataVolume({ files }: Container, values: ReadonlyMap<string, string>): void {
-  const directories = DIRECTORY_SETTINGS.flatMap((name) => splitCommaList(values.get(name) ?? ''));
-  const mountedPath = [...directories, ...DATA_DIRECTORIES].find((path) => files.findMount(path));
-  if (mountedPath !== undefined) {
-    throw createUnsupportedError(`keep the data in a volume at ${mountedPath}`);
+/** The data lasts as long as the volume around the image's own data directory, if there is one. */
+function chooseDataDir(
+  { files, folder, member }: Container,
+  values: ReadonlyMap<string, string>,
+): string {
+  const listDirectories = (name: string): readonly string[] =>
+    splitCommaList(values.get(name) ?? '');
+  const logDirs = listDirectories(values.has('log.dirs') ? 'log.dirs' : 'log.dir');
+  const directories = logDirs.length > 0 ? logDirs : listDefaultDataDirectories(member.image);
+
+  const boundPath = [...directories, ...listDirectories('metadata.log.dir')].find((path) =>
+    files.isInBindMount(path),
+  );
+  if (boundPath !== undefined) {
+    throw createUnsupportedError(`keep the data in a folder of this machine, at ${boundPath}`);
   }
+
+  const writablePaths = directories.map((path) => files.toWritablePath(path));
+  return writablePaths.find((path) => !path.startsWith(folder)) ?? join(folder, 'data');
 }

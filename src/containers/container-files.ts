@@ -1,106 +1,81 @@
 /**
  * The files of a container: those that the tests have copied into its temporary folder, and those
- * that they have mounted. Mounted files are only read.
+ * that they have mounted. Mounted files are only read, except those of a named volume.
  */
 import { basename, dirname, join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { packTar, unpackTar } from 'modern-tar';
-import type { Environment } from '../basics/environment.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { readSettingsFile } from '../broker/settings/properties-file.ts';
-import { formatProperties } from '../broker/settings/properties.ts';
-import type { FileStat } from '../world/files.ts';
-import { NodeFiles } from '../world/node/node-files.ts';
+import { findMount, type Mount, ViewedFiles } from '../world/node/node-file-view.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { type ContainerConfig, MIB } from './messages.ts';
 
 export const MAX_ARCHIVE_BYTES = 64 * MIB;
 const MAX_ARCHIVE_ENTRIES = 10_000;
+const VOLUME_NAME_PATTERN = /^[a-z\d][\w.-]*$/i;
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
 
-interface Mount {
-  /** A path of this machine, or the name of a volume. */
-  readonly source: string;
-  readonly target: string;
+interface ContainerMount extends Mount {
+  /** Set for a named volume, whose source is a folder of the run. */
+  readonly volumeName?: string;
 }
 
-const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
+function listGivenMounts({ HostConfig }: ContainerConfig): Mount[] {
+  const binds = (HostConfig?.Binds ?? []).map((bind) => bind.split(':'));
+  const mounts = (HostConfig?.Mounts ?? []).map(({ Source, Target }) => [Source, Target]);
+  return [...binds, ...mounts].flatMap(([source, target]) =>
+    source && target ? { source, target: resolve('/', target) } : [],
+  );
+}
 
-/** `stat` and `readFile` take paths of the container, so that the image's code can use them. */
-export class ContainerFiles extends NodeFiles {
-  readonly #root: string;
-  readonly #mounts: readonly Mount[];
+function listMounts(config: ContainerConfig, volumesFolder: string): ContainerMount[] {
+  return listGivenMounts(config).map(({ source, target }) => {
+    if (source.startsWith('/')) return { source, target };
+    if (!VOLUME_NAME_PATTERN.test(source)) {
+      throw new EngineError(400, `${source} is neither an absolute path nor the name of a volume`);
+    }
+    return { source: join(volumesFolder, source), target, volumeName: source };
+  });
+}
 
-  constructor(root: string, { HostConfig }: ContainerConfig) {
-    super();
-    this.#root = root;
+export const listVolumeNames = (config: ContainerConfig): string[] =>
+  listGivenMounts(config)
+    .map(({ source }) => source)
+    .filter((source) => VOLUME_NAME_PATTERN.test(source));
 
-    const binds = (HostConfig?.Binds ?? []).map((bind) => bind.split(':'));
-    const mounts = (HostConfig?.Mounts ?? []).map(({ Source, Target }) => [Source, Target]);
-    this.#mounts = [...binds, ...mounts]
-      .flatMap(([source, target]) =>
-        source && target ? { source, target: resolve('/', target) } : [],
-      )
-      .sort((a, b) => b.target.length - a.target.length);
-  }
+export class ContainerFiles extends ViewedFiles {
+  readonly #mounts: readonly ContainerMount[];
 
-  override stat(path: string): FileStat | undefined {
-    return super.stat(this.toHostPath(path));
-  }
-
-  override readFile(path: string): Buffer {
-    return super.readFile(this.toHostPath(path));
+  constructor(root: string, volumesFolder: string, config: ContainerConfig) {
+    const mounts = listMounts(config, volumesFolder);
+    super({ root, mounts });
+    this.#mounts = mounts;
   }
 
   isFile(path: string): boolean {
     return this.stat(path)?.directory === false;
   }
 
-  findMount(path: string): Mount | undefined {
-    return this.#mounts.find(({ target }) => isWithin(resolve('/', path), target));
+  /** Whether the path leads to a folder of the tests' own, to which nothing may be written. */
+  isInBindMount(path: string): boolean {
+    const mount = findMount(this.#mounts, resolve('/', path));
+    return mount !== undefined && mount.volumeName === undefined;
   }
 
-  toHostPath(path: string): string {
-    const copyPath = this.#toCopyPath(path);
-    const mount = this.findMount(path);
-    if (!mount?.source.startsWith('/') || super.stat(copyPath) !== undefined) return copyPath;
-    return join(mount.source, resolve('/', path).slice(mount.target.length));
-  }
-
-  /** Translates the variables that name key stores or a JAAS file. */
-  translateVariables(variables: Environment): Environment {
-    const translate = (name: string, value: string): string =>
-      name.endsWith('STORE_LOCATION')
-        ? this.toHostPath(value)
-        : value.replace(/(?<=login\.config=)\S+/, (path) => this.toHostPath(path));
-
-    return Object.fromEntries(
-      Object.entries(variables).map(([name, value = '']) => [name, translate(name, value)]),
-    );
-  }
-
-  /** Returns the host path of a copy in which key stores have their host paths, too. */
-  translatePropertiesFile(path: string): string {
-    if (!this.isFile(path)) return this.toHostPath(path);
-
-    const { values } = readSettingsFile(this, path);
-    this.store(`${path}.host`, formatProperties(this.translateSettings(values)));
-    return this.toHostPath(`${path}.host`);
-  }
-
-  translateSettings(settings: ReadonlyMap<string, string>): Map<string, string> {
-    return new Map(
-      [...settings].map(([name, value]) => [
-        name,
-        name.endsWith('store.location') ? this.toHostPath(value.trim()) : value,
-      ]),
-    );
+  /** Where a write to this path goes: into a volume, or else into the container's own folder. */
+  toWritablePath(path: string): string {
+    // As in a container, `..` ends at the root.
+    const absolutePath = resolve('/', path);
+    const mount = findMount(this.#mounts, absolutePath);
+    return mount?.volumeName === undefined
+      ? join(this.view.root, absolutePath)
+      : join(mount.source, absolutePath.slice(mount.target.length));
   }
 
   store(path: string, content: Buffer | string): void {
-    const copyPath = this.#toCopyPath(path);
-    this.makeDirectory(dirname(copyPath));
-    this.writeFile(copyPath, content);
+    const writablePath = this.toWritablePath(path);
+    this.makeDirectory(dirname(writablePath));
+    this.writeFile(writablePath, content);
   }
 
   async extractArchive(archive: Buffer, folder: string): Promise<void> {
@@ -122,11 +97,6 @@ export class ContainerFiles extends NodeFiles {
   packFile(path: string): Promise<Uint8Array> {
     const body = this.readFile(path);
     return packTar([{ header: { name: basename(path), size: body.length }, body }]);
-  }
-
-  /** As in a container, `..` ends at the root. */
-  #toCopyPath(path: string): string {
-    return join(this.#root, resolve('/', path));
   }
 }
 

@@ -11,14 +11,21 @@ import { RoutedNetwork, type Routes } from './routed-network.ts';
 
 export const LOCAL_HOSTS = ['localhost', '127.0.0.1', '0.0.0.0', '::1'];
 
+const listLocalRoutes = ({ port }: PortRelay) =>
+  LOCAL_HOSTS.map((host) => [`${host}:${port}`, port] as const);
+
 export class ContainerPorts {
   /** The host port that the tests ask for, by the container's port. 0 stands for a free one. */
   readonly #requestedHostPorts = new Map<number, number>();
   readonly #relayByPort = new Map<number, PortRelay>();
-  readonly #usesHostNetwork: boolean;
+  /** The start script advertises a published port after a restart, too. */
+  readonly #formerHostPorts = new Map<number, number>();
+  readonly usesHostNetwork: boolean;
+  /** Those of listeners without an advertised address. They advertise their relay. */
+  unadvertisedPorts: readonly number[] = [];
 
   constructor({ ExposedPorts, HostConfig }: ContainerConfig, imagePort: number) {
-    this.#usesHostNetwork = HostConfig?.NetworkMode === 'host';
+    this.usesHostNetwork = HostConfig?.NetworkMode === 'host';
 
     if (HostConfig?.PublishAllPorts) {
       for (const name of [`${imagePort}`, ...Object.keys(ExposedPorts ?? {})]) {
@@ -51,7 +58,7 @@ export class ContainerPorts {
   }
 
   async openRelay(port: number): Promise<PortRelay> {
-    const hostPort = this.#getRequestedHostPort(port);
+    const hostPort = this.#formerHostPorts.get(port) ?? this.#getRequestedHostPort(port);
     try {
       const relay = this.#relayByPort.get(port) ?? (await PortRelay.open(hostPort));
       this.#relayByPort.set(port, relay);
@@ -61,14 +68,22 @@ export class ContainerPorts {
     }
   }
 
-  /** A listener without an advertised address advertises its relay, so that is routed, too. */
+  /** Inside a container, `localhost` has the container's ports, and not the published ones. */
   buildRoutes(hosts: readonly string[]): Routes {
     return Object.fromEntries(
       [...this.#relayByPort].flatMap(([port, relay]) => [
-        ...LOCAL_HOSTS.map((host) => [`${host}:${relay.port}`, relay.port] as const),
+        ...(this.unadvertisedPorts.includes(port) ? listLocalRoutes(relay) : []),
         ...hosts.map((host) => [`${host}:${port}`, relay.port] as const),
       ]),
     );
+  }
+
+  /** For a container in the network of this machine. */
+  buildPublishedRoutes(): Routes {
+    const relays = [...this.#relayByPort].filter(
+      ([port]) => this.usesHostNetwork || this.#requestedHostPorts.has(port),
+    );
+    return Object.fromEntries(relays.flatMap(([, relay]) => listLocalRoutes(relay)));
   }
 
   /** With this network, the broker keeps its listeners' settings, but binds free ports. */
@@ -96,27 +111,18 @@ export class ContainerPorts {
     for (const relay of this.#relayByPort.values()) relay.setPaused(isPaused);
   }
 
-  /**
-   * Frees the fixed ports for other containers. The others stay reserved, because the start script
-   * advertises them after a restart, too.
-   */
-  async disconnect(): Promise<void> {
-    for (const [port, relay] of this.#relayByPort) {
-      relay.disconnect();
-      relay.setPaused(false);
-      if (this.#getRequestedHostPort(port) === 0) continue;
-
-      this.#relayByPort.delete(port);
-      await relay.close();
-    }
-  }
-
+  /** The ports of a stopped container refuse connections. */
   async close(): Promise<void> {
-    for (const relay of this.#relayByPort.values()) await relay.close();
+    const relays = [...this.#relayByPort];
     this.#relayByPort.clear();
+
+    for (const [port, relay] of relays) {
+      if (this.#requestedHostPorts.has(port)) this.#formerHostPorts.set(port, relay.port);
+    }
+    await Promise.all(relays.map(([, relay]) => relay.close()));
   }
 
   #getRequestedHostPort(port: number): number {
-    return this.#usesHostNetwork ? port : (this.#requestedHostPorts.get(port) ?? 0);
+    return this.usesHostNetwork ? port : (this.#requestedHostPorts.get(port) ?? 0);
   }
 }

@@ -1,15 +1,21 @@
 /**
  * Runs one of Blumfeld's own commands for a container: a tool of Kafka, or the schema registry. The
- * child process reaches only the container's routes, and ends with its parent.
+ * child process reaches only the container's routes and files, and ends with its parent.
  */
 import type { Environment } from '../basics/environment.ts';
 import { forkChild } from '../world/node/node-children.ts';
+import type { FileView } from '../world/node/node-file-view.ts';
 import type { CommandLine } from './command-line.ts';
 import type { StreamName } from './output.ts';
 import type { Routes } from './routed-network.ts';
 
 /** The tests' own variables must not reach into a container. */
 const CLIENT_VARIABLE_PATTERN = /^(?:KAFKA_|SCHEMA_REGISTRY_|BLUMFELD_SCHEMA_|NODE_OPTIONS$)/;
+
+export interface ContainerMachine {
+  readonly routes: Routes;
+  readonly fileView: FileView;
+}
 
 export interface ContainerProcess {
   readonly exitCode: Promise<number>;
@@ -19,7 +25,7 @@ export interface ContainerProcess {
 export function startContainerProcess(
   { childCommand }: CommandLine,
   command: readonly string[],
-  { routes, variables }: { readonly routes: Routes; readonly variables: Environment },
+  { variables, ...machine }: ContainerMachine & { readonly variables: Environment },
   onOutput: (stream: StreamName, bytes: Buffer) => void,
 ): ContainerProcess {
   // A container's NODE_OPTIONS or LD_PRELOAD would run its code on this machine.
@@ -28,7 +34,7 @@ export function startContainerProcess(
     ...Object.entries(variables).filter(([name]) => /^(?:KAFKA_OPTS$|SCHEMA_REGISTRY_)/.test(name)),
   ]);
 
-  const args = [childCommand, JSON.stringify(routes), ...command];
+  const args = [childCommand, JSON.stringify(machine), ...command];
   const child = forkChild(args, environment);
   child.stdout?.on('data', (bytes: Buffer) => onOutput('stdout', bytes));
   child.stderr?.on('data', (bytes: Buffer) => onOutput('stderr', bytes));

@@ -17,6 +17,8 @@ import type { Routes } from './routed-network.ts';
 const BROKERS_VARIABLE = 'SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS';
 /** Tests may start both containers at the same time. */
 const BROKER_TIMEOUT_MS = 10_000;
+/** The IP address that Blumfeld reports for each of its containers. */
+const CONTAINER_ADDRESS = '127.0.0.1';
 const POLL_INTERVAL_MS = 20;
 const READY_PORT_PATTERN = /(?<=is ready on \S+:)\d+(?=\n)/;
 /** The line of Confluent's registry for which tests wait. */
@@ -27,7 +29,7 @@ export async function startContainerRegistry(
   context: ServerContext,
 ): Promise<ContainerServer> {
   const routes = await waitForRoutesToBroker(container, context);
-  const variables = container.files.translateVariables(container.variables);
+  const { variables, files } = container;
   const port = /:(\d+)/.exec(variables['SCHEMA_REGISTRY_LISTENERS'] ?? '')?.[1];
   const relay = await container.ports.openRelay(Number(port ?? PORT_BY_IMAGE_KIND.registry));
 
@@ -36,7 +38,7 @@ export async function startContainerRegistry(
   const child = startContainerProcess(
     context.commandLine,
     command,
-    { routes, variables },
+    { routes, fileView: files.view, variables },
     (stream, bytes) => {
       if (container.isServing) return container.log.write(stream, bytes);
 
@@ -68,7 +70,7 @@ export async function startContainerRegistry(
 }
 
 async function waitForRoutesToBroker(
-  { variables, member }: Container,
+  { variables, member, ports }: Container,
   { listContainers, signal }: ServerContext,
 ): Promise<Routes> {
   const addresses = splitCommaList(variables[BROKERS_VARIABLE] ?? '').map((address) =>
@@ -77,12 +79,16 @@ async function waitForRoutesToBroker(
   if (addresses.length === 0) {
     throw createUnsupportedError(`serve a schema registry without ${BROKERS_VARIABLE}`);
   }
+  if (!ports.usesHostNetwork && addresses.every((address) => address.startsWith('localhost:'))) {
+    throw new Error(
+      `${BROKERS_VARIABLE} names localhost, which is the registry's own container; use the network alias of Kafka's`,
+    );
+  }
 
-  const isAddressed = (broker: Container): boolean => {
-    // A broker's IP address is loopback, and it counts only within a shared network.
-    const sharesNetwork = member.sharesNetworkWith(broker.member);
-    const routes = sharesNetwork ? broker.buildOwnRoutes() : broker.ports.buildRoutes([]);
-    return addresses.some((address) => address in routes);
+  const buildRoutes = (broker: Container): Routes => {
+    if (ports.usesHostNetwork) return broker.ports.buildPublishedRoutes();
+    if (!member.sharesNetworkWith(broker.member)) return {};
+    return broker.ports.buildRoutes([CONTAINER_ADDRESS, ...broker.member.hostNames]);
   };
 
   const clock = new NodeClock();
@@ -91,8 +97,10 @@ async function waitForRoutesToBroker(
     const brokers = listContainers().filter(
       ({ kind, isServing }) => kind === 'broker' && isServing,
     );
-    const broker = brokers.find(isAddressed);
-    if (broker !== undefined) return broker.buildOwnRoutes();
+    const routes = brokers
+      .map(buildRoutes)
+      .find((brokerRoutes) => addresses.some((address) => address in brokerRoutes));
+    if (routes !== undefined) return routes;
     await sleep(clock, POLL_INTERVAL_MS);
   }
 

@@ -28,6 +28,7 @@ interface ContainerOptions {
   readonly kind: ImageKind;
   readonly name: string | null;
   readonly parentFolder: string;
+  readonly volumesFolder: string;
   readonly startServer: (container: Container) => Promise<ContainerServer>;
 }
 
@@ -59,6 +60,8 @@ export class Container {
   finishedAtMs: number | undefined;
   /** Those of the container, and then also those of its start script. */
   variables: Environment;
+  /** False if the start script passes over the step in which the image sets its own variables. */
+  hasImagePresets = true;
   zooKeeperPort: number | undefined;
   changedAdvertisedListeners: string | undefined;
 
@@ -67,14 +70,14 @@ export class Container {
   #echoedLineCount = 0;
   #lastChange: Promise<unknown> = Promise.resolve();
 
-  constructor({ config, kind, name, parentFolder, startServer }: ContainerOptions) {
+  constructor({ config, kind, name, parentFolder, volumesFolder, startServer }: ContainerOptions) {
     const shortId = this.id.slice(0, SHORT_ID_LENGTH);
     this.config = config;
     this.kind = kind;
     this.name = name || `blumfeld-${shortId}`;
     this.hostname = config.Hostname || shortId;
     this.folder = join(parentFolder, shortId);
-    this.files = new ContainerFiles(join(this.folder, 'files'), config);
+    this.files = new ContainerFiles(join(this.folder, 'files'), volumesFolder, config);
     this.ports = new ContainerPorts(config, PORT_BY_IMAGE_KIND[kind]);
     this.member = new NetworkMember(config, [this.name, this.hostname, shortId]);
     this.variables = parseVariables(config.Env);
@@ -155,7 +158,6 @@ export class Container {
         await this.#exit(EXIT_CODE_AFTER.kill);
       } finally {
         this.status = 'removing';
-        await this.ports.close();
         await new NodeFiles().removeLater(this.folder);
       }
     });
@@ -181,6 +183,7 @@ export class Container {
       if (plan.outcome === 'waits-for-file') return;
 
       this.variables = { ...parseVariables(this.config.Env), ...plan.variables };
+      this.hasImagePresets = plan.skipsPresets !== true;
       this.zooKeeperPort ??= plan.zooKeeperPort;
       this.#server = await this.#startServer(this);
       if (this.zooKeeperPort !== undefined) this.log.write('stdout', ZOOKEEPER_READY_LINE);
@@ -198,11 +201,11 @@ export class Container {
     try {
       // After a kill, clients must not get the responses of a clean shutdown.
       if (exitCode !== EXIT_CODE_AFTER.stop || this.status === 'paused') {
-        await this.ports.disconnect();
+        await this.ports.close();
       }
       await this.#server?.stop();
     } finally {
-      await this.ports.disconnect();
+      await this.ports.close();
       this.#server = undefined;
       this.zooKeeperPort = undefined;
       this.status = 'exited';

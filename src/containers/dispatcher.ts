@@ -1,6 +1,8 @@
 /** Gives each request of Docker's API either to Blumfeld's containers or to the engine. */
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
+import { listVolumeNames } from './container-files.ts';
 import { describeImage, imageIdOf, summarizeContainer } from './descriptions.ts';
+import type { Engine } from './engine.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { findImageKind, type ImageKind, looksLikeBroker } from './images.ts';
 import {
@@ -9,12 +11,12 @@ import {
   type EngineRequest,
   isEnabled,
   matchesFilters,
+  NO_CONTENT,
   parseVariables,
   readJson,
   toJsonResponse,
 } from './messages.ts';
 import { BUILT_IN_NETWORKS, NetworkMember, type NetworkName } from './network-member.ts';
-import type { Engine } from './real-engine.ts';
 import type { ServedContainers } from './served-containers.ts';
 
 type Answer = Promise<ProxyResponse | undefined>;
@@ -30,6 +32,9 @@ export class Dispatcher {
   readonly #engine: Engine;
   readonly #furtherImages: readonly string[];
   readonly #realContainerById = new Map<string, NetworkMember>();
+  /** Those that did not exist in the engine before this run. */
+  readonly #createdVolumes = new Set<string>();
+  readonly #volumesOfRealContainers = new Set<string>();
 
   constructor(served: ServedContainers, engine: Engine, furtherImages: readonly string[]) {
     this.#served = served;
@@ -46,12 +51,36 @@ export class Dispatcher {
     const action = `${http.method} ${lastPart}`.trim();
     if (collection === 'containers') return this.#answerAboutContainer(id, action, request);
     if (collection === 'images') return this.#answerAboutImage(request);
+    if (route === 'POST /volumes/create') return this.#createVolume(request);
+    if (collection === 'volumes' && action === 'DELETE') return this.#removeVolume(id, request);
     if (collection === 'networks' && /^POST (?:dis)?connect$/.test(action)) {
       return this.#changeNetwork(id, action, request);
     }
 
     const exec = collection === 'exec' ? this.#served.findExec(id) : undefined;
     return exec ? this.#served.answerExec(exec, action, request) : this.#engine.forward(request);
+  }
+
+  /** The engine gets it, because nothing shows yet whether a real container will mount it. */
+  async #createVolume(request: EngineRequest): Answer {
+    const { Name }: { readonly Name?: string } = await readJson(request);
+    if (Name && !(await this.#engine.hasVolume(Name))) this.#createdVolumes.add(Name);
+    return this.#engine.exchange(request);
+  }
+
+  /** An earlier volume of the engine may have the data of a real Kafka. */
+  async #removeVolume(name: string, request: EngineRequest): Answer {
+    if (!this.#served.hasUsedVolume(name)) return this.#engine.forward(request);
+
+    await this.#served.removeVolume(name);
+    return this.#createdVolumes.delete(name) ? this.#engine.forward(request) : NO_CONTENT;
+  }
+
+  #refuseSharedVolume(config: ContainerConfig, isUsedByOthers: (name: string) => boolean): void {
+    const name = listVolumeNames(config).find(isUsedByOthers);
+    if (name !== undefined) {
+      throw createUnsupportedError(`share the volume ${name} between Kafka and a real container`);
+    }
   }
 
   #findImageKind(image: string): ImageKind | undefined {
@@ -87,6 +116,8 @@ export class Dispatcher {
       throw createUnsupportedError(`put ${config.Image} into the network of another container`);
     }
 
+    this.#refuseSharedVolume(config, (name) => this.#volumesOfRealContainers.has(name));
+
     const endpoints = await this.#findEndpoints(config);
     const container = this.#served.create(config, kind, request.query.get('name'));
     for (const { network, aliases } of endpoints) container.member.join(network, aliases);
@@ -96,8 +127,11 @@ export class Dispatcher {
   }
 
   async #createRealContainer(config: ContainerConfig, request: EngineRequest): Answer {
+    this.#refuseSharedVolume(config, (name) => this.#served.hasUsedVolume(name));
+
     const response = await this.#engine.exchange(request);
     if (response.status !== 201) return response;
+    for (const name of listVolumeNames(config)) this.#volumesOfRealContainers.add(name);
 
     const member = new NetworkMember(config);
     for (const { network } of await this.#findEndpoints(config)) member.join(network, []);

@@ -4,13 +4,15 @@
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { CommandLine } from './command-line.ts';
-import type { ContainerFiles } from './container-files.ts';
+import { LOCAL_HOSTS } from './container-ports.ts';
 import { startContainerProcess } from './container-process.ts';
 import { type Container, createId } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
 import { type ContainerConfig, listCommandWords, parseVariables } from './messages.ts';
-import { Output } from './output.ts';
-import { findZooKeeperStart } from './start-script.ts';
+import { Output, type StreamName } from './output.ts';
+import { findProbedPorts } from './port-probes.ts';
+import type { RunOutcome } from './run-outcome.ts';
+import { findAppendTarget, findZooKeeperStart } from './start-script.ts';
 import {
   createUnknownStatementError,
   findEchoedText,
@@ -27,24 +29,9 @@ import {
 /** Libraries take a shell's 126 and 127 for an image without a shell, and then skip their check. */
 export const EXIT_CODE_OF_REFUSAL = 125;
 
-const MAX_PROBE_LENGTH = 4096;
-const PORT_PROBES = [
-  {
-    radix: 16,
-    pattern: /cat \/proc\/net\/tcp\S* \| awk '\{print \$2\}' \| grep -i '?:(?:0\*)?([\da-f]+)'?/gi,
-  },
-  { radix: 16, pattern: /grep -i ':0\*([\da-f]+)' \/proc\/net\/tcp\*/gi },
-  { radix: 10, pattern: /nc -v?zv?(?: -w ?\d+)? (?:localhost|127\.0\.0\.1) (\d+)/g },
-  {
-    radix: 10,
-    pattern: /(?:\/bin\/(?:ba)?sh -c ')?<\/dev\/tcp\/(?:localhost|127\.0\.0\.1)\/(\d+)'?/g,
-  },
-];
-/** What the libraries write between their probes. */
-const PROBE_SYNTAX_PATTERN =
-  /while true; do|exit 0 \|\| sleep [\d.]+; done|\|\| exit 1|true +&&|&&|\|\||[()\s]/g;
-
-const PROPERTIES_FLAG_PATTERN = /^(?:-c|--(?:command|formatter|reader)-config|--\w+\.config)$/;
+/** Docker's manual ends each health check in this way. */
+const FAILURE_EXIT_PATTERN = /\|\| *exit +(-?\d+)[\s;]*$/;
+const HOSTNAME_PATTERN = /\$\(hostname\)|\$HOSTNAME\b|\$\{HOSTNAME\}/g;
 
 export class Exec {
   readonly id = createId();
@@ -55,6 +42,7 @@ export class Exec {
   isRunning = false;
 
   readonly #commandLine: CommandLine;
+  #isCancelled = false;
 
   constructor(container: Container, config: ContainerConfig, commandLine: CommandLine) {
     this.#commandLine = commandLine;
@@ -62,8 +50,8 @@ export class Exec {
     this.config = config;
   }
 
-  /** Never rejects. A refusal also goes to `warn`, because tests often ignore the exit code. */
-  async run(warn: (message: string) => void): Promise<void> {
+  /** Never rejects. A refusal also goes to `outcome`, because tests often ignore the exit code. */
+  async run(outcome: RunOutcome): Promise<void> {
     this.isRunning = true;
     this.output.setOpen(true);
 
@@ -71,7 +59,7 @@ export class Exec {
       const exitCode = await this.#runCommand(listCommandWords(this.config));
       this.exitCode = this.output.isTruncated ? EXIT_CODE_OF_REFUSAL : exitCode;
     } catch (error) {
-      warn(getErrorMessage(error));
+      outcome.noteRefusal(getErrorMessage(error));
       this.output.write('stderr', `blumfeld: ${getErrorMessage(error)}\n`);
       this.exitCode = EXIT_CODE_OF_REFUSAL;
     }
@@ -80,9 +68,27 @@ export class Exec {
     this.output.setOpen(false);
   }
 
+  /** Ends a tool that still runs. */
+  cancel(): void {
+    this.#isCancelled = true;
+    this.container.waiters.recheckAll();
+  }
+
   async #runCommand(words: readonly string[]): Promise<number> {
-    const script = findInlineScript(words);
-    const ports = findProbedPorts(script ?? words.join(' '));
+    const script = findInlineScript(words)?.replaceAll(
+      HOSTNAME_PATTERN,
+      () => this.container.hostname,
+    );
+    const failureCode = FAILURE_EXIT_PATTERN.exec(script ?? '')?.[1];
+
+    const exitCode = await this.#runScript(words, script?.replace(FAILURE_EXIT_PATTERN, ''));
+    return exitCode === 0 || failureCode === undefined ? exitCode : Number(failureCode) & 0xff;
+  }
+
+  /** `script` is undefined if the words are a command without a shell. */
+  async #runScript(words: readonly string[], script: string | undefined): Promise<number> {
+    const ownHosts = [...LOCAL_HOSTS, ...this.container.member.hostNames];
+    const ports = findProbedPorts(script ?? words.join(' '), ownHosts);
     if (ports.length > 0) return this.#probe(ports, script?.startsWith('while') === true);
 
     const statements: Statement[] = script === undefined ? [{ words }] : splitStatements(script);
@@ -136,83 +142,65 @@ export class Exec {
     }
 
     const broker = this.container.zooKeeperBroker;
-    const args = replaceZooKeeperFlag(words.slice(1), broker);
+    const givenArgs = words.slice(1);
+    const args = replaceZooKeeperFlag(givenArgs, broker);
     const listeners =
       tool === 'kafka-configs' && broker && findNewAdvertisedListeners(args, broker.nodeId);
-    if (!listeners) return () => this.#runTool(tool, args);
+    if (!listeners) {
+      return () => this.#runTool([tool, ...args], statement, args !== givenArgs);
+    }
 
     return async () => {
       await this.container.changeAdvertisedListeners(listeners);
-      this.output.write('stdout', `Completed updating config for broker ${broker.nodeId}.\n`);
+      this.#print(statement, 'stdout', `Completed updating config for broker ${broker.nodeId}.\n`);
       return 0;
     };
   }
 
-  async #echo(text: string, { redirection }: Statement): Promise<number> {
+  #print({ discardedStreams }: Statement, stream: StreamName, content: Buffer | string): void {
+    if (!discardedStreams?.includes(stream)) this.output.write(stream, content);
+  }
+
+  async #echo(text: string, statement: Statement): Promise<number> {
+    const { redirection } = statement;
     if (redirection === undefined) {
-      this.output.write('stdout', text);
+      this.#print(statement, 'stdout', text);
       return 0;
     }
 
-    const { path, isAppended } = redirection;
+    const { isAppended } = redirection;
     await this.container.changeFiles((files) => {
+      const path = isAppended ? findAppendTarget(redirection.path, files) : redirection.path;
       const formerText = isAppended && files.isFile(path) ? files.readFile(path).toString() : '';
       files.store(path, formerText + text);
     });
     return 0;
   }
 
-  async #runTool(tool: string, args: readonly string[]): Promise<number> {
-    const { container, output } = this;
+  async #runTool(
+    command: readonly string[],
+    statement: Statement,
+    asksZooKeeper: boolean,
+  ): Promise<number> {
+    const { container } = this;
     const { files, waiters } = container;
     container.requireRunning();
 
+    // Through ZooKeeper, the real tool works whatever the broker advertises.
+    const routes = {
+      ...(asksZooKeeper && container.ports.buildPublishedRoutes()),
+      ...container.buildOwnRoutes(),
+    };
     const variables = { ...container.variables, ...parseVariables(this.config.Env) };
     const child = startContainerProcess(
       this.#commandLine,
-      [tool, ...translateFileArgs(args, files)],
-      { routes: container.buildOwnRoutes(), variables: files.translateVariables(variables) },
-      (stream, bytes) => output.write(stream, bytes),
+      command,
+      { routes, fileView: files.view, variables },
+      (stream, bytes) => this.#print(statement, stream, bytes),
     );
 
-    void waiters.waitUntil(() => !container.isRunning || !this.isRunning).then(() => child.kill());
+    const isOver = (): boolean => !container.isRunning || !this.isRunning || this.#isCancelled;
+    void waiters.waitUntil(isOver).then(() => child.kill());
     return child.exitCode;
   }
-}
-
-/** Empty unless the script consists of probes, and passes only if all its ports are open. */
-function findProbedPorts(script: string): number[] {
-  if (script.length > MAX_PROBE_LENGTH) return [];
-
-  const portGroups: number[][] = [];
-  const remainders = script.split('&&').map((alternatives) => {
-    const ports: number[] = [];
-    let remainder = alternatives;
-    for (const { pattern, radix } of PORT_PROBES) {
-      remainder = remainder.replaceAll(pattern, (_probe, port: string) => {
-        ports.push(Number.parseInt(port, radix));
-        return '';
-      });
-    }
-
-    portGroups.push(ports);
-    return remainder;
-  });
-
-  const hasOnlyProbes = remainders.join('&&').replaceAll(PROBE_SYNTAX_PATTERN, '') === '';
-  const needsAllPorts = portGroups.every((ports) => new Set(ports).size <= 1);
-  return hasOnlyProbes && needsAllPorts ? portGroups.flat() : [];
-}
-
-function translateFileArgs(args: readonly string[], files: ContainerFiles): string[] {
-  const translate = (flag: string, value: string): string => {
-    if (PROPERTIES_FLAG_PATTERN.test(flag)) return files.translatePropertiesFile(value);
-    return /^--.*-file$/.test(flag) ? files.toHostPath(value) : value;
-  };
-
-  return args.map((arg, index) => {
-    const [, flag, value = ''] = /^(--[^=]+)=(.*)$/s.exec(arg) ?? [];
-    if (flag !== undefined) return `${flag}=${translate(flag, value)}`;
-    return translate(args[index - 1] ?? '', arg);
-  });
 }

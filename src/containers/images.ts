@@ -2,13 +2,17 @@
 
 export type ImageKind = 'broker' | 'registry';
 
-const APACHE_IMAGES = [
-  'apache/kafka',
-  'apache/kafka-native',
-  'bitnami/kafka',
-  'bitnamilegacy/kafka',
-];
-const CONFLUENT_IMAGES = ['confluentinc/cp-kafka', 'confluentinc/confluent-local'];
+const IMAGES_BY_FAMILY = {
+  apache: ['apache/kafka', 'apache/kafka-native'],
+  bitnami: ['bitnami/kafka', 'bitnamilegacy/kafka'],
+  confluent: ['confluentinc/cp-kafka'],
+  'confluent-local': ['confluentinc/confluent-local'],
+};
+
+type ImageFamily = keyof typeof IMAGES_BY_FAMILY;
+
+const APACHE_IMAGES = [...IMAGES_BY_FAMILY.apache, ...IMAGES_BY_FAMILY.bitnami];
+const CONFLUENT_IMAGES = [...IMAGES_BY_FAMILY.confluent, ...IMAGES_BY_FAMILY['confluent-local']];
 const REGISTRY_IMAGES = ['confluentinc/cp-schema-registry'];
 
 const OTHER_BROKER_PATTERN = /(?:^|\/)(?:redpanda|blumfeld|cp-server|[\w-]*kafka(?:-native)?)$/;
@@ -36,6 +40,12 @@ function isOneOf(image: string, names: readonly string[]): boolean {
   const path = `/${parseImageName(image).repository}`;
   return names.some((name) => path.endsWith(`/${parseImageName(name).repository}`));
 }
+
+/** The images of a family have the same start scripts. */
+export const findImageFamily = (image: string): ImageFamily | undefined =>
+  (Object.keys(IMAGES_BY_FAMILY) as ImageFamily[]).find((family) =>
+    isOneOf(image, IMAGES_BY_FAMILY[family]),
+  );
 
 export function findImageKind(
   image: string,

@@ -22,7 +22,17 @@ export type ContainerConfig = Optional<{
   Tty: boolean;
   Labels: Readonly<Record<string, string>>;
   ExposedPorts: Readonly<Record<string, unknown>>;
-  Healthcheck: Optional<{ Test: readonly string[] }>;
+  /** Its times are in nanoseconds. */
+  Healthcheck: Optional<{
+    Test: readonly string[];
+    Interval: number;
+    Timeout: number;
+    Retries: number;
+    StartPeriod: number;
+  }>;
+  StopSignal: string;
+  /** In seconds. */
+  StopTimeout: number;
   NetworkingConfig: Optional<{ EndpointsConfig: Readonly<Record<string, EndpointConfig | null>> }>;
   HostConfig: Optional<{
     AutoRemove: boolean;

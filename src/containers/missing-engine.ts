@@ -1,4 +1,5 @@
 /** Without a real engine, this answers what the libraries ask before and after their containers. */
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { createId } from './container.ts';
 import { ARCHITECTURE } from './descriptions.ts';
@@ -11,7 +12,7 @@ import {
   toJsonResponse,
 } from './messages.ts';
 import type { NetworkName } from './network-member.ts';
-import type { Engine } from './real-engine.ts';
+import type { Engine } from './engine.ts';
 
 const API_VERSION = '1.44';
 /** The release of Docker with that API. Libraries refuse an engine with a low version. */
@@ -49,13 +50,28 @@ const buildNetwork = (Name: string, Labels: ContainerConfig['Labels']) => ({
   Containers: {},
 });
 
+const buildVolume = (Name: string, Labels: ContainerConfig['Labels']) => ({
+  Name,
+  Labels,
+  Driver: 'local',
+  Scope: 'local',
+  Mountpoint: '',
+});
+
 export class MissingEngine implements Engine {
   /** Ryuk and the checks of older libraries need containers of their own. */
   readonly variables = {
     TESTCONTAINERS_RYUK_DISABLED: 'true',
     TESTCONTAINERS_CHECKS_DISABLE: 'true',
   };
+  readonly #reason: string;
+  readonly #volumeByName = new Map<string, ReturnType<typeof buildVolume>>();
   #networks = [buildNetwork('bridge', {})];
+
+  /** `reason` says why no engine can be used, and follows the word "and". */
+  constructor(reason: string) {
+    this.#reason = reason;
+  }
 
   forward(request: EngineRequest): Promise<TextResponse> {
     return this.exchange(request);
@@ -78,7 +94,19 @@ export class MissingEngine implements Engine {
       case 'GET /images/json':
         return toJsonResponse([]);
       case 'GET /volumes':
-        return toJsonResponse({ Volumes: [] });
+        return toJsonResponse({
+          Volumes: [...this.#volumeByName.values()].filter(({ Name, Labels }) =>
+            matchesFilters(request, { id: Name, name: Name, labels: Labels }),
+          ),
+        });
+      case 'POST /volumes/create': {
+        const { Name, Labels }: ContainerConfig & { Name?: string } = await readJson(request);
+        const name = Name || createId();
+        return toJsonResponse(
+          getOrAdd(this.#volumeByName, name, () => buildVolume(name, Labels)),
+          201,
+        );
+      }
       case 'GET /networks':
         return toJsonResponse(
           this.#networks.filter(({ Id, Name, Labels }) =>
@@ -93,10 +121,10 @@ export class MissingEngine implements Engine {
       }
       case 'POST /containers/create': {
         const { Image }: ContainerConfig = await readJson(request);
-        throw createMissingEngineError(`the image ${Image}`);
+        throw this.#createError(`the image ${Image}`);
       }
       case 'POST /images/create':
-        throw createMissingEngineError(`the image ${request.query.get('fromImage')}`);
+        throw this.#createError(`the image ${request.query.get('fromImage')}`);
       default:
         return this.#answerAboutObject(request);
     }
@@ -106,17 +134,22 @@ export class MissingEngine implements Engine {
     return this.#networks.find(({ Id, Name }) => Id === idOrName || Name === idOrName);
   }
 
+  async hasVolume(name: string): Promise<boolean> {
+    return this.#volumeByName.has(name);
+  }
+
   async #answerAboutObject({ route, http }: EngineRequest): Promise<TextResponse> {
     const [, collection, name = ''] = route.split('/');
     if (name === 'prune') return toJsonResponse({ SpaceReclaimed: 0 });
 
     // After "no such image", libraries would repeat a failed pull for minutes.
     const image = /^GET \/images\/(.+)\/json$/.exec(route)?.[1];
-    if (image !== undefined) throw createMissingEngineError(`the image ${image}`);
+    if (image !== undefined) throw this.#createError(`the image ${image}`);
 
     if (collection === 'containers') throw new EngineError(404, `No such container: ${name}`);
     if (collection === 'exec') throw new EngineError(404, `No such exec instance: ${name}`);
-    if (collection !== 'networks') throw createMissingEngineError(route);
+    if (collection === 'volumes') return this.#answerAboutVolume(name, http.method);
+    if (collection !== 'networks') throw this.#createError(route);
 
     const network = await this.findNetwork(name);
     if (network === undefined) throw new EngineError(404, `network ${name} not found`);
@@ -126,10 +159,20 @@ export class MissingEngine implements Engine {
     this.#networks = this.#networks.filter((other) => other !== network);
     return { status: 204, body: '' };
   }
-}
 
-const createMissingEngineError = (subject: string): EngineError =>
-  new EngineError(
-    NOT_SUPPORTED_STATUS,
-    `${subject} needs a container engine, and none answers; start Docker or set DOCKER_HOST. Blumfeld serves only Kafka and its schema registry`,
-  );
+  #answerAboutVolume(name: string, method: string): TextResponse {
+    const volume = this.#volumeByName.get(name);
+    if (volume === undefined) throw new EngineError(404, `get ${name}: no such volume`);
+    if (method !== 'DELETE') return toJsonResponse(volume);
+
+    this.#volumeByName.delete(name);
+    return { status: 204, body: '' };
+  }
+
+  #createError(subject: string): EngineError {
+    return new EngineError(
+      NOT_SUPPORTED_STATUS,
+      `${subject} needs a container engine, and ${this.#reason}. Blumfeld serves only Kafka and its schema registry`,
+    );
+  }
+}

@@ -7,34 +7,18 @@ import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { parseProperties } from '../broker/settings/properties.ts';
 import { isLoopback } from '../server/listener-config.ts';
 import { NodeFiles } from '../world/node/node-files.ts';
-import {
-  getFromUpstream,
-  type ProxyResponse,
-  type TextResponse,
-  type UpstreamAddress,
-} from '../world/node/node-http-proxy.ts';
-import { createUnsupportedError } from './failures.ts';
-import type { EngineRequest } from './messages.ts';
+import { getFromUpstream, type UpstreamAddress } from '../world/node/node-http-proxy.ts';
+import type { Engine } from './engine.ts';
+import { MissingEngine } from './missing-engine.ts';
 import type { NetworkName } from './network-member.ts';
-
-/** It gets the requests that are not about Blumfeld's containers. */
-export interface Engine {
-  /** The variables that the libraries need with this engine behind the socket. */
-  readonly variables: Environment;
-  /** Resolves to undefined if the response has been sent. */
-  forward(request: EngineRequest): Promise<ProxyResponse | undefined>;
-  /** Leaves the response to the caller. */
-  exchange(request: EngineRequest): Promise<TextResponse>;
-  findNetwork(idOrName: string): Promise<NetworkName | undefined>;
-}
 
 const DEFAULT_SOCKET = '/var/run/docker.sock';
 const SOCKET_VARIABLE = 'TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE';
 const HOST_VARIABLE = 'TESTCONTAINERS_HOST_OVERRIDE';
 const TIMEOUT_MS = 10_000;
 
-/** Rejects if the tests could not reach both that engine and Blumfeld. */
-export async function findRealEngine(environment: Environment): Promise<Engine | undefined> {
+/** An engine that the tests could not reach beside Blumfeld counts as a missing one. */
+export async function findEngine(environment: Environment): Promise<Engine> {
   const propertiesFile = join(environment['HOME'] ?? '', '.testcontainers.properties');
   const properties = parseProperties(readTextIfPresent(propertiesFile), propertiesFile);
 
@@ -45,19 +29,51 @@ export async function findRealEngine(environment: Environment): Promise<Engine |
     );
   }
 
+  const hostOverride = (
+    environment[HOST_VARIABLE] ||
+    environment['TC_HOST'] ||
+    properties.get('host.override')
+  )?.trim();
+  // The libraries use one host for the ports of all containers, and Blumfeld's are on loopback.
+  if (hostOverride && !isLoopback(hostOverride)) {
+    return createUnusableEngine(`its ports are on the host ${hostOverride}`);
+  }
+
+  const engine = await findAnsweringEngine(environment, properties, Boolean(hostOverride));
+  return hostOverride ? withHostOverride(engine, hostOverride) : engine;
+}
+
+const createUnusableEngine = (reason: string): Engine =>
+  new MissingEngine(`--testcontainers cannot use yours, because ${reason}`);
+
+function withHostOverride(engine: Engine, host: string): Engine {
+  return Object.assign(engine, { variables: { ...engine.variables, [HOST_VARIABLE]: host } });
+}
+
+async function findAnsweringEngine(
+  environment: Environment,
+  properties: ReadonlyMap<string, string>,
+  hasLocalPorts: boolean,
+): Promise<Engine> {
   const configuredUrl = environment['DOCKER_HOST']?.trim() || properties.get('docker.host')?.trim();
   for (const url of configuredUrl ? [configuredUrl] : listDefaultUrls(environment)) {
     const address = parseEngineUrl(url, environment);
+    if (address === undefined) {
+      const shownUrl = url.replace(/\/\/.*@/, '//');
+      return createUnusableEngine(`${shownUrl} is on another host or needs TLS`);
+    }
+
     const ping = await getFromUpstream(address, '/_ping', TIMEOUT_MS).catch(() => undefined);
     if (ping?.status !== 200) continue;
 
-    requireLocalPorts(
-      environment[HOST_VARIABLE] || environment['TC_HOST'] || properties.get('host.override'),
-      address,
-    );
-    return connectEngine(address, environment);
+    const isInContainer = new NodeFiles().stat('/.dockerenv') !== undefined;
+    return 'path' in address && isInContainer && !hasLocalPorts
+      ? createUnusableEngine(
+          `it is outside this container; if its ports are on localhost, set ${HOST_VARIABLE}=localhost`,
+        )
+      : connectEngine(address, environment);
   }
-  return undefined;
+  return new MissingEngine('none answers; start Docker or set DOCKER_HOST');
 }
 
 function readTextIfPresent(path: string): string {
@@ -92,29 +108,13 @@ function readContextUrl(folder: string, environment: Environment): string | unde
   return context.Endpoints?.docker?.Host;
 }
 
-function parseEngineUrl(url: string, environment: Environment): UpstreamAddress {
+/** Undefined for an engine on another host, or with TLS. */
+function parseEngineUrl(url: string, environment: Environment): UpstreamAddress | undefined {
   if (url.startsWith('unix:')) return { path: url.replace(/^unix:(?:\/\/)?/, '') };
 
   const [, host = '', port] = /^(?:tcp|http):\/\/\[?([^/\]]+)\]?:(\d+)\/?$/.exec(url) ?? [];
   const usesTls = /^(?:1|true)$/.test(environment['DOCKER_TLS_VERIFY'] ?? '');
-  if (isLoopback(host) && !usesTls) return { host, port: Number(port) };
-
-  const shownUrl = url.replace(/\/\/.*@/, '//');
-  throw createUnsupportedError(`use an engine on another host or with TLS, such as ${shownUrl}`);
-}
-
-/** The libraries use one host for the ports of all containers, and Blumfeld's are on loopback. */
-function requireLocalPorts(hostOverride: string | undefined, address: UpstreamAddress): void {
-  if (hostOverride) {
-    if (isLoopback(hostOverride.trim())) return;
-    throw createUnsupportedError(`use an engine whose ports are on the host ${hostOverride}`);
-  }
-
-  if ('path' in address && new NodeFiles().stat('/.dockerenv') !== undefined) {
-    throw createUnsupportedError(
-      `use an engine outside the container in which it runs (if the engine's ports are on localhost, set ${HOST_VARIABLE}=localhost)`,
-    );
-  }
+  return isLoopback(host) && !usesTls ? { host, port: Number(port) } : undefined;
 }
 
 function connectEngine(address: UpstreamAddress, environment: Environment): Engine {
@@ -133,6 +133,10 @@ function connectEngine(address: UpstreamAddress, environment: Environment): Engi
       const path = `/networks/${encodeURIComponent(idOrName)}`;
       const { status, body } = await getFromUpstream(address, path, TIMEOUT_MS);
       return status === 200 ? (JSON.parse(body) as NetworkName) : undefined;
+    },
+    hasVolume: async (name) => {
+      const path = `/volumes/${encodeURIComponent(name)}`;
+      return (await getFromUpstream(address, path, TIMEOUT_MS)).status !== 404;
     },
   };
 }

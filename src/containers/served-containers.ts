@@ -1,16 +1,18 @@
 /** The containers that Blumfeld serves, and the requests of Docker's API about one of them. */
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { sleep } from '../basics/sleep.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { type ServerContext, startContainerBroker } from './container-broker.ts';
-import { MAX_ARCHIVE_BYTES } from './container-files.ts';
+import { listVolumeNames, MAX_ARCHIVE_BYTES } from './container-files.ts';
 import { startContainerRegistry } from './container-registry.ts';
-import { Container, EXIT_CODE_AFTER, SHORT_ID_LENGTH } from './container.ts';
+import { Container, type ContainerServer, EXIT_CODE_AFTER, SHORT_ID_LENGTH } from './container.ts';
 import { describeContainer } from './descriptions.ts';
-import { Exec, EXIT_CODE_OF_REFUSAL } from './exec.ts';
+import { Exec } from './exec.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
-import type { ImageKind } from './images.ts';
+import { HealthChecks } from './health.ts';
+import { findImageKind, type ImageKind } from './images.ts';
 import {
   type ContainerConfig,
   type EngineRequest,
@@ -25,11 +27,13 @@ import { type OutputPiece, toStreamResponse } from './output.ts';
 
 /** Docker's client for Python loses output that arrives together with the head of the response. */
 const FIRST_OUTPUT_DELAY_MS = 100;
+const DEFAULT_STOP_TIMEOUT_SECONDS = 10;
 
 export class ServedContainers {
   readonly #containers = new Set<Container>();
   readonly #execById = new Map<string, Exec>();
-  readonly #healthyContainers = new WeakSet<Container>();
+  readonly #health: HealthChecks;
+  readonly #volumeNames = new Set<string>();
   readonly #endOfRun = new AbortController();
   readonly #folder: string;
   readonly #context: ServerContext;
@@ -41,6 +45,7 @@ export class ServedContainers {
       listContainers: () => this.list(),
       signal: this.#endOfRun.signal,
     };
+    this.#health = new HealthChecks(this.#context);
   }
 
   list(): Container[] {
@@ -68,16 +73,58 @@ export class ServedContainers {
       );
     }
 
-    const start = kind === 'broker' ? startContainerBroker : startContainerRegistry;
     const container = new Container({
       config,
       kind,
       name,
       parentFolder: this.#folder,
-      startServer: (startingContainer) => start(startingContainer, this.#context),
+      volumesFolder: this.#volumesFolder,
+      startServer: (startingContainer) => this.#startServer(startingContainer),
     });
     this.#containers.add(container);
+
+    for (const volumeName of listVolumeNames(config)) {
+      if (this.#volumeNames.has(volumeName)) continue;
+
+      this.#volumeNames.add(volumeName);
+      this.#context.warn(`the volume ${volumeName} starts empty, and is not kept after this run`);
+    }
     return container;
+  }
+
+  async #startServer(container: Container): Promise<ContainerServer> {
+    const { kind, ports, member, config } = container;
+    const start = kind === 'broker' ? startContainerBroker : startContainerRegistry;
+    const server = await start(container, this.#context);
+
+    const { outcome } = this.#context;
+    for (const { port } of ports.listPublished()) {
+      const isServed = ports.isListening(port) || port === container.zooKeeperPort;
+      if (!isServed) outcome.noteUnservedPort(member.image, port);
+    }
+
+    // The known images have no health check.
+    const isKnownImage = findImageKind(member.image, []) !== undefined;
+    if (!isKnownImage && !config.Healthcheck?.Test?.length) {
+      outcome.noteUnknownHealthCheck(member.image);
+    }
+    return server;
+  }
+
+  get #volumesFolder(): string {
+    return join(this.#folder, 'volumes');
+  }
+
+  /** Whether one of these containers has mounted the volume during this run. */
+  hasUsedVolume(name: string): boolean {
+    return this.#volumeNames.has(name);
+  }
+
+  async removeVolume(name: string): Promise<void> {
+    if (this.list().some(({ config }) => listVolumeNames(config).includes(name))) {
+      throw new EngineError(409, `remove ${name}: volume is in use`);
+    }
+    await new NodeFiles().removeLater(join(this.#volumesFolder, name));
   }
 
   async removeAll(): Promise<void> {
@@ -93,7 +140,7 @@ export class ServedContainers {
   ): Promise<ProxyResponse> {
     switch (action) {
       case 'GET json':
-        return toJsonResponse(describeContainer(container, await this.#checkHealth(container)));
+        return toJsonResponse(describeContainer(container, await this.#health.check(container)));
       case 'GET logs':
         return toStreamResponse(selectLog(container, request), container.config.Tty === true);
       case 'POST attach':
@@ -140,29 +187,33 @@ export class ServedContainers {
       throw new EngineError(409, `exec ${id} has already started`);
     }
 
-    void exec.run(this.#context.warn);
+    void exec.run(this.#context.outcome);
     const { Detach }: { readonly Detach?: boolean } = await readJson(request);
     if (Detach) return { status: 200 };
     return toStreamResponse(delayFirst(exec.output.read(request.http.signal)), config.Tty === true);
   }
 
   async #changeState(container: Container, action: string, request: EngineRequest): Promise<void> {
-    this.#healthyContainers.delete(container);
+    this.#health.forget(container);
 
     switch (action) {
       case 'POST start':
         return container.start();
       case 'POST restart':
-        await container.stop(EXIT_CODE_AFTER.stop);
+        await stopOnRequest(container, request);
         return container.start();
       case 'POST pause':
       case 'POST unpause':
         return container.setPaused(action === 'POST pause');
       case 'POST stop':
-        return this.#stop(container, EXIT_CODE_AFTER.stop);
-      case 'POST kill':
+        await stopOnRequest(container, request);
+        return this.#removeIfAutomatic(container);
+      case 'POST kill': {
         container.requireRunning();
-        return this.#stop(container, exitCodeAfterSignal(request.query.get('signal') || 'KILL'));
+        const exitCode = findExitCodeAfter(request.query.get('signal') || 'KILL');
+        if (exitCode !== undefined) await container.stop(exitCode);
+        return this.#removeIfAutomatic(container);
+      }
       case 'DELETE':
         if (container.isRunning && !isEnabled(request, 'force')) {
           throw new EngineError(409, `container ${container.id} is running; stop it first`);
@@ -173,9 +224,10 @@ export class ServedContainers {
     }
   }
 
-  async #stop(container: Container, exitCode: number): Promise<void> {
-    await container.stop(exitCode);
-    if (container.config.HostConfig?.AutoRemove) await this.#remove(container);
+  async #removeIfAutomatic(container: Container): Promise<void> {
+    if (container.config.HostConfig?.AutoRemove && !container.isRunning) {
+      await this.#remove(container);
+    }
   }
 
   async #remove(container: Container): Promise<void> {
@@ -188,33 +240,30 @@ export class ServedContainers {
       }
     }
   }
-
-  /** The check runs when a client asks, until it has passed. */
-  async #checkHealth(container: Container): Promise<string | undefined> {
-    const [form = 'NONE', ...words] = container.config.Healthcheck?.Test ?? [];
-    if (form === 'NONE') return undefined;
-    if (container.status !== 'running') return 'unhealthy';
-    if (!container.isServing) return 'starting';
-    if (this.#healthyContainers.has(container)) return 'healthy';
-
-    const check = new Exec(
-      container,
-      { Cmd: form === 'CMD' ? words : ['sh', '-c', ...words] },
-      this.#context.commandLine,
-    );
-    await check.run(this.#context.warn);
-    if (check.exitCode === EXIT_CODE_OF_REFUSAL) return 'unhealthy';
-    if (check.exitCode !== 0) return 'starting';
-
-    this.#healthyContainers.add(container);
-    return 'healthy';
-  }
 }
 
-function exitCodeAfterSignal(signal: string): number {
+/** Undefined for a signal that a JVM ignores. */
+function findExitCodeAfter(signal: string): number | undefined {
   if (/^(?:(?:SIG)?KILL|9)$/i.test(signal)) return EXIT_CODE_AFTER.kill;
   if (/^(?:(?:SIG)?(?:TERM|INT)|15|2)$/i.test(signal)) return EXIT_CODE_AFTER.stop;
+  if (/^(?:(?:SIG)?(?:WINCH|CHLD|CONT|URG)|28)$/i.test(signal)) return undefined;
   throw createUnsupportedError(`send the signal ${signal}`);
+}
+
+/** dockertest lets a container expire with a signal that has no effect, and a long timeout. */
+async function stopOnRequest(container: Container, { query }: EngineRequest): Promise<void> {
+  const { config, finishedAtMs } = container;
+  const exitCode = findExitCodeAfter(query.get('signal') || config.StopSignal || 'TERM');
+  if (exitCode !== undefined) return container.stop(exitCode);
+
+  const timeoutSeconds = Number(
+    query.get('t') || (config.StopTimeout ?? DEFAULT_STOP_TIMEOUT_SECONDS),
+  );
+  const hasExited = await container.waiters.waitUntil(
+    () => !container.isRunning || container.finishedAtMs !== finishedAtMs,
+    timeoutSeconds < 0 ? undefined : timeoutSeconds * 1000,
+  );
+  if (!hasExited) await container.stop(EXIT_CODE_AFTER.kill);
 }
 
 async function* selectLog({ log }: Container, request: EngineRequest): AsyncGenerator<OutputPiece> {

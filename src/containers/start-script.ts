@@ -20,6 +20,8 @@ export interface StartPlan {
   readonly echoedLines: string[];
   /** Set if the script starts ZooKeeper in the container. */
   zooKeeperPort?: number;
+  /** True if the script calls the image's last step itself, and not its whole start. */
+  skipsPresets?: boolean;
   /** Undefined until the script reaches either of the two. */
   outcome?: 'waits-for-file' | 'launches';
 }
@@ -28,6 +30,8 @@ const MAX_SCRIPT_COUNT = 16;
 const DEFAULT_ZOOKEEPER_PORT = 2181;
 const ZOOKEEPER_FILE = 'zookeeper.properties';
 const CONFIGURE_SCRIPT = '/etc/confluent/docker/configure';
+/** Has the lines that commands have appended to that script, which only the real image has. */
+const CONFIGURE_ADDITIONS = `${CONFIGURE_SCRIPT}.additions`;
 const INIT_SCRIPTS_FOLDER = '/docker-entrypoint-initdb.d';
 
 const WAIT_LOOP_PATTERN =
@@ -38,6 +42,10 @@ const WAIT_STATEMENT = 'wait-for-file';
 const NATIVE_BRANCH_PATTERN =
   /^if \[ -[efx] \/opt\/kafka\/kafka\.Kafka \]; then\n(?:[ \t].*\n)+else\n((?:[ \t].*\n)+)fi$/m;
 const OWN_ADDRESS_PATTERN = /\$\(hostname(?: -[iI])?(?: \| cut -d' ' -f1)?\)/g;
+
+/** With either, the broker takes the container's variable, or else a random id. */
+const CLUSTER_ID_PATTERN =
+  /"?(?:\$\(kafka-storage random-uuid\)|\$CLUSTER_ID\b|\$\{CLUSTER_ID\})"?/;
 
 const LAUNCH_PATTERN =
   /^(?:\/etc\/(?:kafka|confluent)\/docker\/(?:run|launch)|(?:\S*\/entrypoint\.sh )?(?:\/opt\/bitnami\/scripts\/kafka)?\/run\.sh)$/;
@@ -53,6 +61,13 @@ export function readStartPlan(command: readonly string[], files: ContainerFiles)
   const plan: StartPlan = { variables: {}, echoedLines: [] };
   const ownScript = [INIT_SCRIPTS_FOLDER, CONFIGURE_SCRIPT].find((path) => files.stat(path));
   if (ownScript !== undefined) throw createUnsupportedError(`run ${ownScript}`);
+
+  if (files.isFile(CONFIGURE_ADDITIONS)) {
+    for (const line of files.readFile(CONFIGURE_ADDITIONS).toString().trim().split('\n')) {
+      if (applyWrittenLine(line.trim(), CONFIGURE_SCRIPT, plan)) continue;
+      throw createUnknownStatementError([line.trim()], `in ${CONFIGURE_SCRIPT}`);
+    }
+  }
 
   const pending: Statement[] = [
     { words: command.length > 0 ? command : ['/etc/kafka/docker/run'] },
@@ -83,6 +98,10 @@ export function readStartPlan(command: readonly string[], files: ContainerFiles)
   return plan;
 }
 
+/** The file that gets what a command appends to `path`. */
+export const findAppendTarget = (path: string, files: ContainerFiles): string =>
+  path === CONFIGURE_SCRIPT && !files.isFile(path) ? CONFIGURE_ADDITIONS : path;
+
 /** ZooKeeper's port, if the statements only configure and start it. */
 export function findZooKeeperStart(statements: readonly Statement[]): number | undefined {
   const { words, terminator } = statements.at(-1) ?? {};
@@ -111,13 +130,14 @@ function applyStatement(statement: Statement, plan: StartPlan): boolean {
   const line = words.join(' ');
   const [program, ...args] = words;
   if (echoedText !== undefined) {
-    plan.echoedLines.push(echoedText);
+    if (!statement.discardedStreams?.includes('stdout')) plan.echoedLines.push(echoedText);
   } else if (program === 'export' && args.every((arg) => arg.includes('='))) {
     Object.assign(plan.variables, parseVariables(args));
   } else if (program === 'zookeeper-server-start') {
     plan.zooKeeperPort ??= DEFAULT_ZOOKEEPER_PORT;
   } else if (LAUNCH_PATTERN.test(line)) {
     plan.outcome = 'launches';
+    plan.skipsPresets = line.endsWith('/launch');
   } else {
     return PREPARATION_PATTERNS.some((pattern) => pattern.test(line));
   }
@@ -135,7 +155,7 @@ function applyWrittenLine(line: string, path: string, plan: StartPlan): boolean 
 
   if (path !== CONFIGURE_SCRIPT || !line.startsWith('kafka-storage format ')) return false;
 
-  const [format, ...others] = splitStatements(line.replace('$(kafka-storage random-uuid)', ''));
+  const [format, ...others] = splitStatements(line.replace(CLUSTER_ID_PATTERN, '""'));
   applyFormatArgs(format?.words.slice(2) ?? [], plan);
   return others.length === 0;
 }

@@ -5,10 +5,13 @@
 import { splitShellWords } from '../basics/shell-words.ts';
 import { truncateText } from '../basics/shortened.ts';
 import { createUnsupportedError, type EngineError } from './failures.ts';
+import type { StreamName } from './output.ts';
 
 export interface Statement {
   readonly words: readonly string[];
   readonly redirection?: { readonly path: string; readonly isAppended: boolean };
+  /** Those that go to /dev/null. */
+  readonly discardedStreams?: readonly StreamName[];
   /** `&&`, `&`, or anything else for a plain sequence. */
   readonly terminator?: string;
 }
@@ -17,9 +20,15 @@ const MAX_SCRIPT_LENGTH = 64 * 1024;
 const MAX_SHOWN_NAME_LENGTH = 80;
 
 export const SHELL_PATTERN = /^(?:(?:\/usr)?\/bin\/)?(?:ba)?sh$/;
+/** Such as `> /dev/null 2>&1`. */
+export const DISCARD_PATTERN = /(?:[12&]?> ?\/dev\/null(?: +2>&1)?)(?=[\s;&|)']|$)/;
 /** A comment, `2>`, an operator, a word without substitutions, or other syntax. */
-const TOKEN_PATTERN =
-  /#.*|(?<descriptor>\d>)|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/g;
+const OTHER_TOKEN_PATTERN =
+  /#.*|(?<descriptor>\d>)|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/;
+const TOKEN_PATTERN = new RegExp(
+  `(?<discard>${DISCARD_PATTERN.source})|${OTHER_TOKEN_PATTERN.source}`,
+  'g',
+);
 
 /** The script of `sh -c SCRIPT`. */
 export function findInlineScript([program = '', option = '', script]: readonly string[]) {
@@ -35,6 +44,11 @@ export function createUnknownStatementError(words: readonly string[], place: str
 const findUnquotedWildcard = (word: string): string | undefined =>
   /[*?]/.exec(word.replaceAll(/'[^']*'|"[^"]*"/g, ''))?.[0];
 
+function listDiscardedStreams(redirection: string): StreamName[] {
+  if (redirection.startsWith('2')) return ['stderr'];
+  return redirection.includes('&') ? ['stdout', 'stderr'] : ['stdout'];
+}
+
 export function splitStatements(script: string): Statement[] {
   if (script.length > MAX_SCRIPT_LENGTH) {
     throw createUnsupportedError(`read a script of more than ${MAX_SCRIPT_LENGTH} characters`);
@@ -42,10 +56,11 @@ export function splitStatements(script: string): Statement[] {
 
   const statements: Statement[] = [];
   let words: string[] = [];
+  let discardedStreams: StreamName[] = [];
   let redirection: { readonly index: number; readonly isAppended: boolean } | undefined;
 
   const text = `${script.replaceAll(/\\\r?\n/g, '')}\n`;
-  for (const { groups: { descriptor, operator, word, other } = {} } of text.matchAll(
+  for (const { groups: { discard, descriptor, operator, word, other } = {} } of text.matchAll(
     TOKEN_PATTERN,
   )) {
     const isRedirection = operator?.startsWith('>') === true;
@@ -57,6 +72,7 @@ export function splitStatements(script: string): Statement[] {
       throw createUnknownStatementError(words, `with a shell's ${unknownSyntax ?? operator}`);
     }
 
+    if (discard !== undefined) discardedStreams.push(...listDiscardedStreams(discard));
     if (word !== undefined) words.push(...splitShellWords(word));
     if (isRedirection) redirection = { index: words.length, isAppended: operator === '>>' };
     if (operator === undefined || isRedirection || words.length === 0) continue;
@@ -64,10 +80,12 @@ export function splitStatements(script: string): Statement[] {
     const [path = ''] = redirection === undefined ? [] : words.splice(redirection.index, 1);
     statements.push({
       words,
+      discardedStreams,
       terminator: operator,
       ...(redirection && { redirection: { path, isAppended: redirection.isAppended } }),
     });
     words = [];
+    discardedStreams = [];
     redirection = undefined;
   }
 

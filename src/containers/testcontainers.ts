@@ -2,21 +2,23 @@
  * `--testcontainers`: answers Docker's API on a socket that the command finds in DOCKER_HOST. Each
  * Kafka container becomes a broker in this process, and all else goes to the real engine.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { escapeControlCharacters } from '../basics/control-characters.ts';
 import type { Environment } from '../basics/environment.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { BrokerSources } from '../library/broker.ts';
 import { serveOnUnixSocket } from '../world/node/node-http-proxy.ts';
-import { NodeRandom } from '../world/node/node-random.ts';
-import { SharedDirectory } from '../world/node/node-shared-directory.ts';
+import {
+  createProcessDirectory,
+  removeDirectoriesOfDeadProcesses,
+} from '../world/node/node-process-directory.ts';
 import { reserveTemporaryPath } from '../world/node/node-temporary.ts';
 import type { CommandLine } from './command-line.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { parseEngineRequest, toJsonResponse } from './messages.ts';
-import { MissingEngine } from './missing-engine.ts';
-import { findRealEngine } from './real-engine.ts';
+import { findEngine } from './real-engine.ts';
+import { RunOutcome } from './run-outcome.ts';
 import { ServedContainers } from './served-containers.ts';
 
 interface SocketOptions {
@@ -36,8 +38,16 @@ export interface TestcontainersSocket {
   readonly keptDelays: ReadonlySet<string>;
   /** Removes all containers. */
   close(): Promise<void>;
-  /** What the run has not checked, and what may have failed its command. */
-  listWarnings(exitCode: number): string[];
+  describeEnd(exitCode: number): EndOfContainers;
+}
+
+export interface EndOfContainers {
+  /** What the run has not checked. */
+  readonly warnings: readonly string[];
+  /** The last lines of a failed run. */
+  readonly failureCauses: readonly string[];
+  /** Whether the socket has refused something of a failed run, so that no guess is needed. */
+  readonly hasKnownCause: boolean;
 }
 
 /** The limit of macOS. Node.js would cut a longer path, which then leaves the private folder. */
@@ -46,8 +56,12 @@ const MAX_PRINTED_MESSAGES = 100;
 /** Libraries expect these, for example if they remove a container twice. */
 const ROUTINE_STATUSES = [404, 409];
 
+const UNUSED_WARNING =
+  'no library used the socket of --testcontainers, so no container was checked; the tests must run, and get DOCKER_HOST';
+
 const LIBRARY_VARIABLES: Environment = {
   DOCKER_CONTEXT: undefined,
+  DOCKER_TLS: undefined,
   DOCKER_TLS_VERIFY: undefined,
   DOCKER_CERT_PATH: undefined,
   TC_HOST: undefined,
@@ -68,13 +82,15 @@ export async function openTestcontainersSocket({
     );
   }
 
-  const engine = (await findRealEngine(process.env)) ?? new MissingEngine();
+  const engine = await findEngine(process.env);
   const { folder, socketPath } = createPrivateFolder();
   const warn = createWarningPrinter();
+  const outcome = new RunOutcome(warn);
   const keptDelays = new Set<string>();
   const served = new ServedContainers(folder, {
     runBroker,
     warn,
+    outcome,
     commandLine,
     ...(keepsRebalanceDelay && { keptDelays }),
   });
@@ -89,7 +105,8 @@ export async function openTestcontainersSocket({
       // Test runners often hide the cause of a failed start.
       const status = error instanceof EngineError ? error.status : 500;
       const message = getErrorMessage(error);
-      if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted) warn(message);
+      if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted)
+        outcome.noteRefusal(message);
       return toJsonResponse({ message: `blumfeld: ${message}` }, status);
     }
   });
@@ -101,23 +118,27 @@ export async function openTestcontainersSocket({
       closeSocket();
       return served.removeAll();
     },
-    listWarnings: (exitCode) =>
-      isUsed
-        ? listWarnings(dispatcher, exitCode)
-        : [
-            'no library used the socket of --testcontainers, so no container was checked; the tests must run, and get DOCKER_HOST',
-          ],
+    describeEnd: (exitCode) => {
+      const hasKnownCause = exitCode !== 0 && outcome.hasRefusals;
+      return {
+        warnings: isUsed ? listWarnings(dispatcher, exitCode, hasKnownCause) : [UNUSED_WARNING],
+        failureCauses: exitCode === 0 ? [] : outcome.listFailureCauses(),
+        hasKnownCause,
+      };
+    },
   };
 }
 
 function createPrivateFolder(): { readonly folder: string; readonly socketPath: string } {
-  const folder = reserveTemporaryPath(`blumfeld-${new NodeRandom().bytes(8).toString('hex')}`);
+  // After `kill -9`, such a folder stays, with the key stores that the tests have copied.
+  removeDirectoriesOfDeadProcesses();
+
+  const folder = reserveTemporaryPath(basename(createProcessDirectory()));
   const socketPath = join(folder, 'docker.sock');
   if (Buffer.byteLength(socketPath) > MAX_SOCKET_PATH_BYTES) {
     throw new Error(`${socketPath} is too long for a socket; set TMPDIR to a shorter path`);
   }
 
-  new SharedDirectory(folder).create();
   return { folder, socketPath };
 }
 
@@ -134,12 +155,14 @@ function createWarningPrinter(): (message: string) => void {
   };
 }
 
-function listWarnings(dispatcher: Dispatcher, exitCode: number): string[] {
+function listWarnings(dispatcher: Dispatcher, exitCode: number, hasKnownCause: boolean): string[] {
   const { uncheckedImages, neighbourImages, hasServedBroker } = dispatcher;
   const warnings = [...uncheckedImages].map(
     (image) =>
       `the real engine ran the broker ${image}, so its clients were not checked; if it takes the variables of Apache Kafka's image, write --testcontainers=${image}`,
   );
+
+  if (hasKnownCause) return warnings;
 
   if (!hasServedBroker && warnings.length === 0) {
     warnings.push(

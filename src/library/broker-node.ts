@@ -282,6 +282,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           world: { ...world, network: createNetwork(settings, options, log) },
           settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
           loggers,
+          configuredFiles: options.configuredFiles,
           shutdownGraceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,
           topics: imitation === undefined ? options.topics : [],
           profile: imitation && {

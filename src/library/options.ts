@@ -7,7 +7,7 @@ import type { TransactionStepName } from '../host/transactions/transaction-steps
 import type { Faults } from '../lab/faults.ts';
 import type { PublishedAddress } from '../world/node/node-addresses.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import type { GivenWorld } from '../world/world.ts';
+import type { GivenWorld, World } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from '../broker/settings/environment.ts';
 import { type ClockOption, isVirtualClockOption } from './laboratory/clock-option.ts';
@@ -158,6 +158,8 @@ export interface BrokerSources
   readonly sources: readonly SettingsSource[];
   /** @internal Settings that yield to a profile and to the worst case, unlike `sources`. */
   readonly baseSources?: readonly SettingsSource[];
+  /** @internal Has the files that settings name, if these are not the machine's. */
+  readonly configuredFiles?: World['files'];
   /** @internal True if a fixture or `blumfeld run` has set the listeners' host, and not the user. */
   readonly hasDefaultHost?: boolean;
   /** Undefined: no control interface. */

@@ -11,24 +11,11 @@ import { packTar } from 'modern-tar';
 import { freePort } from '../../compat/free-port.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { findImageKind, selectRelease } from '../../src/containers/images.ts';
-import { runCommand } from '../support/child-broker.ts';
-import { type DockerApi, isolateEngine, openDockerApi } from '../support/docker-api.ts';
-import { client, createTopic } from '../support/kafkajs.ts';
+import { type DockerApi, failureOf, inNetwork, openDockerApi } from '../support/docker-api.ts';
+import { client, createTopic, listTopics } from '../support/kafkajs.ts';
 
 const TOPICS = 'kafka-topics --bootstrap-server localhost:9092';
 const CONFIGS = 'kafka-configs --bootstrap-server kafka:9092 --describe --all --broker 1';
-const inNetwork = (name: string) => ({ NetworkingConfig: { EndpointsConfig: { [name]: { Aliases: ['events'] } } } });
-const failureOf = (promise: Promise<unknown>): Promise<string> => promise.then(() => 'no failure', String);
-
-async function listTopics(address: string): Promise<string[]> {
-  const admin = client(address).admin();
-  await admin.connect();
-  try {
-    return await admin.listTopics();
-  } finally {
-    await admin.disconnect();
-  }
-}
 
 describe('--testcontainers', function () {
   this.timeout(60_000);
@@ -97,7 +84,8 @@ describe('--testcontainers', function () {
 
     it('frees the fixed port and the folder of a container that is removed while it starts', async () => {
       const port = await freePort();
-      const config = { Image: 'apache/kafka', HostConfig: { PortBindings: { '9092/tcp': [{ HostPort: `${port}` }] } } };
+      const Env = ['KAFKA_LISTENERS=PLAINTEXT://:9092', `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:${port}`];
+      const config = { Image: 'apache/kafka', Env, HostConfig: { PortBindings: { '9092/tcp': [{ HostPort: `${port}` }] } } };
       const filesBefore = readdirSync(dirname(docker.socketPath));
 
       const id = await docker.create('POST /containers/create', config);
@@ -182,7 +170,7 @@ describe('--testcontainers', function () {
         `echo $(touch ${path})`,
         `nc -z localhost 9092 && touch ${path}`,
         `${TOPICS} --list | wc`,
-        'echo a 2>/dev/null',
+        'echo a 2>/errors',
         'echo /etc/*',
         'nc -z localhost 1 || nc -z localhost 9092',
       ]) {
@@ -215,7 +203,7 @@ describe('--testcontainers', function () {
       'starts no server': { lastLines: 'echo done' },
       'run \\"/start.sh\\"': { lastLines: '/start.sh' },
       'form one cluster': { Env: ['KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:9094,2@b:9094'] },
-      'keep the data in a volume': { config: { HostConfig: { Binds: ['data:/var/lib/kafka'] } } },
+      'keep the data in a folder of this machine': { config: { HostConfig: { Binds: ['/missing:/tmp/kafka-logs'] } } },
     })) {
       it(`says that it cannot: ${problem}`, async () => {
         expect(await failureOf(docker.startKafka(options)))
@@ -344,13 +332,6 @@ describe('--testcontainers', function () {
     });
   });
 
-  it('refuses an engine on another host before the command runs', async () => {
-    const variables = { ...isolateEngine(folder), DOCKER_HOST: 'ssh://me:secret@engine.invalid' };
-    const { code, stdout, stderr } = await runCommand(['run', '--testcontainers', '--', 'echo', 'ran'], variables).ended;
-    expect([code, stdout]).to.deep.equal([1, '']);
-    expect(stderr).to.include('another host').and.not.include('secret');
-  });
-
   describe('with an engine', () => {
     let engine: Server;
     let requests: string[];
@@ -361,6 +342,7 @@ describe('--testcontainers', function () {
         void text(request).then((body) => {
           const path = request.url ?? '';
           requests.push(`${request.method} ${path} ${body}`);
+          if (path === '/volumes/new') return response.writeHead(404).end('{}');
           if (path.endsWith('/create')) return response.writeHead(201).end(`{"Id":"real${requests.length}"}`);
           return response.end(path.startsWith('/networks/') ? '{"Id":"1","Name":"shared"}' : '[{"Id":"real"}]');
         });
@@ -407,7 +389,29 @@ describe('--testcontainers', function () {
 
       expect(await failureOf(startReal('BROKERS=events:9092'))).to.include('network alias events');
       expect(await failureOf(docker.startKafka({ config: inNetwork('shared') }))).to.include('network alias events');
+    });
+
+    it('names a real container in the network of a broker after failed tests', async () => {
+      await docker.startKafka({ config: inNetwork('shared') });
+      await docker.start({ Image: 'app', HostConfig: { NetworkMode: '1' } });
       expect((await docker.end('SIGHUP')).stderr).to.include('app shared a network with Kafka');
+    });
+
+    it('removes only those volumes of Kafka from the engine that the run has created there', async () => {
+      for (const Name of ['earlier', 'new']) {
+        await docker.call('POST /volumes/create', { Name });
+        const { id } = await docker.startKafka({ config: { HostConfig: { Binds: [`${Name}:/tmp/kafka-logs`] } } });
+        await docker.call(`DELETE /containers/${id}?force=1`);
+        await docker.call(`DELETE /volumes/${Name}`);
+      }
+
+      expect(requests.filter((request) => request.startsWith('DELETE'))).to.deep.equal(['DELETE /v1.44/volumes/new ']);
+    });
+
+    it('refuses a volume that Kafka shares with a real container', async () => {
+      const HostConfig = { Binds: ['keys:/keys'] };
+      await docker.start({ Image: 'key-generator', HostConfig });
+      expect(await failureOf(docker.startKafka({ config: { HostConfig } }))).to.include('share the volume keys');
     });
 
     it('says that a broker of the engine was not checked', async () => {

@@ -22,12 +22,12 @@ const KAFKA_VARIABLES = [
 ];
 
 interface Description {
-  readonly State: { readonly Status: string; readonly Health?: { readonly Status: string } };
+  readonly State: { readonly Status: string; readonly ExitCode: number; readonly Health?: { readonly Status: string } };
   readonly NetworkSettings: { readonly Ports: Record<string, { HostPort: string }[]> };
 }
 
 /** The engine is `engine.sock` in the folder, if the test serves it. */
-export const isolateEngine = (folder: string) => ({
+const isolateEngine = (folder: string) => ({
   HOME: folder,
   DOCKER_HOST: `unix://${join(folder, 'engine.sock')}`,
   TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
@@ -35,8 +35,13 @@ export const isolateEngine = (folder: string) => ({
 
 export type DockerApi = Awaited<ReturnType<typeof openDockerApi>>;
 
-export async function openDockerApi(folder: string, args: readonly string[] = ['run', '--testcontainers']) {
-  const run = runCommand([...args, '--', process.execPath, '-e', WAITING_PROGRAM], isolateEngine(folder));
+export const failureOf = (promise: Promise<unknown>): Promise<string> => promise.then(() => 'no failure', String);
+
+export const inNetwork = (name: string) => ({ NetworkingConfig: { EndpointsConfig: { [name]: { Aliases: ['events'] } } } });
+
+export async function openDockerApi(folder: string, args: readonly string[] = ['run', '--testcontainers'], environment = {}) {
+  const command = [...args, '--', process.execPath, '-e', WAITING_PROGRAM];
+  const run = runCommand(command, { ...isolateEngine(folder), ...environment });
   const variables = JSON.parse((await run.ready).replace('blumfeld is ready ', '')) as Record<string, string>;
   const socketPath = variables['DOCKER_HOST']?.replace('unix://', '') ?? '';
 
@@ -67,14 +72,14 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
     return id;
   }
 
-  async function startKafka({ Env = [] as string[], files = {}, config = {}, lastLines = '' } = {}) {
+  async function startKafka({ Env = [] as string[], files = {}, config = {} as Record<string, unknown>, lastLines = '' } = {}) {
     const id = await start({
       Image: 'apache/kafka',
       Hostname: 'kafka',
       Env: [...KAFKA_VARIABLES, ...Env],
       Cmd: ['sh', '-c', `while [ ! -f ${START_SCRIPT} ]; do sleep 0.1; done; ${START_SCRIPT}`],
-      HostConfig: { PortBindings: { '9093/tcp': [{ HostPort: '' }] } },
       ...config,
+      HostConfig: { PortBindings: { '9093/tcp': [{ HostPort: '' }] }, ...(config['HostConfig'] as object) },
     });
 
     const address = `localhost:${await findPort(id)}`;

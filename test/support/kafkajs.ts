@@ -46,6 +46,16 @@ export async function createTopic(kafka: kafkajs.Kafka, name: string, numPartiti
   return topic;
 }
 
+export async function listTopics(address: string): Promise<string[]> {
+  const admin = client(address).admin();
+  await admin.connect();
+  try {
+    return await admin.listTopics();
+  } finally {
+    await admin.disconnect();
+  }
+}
+
 export type Received = KafkaMessage & { readonly topic: string; readonly partition: number };
 
 /** Returns a promise together with the functions that resolve and reject it. */

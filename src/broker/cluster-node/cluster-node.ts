@@ -14,6 +14,8 @@ export interface StorageOptions {
   readonly world: World;
   readonly settings: Settings;
   readonly loggers: Loggers;
+  /** Has the files that settings name, such as key stores. Default: those of this machine. */
+  readonly configuredFiles?: World['files'] | undefined;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
   /** Lets the simulation treat its data directories as temporary ones. */

@@ -22,7 +22,7 @@ export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,
   mechanism: NodeMechanismSetting,
-  { settings, world, loggers }: StorageOptions,
+  { settings, world, loggers, configuredFiles = new NodeFiles() }: StorageOptions,
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const lastLoggedMsByMessage = new Map<string, number>();
@@ -44,7 +44,7 @@ export function createPeerSecurity(
         }
       : undefined,
     tls: usesTls(securityProtocol)
-      ? createInterNodeTls(listenerName, settings, new NodeFiles(), logThrottled)
+      ? createInterNodeTls(listenerName, settings, configuredFiles, logThrottled)
       : undefined,
   };
 }

@@ -8,6 +8,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import { createListenerSasl } from '../../security/sasl.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
+import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeDocumentFetcher } from '../../world/node/node-documents.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
@@ -19,10 +20,11 @@ import { SaslSession } from '../../server/sasl-session.ts';
 export function createListenerSecurity(
   { name, securityProtocol }: Listener,
   settings: BrokerConfigs,
+  configuredFiles?: Files,
 ): ListenerSecurity {
-  const files = new NodeFiles();
+  const files = configuredFiles ?? new NodeFiles();
   const saslDependencies = {
-    documentFetcher: new NodeDocumentFetcher(),
+    documentFetcher: new NodeDocumentFetcher(configuredFiles),
     files,
     // The real time of this computer, even if the broker has a virtual clock.
     machineClock: new NodeClock(),

@@ -17,7 +17,12 @@ import { formatProfile } from '../../profile/profile-text.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { defineCommand } from '../command.ts';
 import { booleanFlag, type FlagValues, repeatableFlag, valueFlag } from '../flags.ts';
-import { type EndedRun, finishSummaries, printWarnings } from '../run/ending.ts';
+import {
+  type EndedRun,
+  finishSummaries,
+  printContainerFailures,
+  printWarnings,
+} from '../run/ending.ts';
 import { RUN_FLAGS, splitAtCommand } from '../run/options.ts';
 import { writeReportFile } from '../run/report-file.ts';
 import { formatFullReport, formatJsonReport, listScreenLines } from '../run/report-text.ts';
@@ -184,6 +189,7 @@ function printVerdict(verdict: Verdict, endedRun: EndedRun, isStrict: boolean): 
   process.stderr.write(`${formatVerdict(verdict, harmLines, { isFull, isStrict })}\n`);
 
   const warnings = printWarnings(endedRun);
+  printContainerFailures(endedRun);
   if (reportFile) {
     writeReportFile(reportFile, formatJsonReport(report, exitCode, warnings, { verdict }));
   }

@@ -15,13 +15,12 @@ import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { loadTlsOptions, TlsConfigError } from '../../security/tls-configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { Network, TlsCaller, TlsTerms } from '../../world/network.ts';
+import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
-import { NodeNetwork } from '../../world/node/node-network.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import { getSecureContext } from '../../world/node/node-tls.ts';
 import { type Properties, createConfigFailure, rejectCustomJavaClasses } from './client-file.ts';
+import { getClientFiles, getClientNetwork } from './client-machine.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createLenientConfigReader } from './java-configs.ts';
@@ -74,7 +73,7 @@ export function readPropertiesFile(
 ): Properties {
   if (file === undefined) return new Map();
 
-  const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
+  const { values, warnings = [] } = readSettingsFile(getClientFiles(), file);
   for (const warning of warnings) warn(warning);
 
   // Any text is valid as properties, also JSON and PEM.
@@ -164,19 +163,12 @@ export function loadClientConfig(
   };
 }
 
-let clientNetwork: Network | undefined;
-
-/** Gives all later clients of this process another network, such as that of a container. */
-export function setClientNetwork(network: Network): void {
-  clientNetwork = network;
-}
-
 /** Returns a client that uses the network and the clock of this machine. */
 export const createKafkaClient = (config: ClientConfig): KafkaClient =>
   new KafkaClient(
     config,
     {
-      network: clientNetwork ?? new NodeNetwork(),
+      network: getClientNetwork(),
       clock: new NodeClock(),
       random: new NodeRandom(),
       warn: warnOfOutage,
@@ -204,7 +196,7 @@ function resolveAndTrimProperties(
   const [{ values } = source] = resolveConfigProviders(
     [source],
     environment,
-    new NodeFiles(),
+    getClientFiles(),
     (setting, warning) => {
       // An unresolved reference would be sent as the password.
       if (SECURITY_CONFIG_PATTERN.test(setting)) {
@@ -284,7 +276,7 @@ function loadClientTlsSettings(properties: Properties, sourceName: string): TlsT
   try {
     // A client has no listener name, hence ''.
     const configReader = createListenerConfigReader({ explicit: () => effectiveProperties }, '');
-    return { ...loadTlsOptions(configReader, new NodeFiles()), protocols };
+    return { ...loadTlsOptions(configReader, getClientFiles()), protocols };
   } catch (error) {
     throw error instanceof TlsConfigError
       ? createConfigFailure(error.setting, sourceName, error.problem)

@@ -1,5 +1,5 @@
 /** Shared functions for reading a client's properties file. */
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from './client-machine.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import type { ConfigProblem } from '../../config/config-problem.ts';
 
@@ -44,7 +44,7 @@ export function rejectCustomJavaClasses(
 
 export function readConfiguredFile(path: string, setting: string): Buffer {
   try {
-    return new NodeFiles().readFile(path);
+    return getClientFiles().readFile(path);
   } catch {
     throw new Failure(`${setting} ${path} cannot be read`, EXIT_CODE.usageError);
   }

@@ -17,7 +17,7 @@ import {
   jsonToDisplayText,
 } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from './client-machine.ts';
 import { valueFlag } from '../flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { warn } from '../warn.ts';
@@ -93,7 +93,7 @@ async function loadProtoImports(
 ): Promise<SchemaWithReferences['references']> {
   const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   const roots = [...listAncestorDirectories(resolve(file)), '.'];
-  const files = new NodeFiles();
+  const files = getClientFiles();
 
   const references: SchemaWithReferences['references'][number][] = [];
   const importNames = new Set((await loadProtoOutline(schema)).imports);

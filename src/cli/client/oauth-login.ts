@@ -8,6 +8,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeDocumentFetcher } from '../../world/node/node-documents.ts';
+import { getClientFiles } from './client-machine.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
 
 /** Reads TLS settings from `ssl.*` configs. */
@@ -108,7 +109,7 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
   const urlText = properties.get(URL_CONFIG) ?? '';
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined;
   if (url?.protocol === 'file:') {
-    return async () => (await new NodeDocumentFetcher().read(urlText)).trim();
+    return async () => (await new NodeDocumentFetcher(getClientFiles()).read(urlText)).trim();
   }
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw createConfigFailure(URL_CONFIG, sourceName, 'has to be an https, http or file URL');

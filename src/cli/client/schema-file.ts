@@ -5,7 +5,7 @@ import type { SchemaReference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeFromPath } from '../../registry/schema-files.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from './client-machine.ts';
 import { repeatableFlag, valueFlag, type FlagValues } from '../flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import type { RegistrySession } from './registry.ts';
@@ -77,7 +77,7 @@ async function readInputBytes(file: string): Promise<Buffer> {
   if (file === '-') return Buffer.concat((await process.stdin.toArray()) as Buffer[]);
 
   try {
-    return new NodeFiles().readFile(file);
+    return getClientFiles().readFile(file);
   } catch {
     throw new Failure(`${file} cannot be read`, EXIT_CODE.usageError);
   }

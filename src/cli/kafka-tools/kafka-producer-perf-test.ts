@@ -1,6 +1,6 @@
 /** `kafka-producer-perf-test`: Apache Kafka's ProducerPerformance. */
 import { resolve } from 'node:path';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from '../client/client-machine.ts';
 import { startDelay } from '../../world/pause.ts';
 import { type ProducerConfigs, parseProducerConfigs } from '../client/producer-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';
@@ -141,7 +141,7 @@ async function createPayloadGenerator({
 
   await output.write(`Reading payloads from: ${resolve(file)}\n`);
   const delimiter = options.value('payload-delimiter') ?? '\\n';
-  const chunks = withEncodingWarning([new NodeFiles().readFile(file)], file, delimiter);
+  const chunks = withEncodingWarning([getClientFiles().readFile(file)], file, delimiter);
   let text = '';
   for await (const bytes of chunks) text += bytes.toString();
 

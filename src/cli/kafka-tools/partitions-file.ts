@@ -4,7 +4,7 @@
  */
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from '../client/client-machine.ts';
 
 interface PartitionOffset extends TopicPartition {
   readonly offset: number;
@@ -27,7 +27,7 @@ function readEntries<T extends TopicPartition>(
   fileLabel: string,
   example: T,
 ): readonly T[] {
-  const text = decodeTextFile(new NodeFiles().readFile(path));
+  const text = decodeTextFile(getClientFiles().readFile(path));
   const { partitions } = parseJsonObject(text, fileLabel) as { readonly partitions?: unknown };
   if (!Array.isArray(partitions)) throw new Error(`${fileLabel} is missing "partitions" field`);
 

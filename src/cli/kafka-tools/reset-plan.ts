@@ -5,7 +5,7 @@
 import type { Committed } from '../../admin/group-kinds.ts';
 import { quoteCsvCell } from '../../basics/csv.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from '../client/client-machine.ts';
 
 export const formatCsvLine = (cells: readonly string[]): string =>
   `${cells.map(quoteCsvCell).join(',')}\n`;
@@ -22,7 +22,7 @@ export function readResetPlan(
   groups: readonly string[],
 ): ReadonlyMap<string, readonly Committed[]> {
   const plan = new Map<string, Committed[]>();
-  const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
+  const lines = decodeTextFile(getClientFiles().readFile(path)).split(/\r?\n/);
 
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;

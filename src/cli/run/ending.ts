@@ -1,5 +1,6 @@
 /** What `blumfeld run` prints and writes after its command. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import type { EndOfContainers } from '../../containers/testcontainers.ts';
 import type { RunOptions } from './options.ts';
 import { writeReportFile } from './report-file.ts';
 import {
@@ -12,7 +13,7 @@ import { findUnappliedFlagsWarning, findUnusedBrokerWarning } from './unused-bro
 export interface CommandResult {
   readonly exitCode: number;
   readonly hasCommandStarted: boolean;
-  readonly containerWarnings?: readonly string[] | undefined;
+  readonly containers?: EndOfContainers | undefined;
   /** The initial rebalance delays that containers have kept, as `name=value`. */
   readonly containerDelays?: readonly string[] | undefined;
 }
@@ -25,17 +26,26 @@ export interface EndedRun extends CommandResult {
   readonly reportFile: string | undefined;
 }
 
-/** Returns what it has printed. */
+/** Returns what it has printed, and what `printContainerFailures` is going to print. */
 export function printWarnings(endedRun: EndedRun): string[] {
-  const { directories, options, givenFlagNames, containerWarnings = [] } = endedRun;
+  const { directories, options, givenFlagNames, containers } = endedRun;
   const warnings = [
-    ...containerWarnings.map(escapeControlCharacters),
+    ...(containers?.warnings ?? []).map(escapeControlCharacters),
     findUnappliedFlagsWarning(givenFlagNames),
-    findUnusedBrokerWarning(directories, options.addressVariables, givenFlagNames),
+    containers?.hasKnownCause
+      ? undefined
+      : findUnusedBrokerWarning(directories, options.addressVariables, givenFlagNames),
   ].filter((warning) => warning !== undefined);
 
   for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
-  return warnings;
+  return [...warnings, ...(containers?.failureCauses ?? [])];
+}
+
+/** Call it last. */
+export function printContainerFailures({ containers }: EndedRun): void {
+  for (const cause of containers?.failureCauses ?? []) {
+    process.stderr.write(`blumfeld: ${escapeControlCharacters(cause)}\n`);
+  }
 }
 
 export async function finishSummaries(directories: RunDirectories): Promise<void> {
@@ -59,7 +69,11 @@ export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
   );
   const report = buildRunReport(directories, endedRun.options);
   const formatReport = reportFile === undefined ? formatScreenReport : formatFullReport;
-  process.stderr.write(`${formatReport(report, exitCode)}\n`);
+  // "No harm" would distract from the cause.
+  const isEmpty = report.harms.length === 0 && reportFile === undefined;
+  if (!isEmpty || !endedRun.containers?.hasKnownCause) {
+    process.stderr.write(`${formatReport(report, exitCode)}\n`);
+  }
 
   if (reportFile) writeReportFile(reportFile, formatJsonReport(report, exitCode, warnings));
 }

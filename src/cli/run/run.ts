@@ -15,7 +15,12 @@ import {
 import type { ParsedArguments } from '../arguments.ts';
 import { defineCommand } from '../command.ts';
 import type { TestcontainersSocket } from '../../containers/testcontainers.ts';
-import { type CommandResult, type EndedRun, reportEndOfRun } from './ending.ts';
+import {
+  type CommandResult,
+  type EndedRun,
+  printContainerFailures,
+  reportEndOfRun,
+} from './ending.ts';
 import {
   buildCommandEnvironment,
   buildFixtureVariables,
@@ -57,6 +62,7 @@ export const RUN_COMMAND = defineCommand({
         `blumfeld: the report failed: ${escapeControlCharacters(getErrorMessage(error))}\n`,
       );
     });
+    printContainerFailures(endedRun);
     return exitCode;
   },
 });
@@ -150,7 +156,7 @@ async function runWithBroker(
     return {
       exitCode,
       hasCommandStarted,
-      containerWarnings: socket?.listWarnings(exitCode),
+      containers: socket?.describeEnd(exitCode),
       containerDelays: socket && [...socket.keptDelays],
     };
   } finally {

@@ -9,7 +9,7 @@ import { createLogger } from '../../server/logger.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
+import { getClientFiles } from '../client/client-machine.ts';
 import { parseHost, parsePort, valueFlag, type FlagValues } from '../flags.ts';
 import { defineClientCommand, IGNORED_JSON_FLAG } from '../client/command.ts';
 import { createBasicAuthenticator } from './login.ts';
@@ -62,7 +62,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
     const defaultLevel = parseCompatibilityLevel(settings);
     const topic = values.topic ?? extractKafkaSettings(settings).get('topic');
     const readyFile = values['ready-file'];
-    const files = new NodeFiles();
+    const files = getClientFiles();
 
     return async ({ client }) => {
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));

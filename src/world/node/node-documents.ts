@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
+import type { Files } from '../files.ts';
 import type { DocumentFetcher } from '../http.ts';
 import type { TlsTerms } from '../network.ts';
 
@@ -15,15 +16,23 @@ const MAX_REDIRECTS = 5;
 type Headers = Readonly<Record<string, string>>;
 
 export class NodeDocumentFetcher implements DocumentFetcher {
+  readonly #files: Pick<Files, 'readFile'> | undefined;
+
+  /** `files` replaces the files of this machine, as in a container. */
+  constructor(files?: Pick<Files, 'readFile'>) {
+    this.#files = files;
+  }
+
   /**
    * Reads the document at `url`. `headers` are sent only to the server in the URL, not after a
    * redirect.
    */
   async read(url: string, tls?: TlsTerms, headers: Headers = {}): Promise<string> {
     const parsedUrl = new URL(url);
-    return parsedUrl.protocol === 'file:'
-      ? readFile(fileURLToPath(parsedUrl), 'utf8')
-      : fetchText(parsedUrl, MAX_REDIRECTS, tls, headers);
+    if (parsedUrl.protocol !== 'file:') return fetchText(parsedUrl, MAX_REDIRECTS, tls, headers);
+
+    const path = fileURLToPath(parsedUrl);
+    return this.#files?.readFile(path).toString() ?? readFile(path, 'utf8');
   }
 
   post(url: string, form: URLSearchParams, tls?: TlsTerms, headers: Headers = {}): Promise<string> {

@@ -52,13 +52,9 @@ export class PortRelay {
     }
   }
 
-  disconnect(): void {
+  async close(): Promise<void> {
     this.targetPort = undefined;
     for (const socket of this.#peerBySocket.keys()) socket.destroy();
-  }
-
-  async close(): Promise<void> {
-    this.disconnect();
     await this.#listeningSocket?.close();
   }
 

@@ -1,0 +1,20 @@
+/** The network and the files of the commands for any Kafka cluster. A container has its own. */
+import type { Network } from '../../world/network.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
+
+interface ClientMachine {
+  readonly network: Network;
+  readonly files: NodeFiles;
+}
+
+let otherMachine: ClientMachine | undefined;
+
+/** It applies to all later commands of this process. */
+export function setClientMachine(machine: ClientMachine): void {
+  otherMachine = machine;
+}
+
+export const getClientNetwork = (): Network => otherMachine?.network ?? new NodeNetwork();
+
+export const getClientFiles = (): NodeFiles => otherMachine?.files ?? new NodeFiles();

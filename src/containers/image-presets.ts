@@ -1,0 +1,92 @@
+/**
+ * What each image adds to the variables of a container, and what it demands. Source: the start
+ * scripts of the images.
+ */
+import type { Environment } from '../basics/environment.ts';
+import { DATA_DIRECTORIES } from '../broker/settings/data-volumes.ts';
+import { findImageFamily } from './images.ts';
+
+const CONFLUENT_LOCAL_VARIABLES = {
+  CLUSTER_ID: '4L6g3nShT-eMCtK--X86sw',
+  KAFKA_NODE_ID: '1',
+  KAFKA_PROCESS_ROLES: 'broker,controller',
+  KAFKA_LISTENERS:
+    'PLAINTEXT://localhost:29092,CONTROLLER://localhost:29093,PLAINTEXT_HOST://0.0.0.0:9092',
+  KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092',
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
+    'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT',
+  KAFKA_INTER_BROKER_LISTENER_NAME: 'PLAINTEXT',
+  KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+  KAFKA_CONTROLLER_QUORUM_VOTERS: '1@localhost:29093',
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '1',
+  KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: '1',
+  KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: '1',
+  KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: '0',
+  KAFKA_LOG_DIRS: '/tmp/kraft-combined-logs',
+};
+
+const APACHE_VARIABLES = { CLUSTER_ID: '5L6g3nShT-eMCtK--X86sw' };
+
+/** Of Apache's own server.properties, which any setting of the container replaces as a whole. */
+const APACHE_FILE_VARIABLES = {
+  KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092',
+  KAFKA_LOG_DIRS: '/tmp/kraft-combined-logs',
+};
+
+const NON_SETTING_PATTERN = /^KAFKA_(?:VERSION|OPTS|\w+_OPTS|LOG4J_\w+|TOOLS_\w+|JMX_HOSTNAME)$/;
+
+const hasSettings = (variables: Environment): boolean =>
+  Object.keys(variables).some(
+    (name) => name.startsWith('KAFKA_') && !NON_SETTING_PATTERN.test(name),
+  );
+
+/** The presets also replace empty values. */
+export function withImagePresets(
+  image: string,
+  variables: Environment,
+  hasPropertiesFile: boolean,
+): Environment {
+  const family = findImageFamily(image);
+  const usesOwnFile = !hasPropertiesFile && !hasSettings(variables);
+  const presets = {
+    ...(family === 'confluent-local' && CONFLUENT_LOCAL_VARIABLES),
+    ...(family === 'apache' && APACHE_VARIABLES),
+    ...(family === 'apache' && usesOwnFile && APACHE_FILE_VARIABLES),
+  };
+
+  const missingEntries = Object.entries(presets).filter(([name]) => !variables[name]);
+  return { ...variables, ...Object.fromEntries(missingEntries) };
+}
+
+/** Where the image keeps its data if no setting says so. An unknown image may use any of them. */
+export function listDefaultDataDirectories(image: string): readonly string[] {
+  switch (findImageFamily(image)) {
+    case 'apache':
+      return ['/tmp/kafka-logs'];
+    case 'bitnami':
+      return ['/bitnami/kafka/data'];
+    case 'confluent':
+    case 'confluent-local':
+      return ['/var/lib/kafka/data'];
+    default:
+      return DATA_DIRECTORIES;
+  }
+}
+
+/** The variable without which the real image would not start, although Blumfeld's broker does. */
+export function findMissingVariable(
+  image: string,
+  variables: Environment,
+  settings: ReadonlyMap<string, string>,
+): string | undefined {
+  const family = findImageFamily(image);
+  const hasMode = settings.has('process.roles') || settings.has('zookeeper.connect');
+
+  if (family === 'confluent' && !settings.has('advertised.listeners')) {
+    return 'KAFKA_ADVERTISED_LISTENERS';
+  }
+  if (family === 'confluent' && !hasMode) return 'KAFKA_PROCESS_ROLES';
+  return family === 'apache' && hasSettings(variables) && !hasMode
+    ? 'KAFKA_PROCESS_ROLES'
+    : undefined;
+}

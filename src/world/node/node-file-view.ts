@@ -1,0 +1,108 @@
+/**
+ * The files as a process in a container sees them: copies in a folder of this machine, and mounts.
+ * No path or link leads to any other file of this machine.
+ */
+import { lstatSync, readlinkSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { type FileStat, StorageFailure } from '../files.ts';
+import { NodeFiles } from './node-files.ts';
+
+export interface Mount {
+  /** A path of this machine. */
+  readonly source: string;
+  /** A path of the container. */
+  readonly target: string;
+}
+
+/** Plain JSON, so that a child process can get it. */
+export interface FileView {
+  /** The folder with the copies, which hide the files of a mount. */
+  readonly root: string;
+  readonly mounts: readonly Mount[];
+}
+
+/** The limit of Linux. */
+const MAX_LINK_COUNT = 40;
+
+const isWithin = (path: string, folder: string): boolean =>
+  folder === '/' || `${path}/`.startsWith(`${folder}/`);
+
+/** Returns the innermost mount around an absolute path. */
+export const findMount = <M extends Mount>(mounts: readonly M[], path: string): M | undefined =>
+  mounts
+    .filter(({ target }) => isWithin(path, target))
+    .sort((a, b) => b.target.length - a.target.length)[0];
+
+/** Its functions that read take paths of the container. Those that write take this machine's. */
+export class ViewedFiles extends NodeFiles {
+  readonly view: FileView;
+
+  constructor(view: FileView) {
+    super();
+    this.view = view;
+  }
+
+  override stat(path: string): FileStat | undefined {
+    return this.withHostPath('stat', path, (hostPath) => super.stat(hostPath));
+  }
+
+  override readFile(path: string): Buffer {
+    return this.withHostPath('read', path, (hostPath) => super.readFile(hostPath));
+  }
+
+  override list(path: string): { name: string; directory: boolean }[] {
+    return this.withHostPath('list', path, (hostPath) => super.list(hostPath));
+  }
+
+  override realPath(path: string): string {
+    if (this.stat(path) === undefined) throw new StorageFailure('resolve', path, 'ENOENT');
+    return this.followLinks(path);
+  }
+
+  /** An error names the path that the container knows. */
+  private withHostPath<T>(operation: string, path: string, use: (hostPath: string) => T): T {
+    try {
+      return use(this.locate(this.followLinks(path)));
+    } catch (error) {
+      if (!(error instanceof StorageFailure)) throw error;
+      throw new StorageFailure(operation, path, error.code);
+    }
+  }
+
+  private locate(path: string): string {
+    const copyPath = join(this.view.root, path);
+    const mount = findMount(this.view.mounts, path);
+    if (mount === undefined || lstat(copyPath)?.isFile() === true) return copyPath;
+    return join(mount.source, path.slice(mount.target.length));
+  }
+
+  /** The target of a link is a path of the container, too. As there, `..` ends at the root. */
+  private followLinks(path: string): string {
+    const pendingNames = path.split('/');
+    let current = '/';
+    let linkCount = 0;
+
+    for (let name = pendingNames.shift(); name !== undefined; name = pendingNames.shift()) {
+      current = resolve(current, name);
+      // An engine resolves the source of a mount on this machine.
+      const isMountPoint = this.view.mounts.some(({ target }) => target === current);
+      const hostPath = this.locate(current);
+      if (isMountPoint || lstat(hostPath)?.isSymbolicLink() !== true) continue;
+      if (++linkCount > MAX_LINK_COUNT) throw new StorageFailure('resolve', path, 'ELOOP');
+
+      const target = readlinkSync(hostPath);
+      pendingNames.unshift(...target.split('/'));
+      current = target.startsWith('/') ? '/' : dirname(current);
+    }
+    return current;
+  }
+}
+
+/** Undefined also below a file, or in a folder that cannot be read. The access then fails, too. */
+function lstat(path: string): ReturnType<typeof lstatSync> {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false });
+  } catch {
+    return undefined;
+  }
+}
