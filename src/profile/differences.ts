@@ -7,7 +7,7 @@ import type { AclWithEnumNames } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { normalizeTimeSettingsToMs } from '../config/millisecond-settings.ts';
-import { parseJson, printJson } from '../registry/formats/json-text.ts';
+import { parseJson, printJson } from '../basics/json-text.ts';
 import type { OperationName } from './login-rights.ts';
 import {
   ALLOW_WITHOUT_ACL_SETTING,

@@ -6,7 +6,7 @@ import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { toConfigDisplayValue } from '../config/value.ts';
 import { COMPATIBILITY_LEVELS, type SchemaReference } from '../registry/entities.ts';
-import { isObject, JsonNumber, printJson } from '../registry/formats/json-text.ts';
+import { isObject, JsonNumber, printJson } from '../basics/json-text.ts';
 import { CLUSTER_RESOURCE_NAME, WILDCARD } from '../wire/acl.ts';
 import {
   type ConfigFact,

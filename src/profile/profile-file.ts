@@ -3,7 +3,7 @@ import { decodeTextFileStrictly } from '../basics/file-text.ts';
 import { truncateText } from '../basics/shortened.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { JsonSyntaxError, parseJson } from '../registry/formats/json-text.ts';
+import { JsonSyntaxError, parseJson } from '../basics/json-text.ts';
 import type { Files } from '../world/files.ts';
 import { PROFILE_SHAPE } from './format.ts';
 import type { Profile } from './profile.ts';

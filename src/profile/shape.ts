@@ -12,7 +12,7 @@ import {
   JsonNumber,
   type JsonObject,
   printJson,
-} from '../registry/formats/json-text.ts';
+} from '../basics/json-text.ts';
 
 /** The name or index at each depth. */
 export type JsonPath = readonly (string | number)[];

@@ -7,7 +7,7 @@ import {
   parseJson,
   printJson,
   printString,
-} from './formats/json-text.ts';
+} from '../basics/json-text.ts';
 
 /** Objects and arrays that fit into this length are on one line, such as most fields. */
 const MAX_LINE_LENGTH = 100;

@@ -1,7 +1,7 @@
 /** Runs the public test suite of JSON Schema with the validation of records. The argument is a copy of its repository. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Json, type JsonObject, isObject, parseJson, printJson } from '../../../src/registry/formats/json-text.ts';
+import { type Json, type JsonObject, isObject, parseJson, printJson } from '../../../src/basics/json-text.ts';
 import { createJsonSchemaCodec } from '../../../src/registry/records/json-schema.ts';
 
 const DRAFTS = {

@@ -1,7 +1,7 @@
 /** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `suites`. */
 import { execFileSync } from 'node:child_process';
 import { looksLikeText } from '../../../src/registry/records/avro-reader.ts';
-import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/registry/formats/json-text.ts';
+import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/basics/json-text.ts';
 import { loadSchemaCodec } from '../../../src/registry/records/codecs.ts';
 import { SEED } from '../../../test/support/property.ts';
 

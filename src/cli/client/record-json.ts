@@ -6,13 +6,7 @@
  * format. If a record to produce has no bytes, it is encoded. So is other JSON in place of the
  * bytes.
  */
-import {
-  isArray,
-  isObject,
-  type Json,
-  parseJson,
-  printJson,
-} from '../../registry/formats/json-text.ts';
+import { isArray, isObject, type Json, parseJson, printJson } from '../../basics/json-text.ts';
 import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';

@@ -6,7 +6,7 @@ import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
-import { InvalidSchema } from '../../registry/formats/format.ts';
+import { InvalidJson } from '../../basics/json-text.ts';
 import type {
   DecodeOptions,
   RecordCodec,
@@ -149,7 +149,7 @@ export class RecordSchemas {
       try {
         return Buffer.concat([prefix, codec.encode(json, protobufMessageName)]);
       } catch (error) {
-        if (error instanceof InvalidSchema) {
+        if (error instanceof InvalidJson) {
           // With --raw, broken JSON would be stored.
           const advice =
             suggestJsonFix(json) ??

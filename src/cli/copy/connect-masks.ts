@@ -1,5 +1,5 @@
 /** Masks that are valid for the primitive types of Kafka Connect, and for its and Debezium's named ones. */
-import { JsonNumber } from '../../registry/formats/json-text.ts';
+import { JsonNumber } from '../../basics/json-text.ts';
 import { type ConnectSchema, DECIMAL_NAME } from './connect-schema.ts';
 import { DATE_TIME_PATTERN } from './masks.ts';
 import { ANY_SHAPE, BASE64_SHAPE, type ValueShape } from './value-shape.ts';

@@ -5,7 +5,7 @@ import {
   type Json,
   JsonNumber,
   type JsonObject,
-} from '../../registry/formats/json-text.ts';
+} from '../../basics/json-text.ts';
 
 export interface ConnectSchema {
   readonly type: string;

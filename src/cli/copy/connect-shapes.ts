@@ -1,5 +1,5 @@
 /** What is data in an envelope of Kafka Connect, and what a sink needs to read this data. */
-import { isObject, type Json, printJson } from '../../registry/formats/json-text.ts';
+import { isObject, type Json, printJson } from '../../basics/json-text.ts';
 import { buildPrimitiveShape, DECIMAL_SHAPE, listEnumSymbols } from './connect-masks.ts';
 import type { ConnectSchema } from './connect-schema.ts';
 import { maskGeometry } from './geometry.ts';

@@ -10,7 +10,7 @@ import {
   type JsonObject,
   parseJson,
   printJson,
-} from '../../registry/formats/json-text.ts';
+} from '../../basics/json-text.ts';
 import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeUtf8 } from '../client/output.ts';
 import { parseEnvelopeSchema, resemblesConnectEnvelope } from './connect-schema.ts';

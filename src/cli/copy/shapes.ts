@@ -11,7 +11,7 @@ import {
   type JsonObject,
   parseJson,
   printJson,
-} from '../../registry/formats/json-text.ts';
+} from '../../basics/json-text.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import { ANY_SHAPE, BASE64_SHAPE, type ValueShape } from './value-shape.ts';

@@ -1,5 +1,5 @@
 /** How the schemas of all formats describe a value to the masks. */
-import type { Json, JsonNumber, JsonObject } from '../../registry/formats/json-text.ts';
+import type { Json, JsonNumber, JsonObject } from '../../basics/json-text.ts';
 import type { ValueMasker } from './masks.ts';
 
 /**

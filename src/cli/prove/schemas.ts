@@ -7,7 +7,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Broker } from '../../library/broker.ts';
 import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
-import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
+import { type Json, parseJson, printJson } from '../../basics/json-text.ts';
 import type { RecordCodec } from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
 import {

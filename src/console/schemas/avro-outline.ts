@@ -1,6 +1,6 @@
 /** Finds out what an `.avsc` file defines, and what it needs from other files. */
 import { findUndefinedAvroTypeNames } from '../../registry/formats/avro/parse.ts';
-import { isObject, parseJson } from '../../registry/formats/json-text.ts';
+import { isObject, parseJson } from '../../basics/json-text.ts';
 
 /**
  * `messages` are the full names of the types at the top level. `imports` are names as the schema

@@ -2,7 +2,7 @@
  * Decides which messages match the filters. The broker uses this file, and the console uses it for
  * messages that only the console can decode.
  */
-import { replaceLongIntegers } from '../../registry/formats/json-text.ts';
+import { replaceLongIntegers } from '../../basics/json-text.ts';
 import { compileExpression, parseExactNumber } from './expression.ts';
 import {
   MissingFieldTracker,

@@ -2,7 +2,7 @@
  * Collects what could not be read. A reason never quotes a broker or the client, whose messages may
  * contain addresses.
  */
-import { parseJson } from '../../registry/formats/json-text.ts';
+import { parseJson } from '../../basics/json-text.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';

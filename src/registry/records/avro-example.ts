@@ -2,7 +2,7 @@
  * An example of a record for an Avro schema: each field with its default, or with an empty value.
  */
 import { type AvroType, toFullName, type RecordType } from '../formats/avro/types.ts';
-import { type Json, JsonNumber } from '../formats/json-text.ts';
+import { type Json, JsonNumber } from '../../basics/json-text.ts';
 import { getLogicalType } from './avro-reader.ts';
 import { formatAvroDateOrTime } from './avro-times.ts';
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';

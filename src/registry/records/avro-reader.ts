@@ -7,7 +7,7 @@ import {
   type PrimitiveType,
   type UnionType,
 } from '../formats/avro/types.ts';
-import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
+import { type Json, JsonNumber, type JsonObject } from '../../basics/json-text.ts';
 import { formatAvroDateOrTime, formatAvroDuration } from './avro-times.ts';
 import type { DecodeOptions } from './codec.ts';
 import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';

@@ -14,7 +14,7 @@ import {
   type UnionType,
 } from '../formats/avro/types.ts';
 import { toUnscaledInteger } from '../formats/json/decimal.ts';
-import { isArray, isObject, type Json, JsonNumber } from '../formats/json-text.ts';
+import { isArray, isObject, type Json, JsonNumber } from '../../basics/json-text.ts';
 import { looksLikeText, getLogicalType, precisionOf, scaleOf } from './avro-reader.ts';
 import { parseAvroDateOrTime, formatAvroDateOrTime } from './avro-times.ts';
 import {

@@ -1,6 +1,6 @@
 /** Converts records with an Avro schema. */
 import { parseAvroSchema } from '../formats/avro/parse.ts';
-import { printJson } from '../formats/json-text.ts';
+import { printJson } from '../../basics/json-text.ts';
 import { buildAvroExample } from './avro-example.ts';
 import { AvroReader } from './avro-reader.ts';
 import { AvroWriter } from './avro-writer.ts';

@@ -9,7 +9,13 @@ import {
   toDecimalWithoutTrailingZeros,
 } from '../formats/json/decimal.ts';
 import { type JsonSchemaDraft, detectJsonSchemaDraft } from '../formats/json/documents.ts';
-import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+} from '../../basics/json-text.ts';
 import { compileSchemaPattern } from './json-patterns.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Converts records with a JSON schema, and validates them before they are written. */
 import { Errors, Meta } from 'typebox/schema';
 import { detectJsonSchemaDraft } from '../formats/json/documents.ts';
-import { parseJson, printJson } from '../formats/json-text.ts';
+import { parseJson, printJson } from '../../basics/json-text.ts';
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { toValidatorSchema, NumberSubstitutes } from './json-drafts.ts';
 import { buildJsonExample } from './json-example.ts';

@@ -1,7 +1,7 @@
 /** Errors for JSON that does not match a schema. Pages show them while users type. */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatListWithConjunction, truncateText } from '../../basics/shortened.ts';
-import { isArray, isObject, type Json, parseJson, printJson } from '../formats/json-text.ts';
+import { isArray, isObject, type Json, parseJson, printJson } from '../../basics/json-text.ts';
 
 const MAX_DISPLAYED_LENGTH = 40;
 

@@ -1,6 +1,6 @@
 /** Converts floats and doubles to and from the numbers of JSON. */
 import { compareNumbers } from '../formats/json/decimal.ts';
-import { JsonNumber } from '../formats/json-text.ts';
+import { JsonNumber } from '../../basics/json-text.ts';
 
 /** JSON has no such numbers, so they are strings. */
 export const NON_FINITE_NUMBER_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];

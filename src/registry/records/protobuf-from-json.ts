@@ -7,7 +7,7 @@ import protobuf, { type Enum, type Field, type MapField, type Type } from 'proto
 import protojson from 'protobufjs/ext/protojson.js';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { compareNumbers, toUnscaledInteger } from '../formats/json/decimal.ts';
-import { isArray, isObject, type Json, JsonNumber, printJson } from '../formats/json-text.ts';
+import { isArray, isObject, type Json, JsonNumber, printJson } from '../../basics/json-text.ts';
 import {
   appendToJsonPath,
   createMismatchError,

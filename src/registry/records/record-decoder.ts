@@ -4,7 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { replaceLongIntegers } from '../formats/json-text.ts';
+import { replaceLongIntegers } from '../../basics/json-text.ts';
 import type { RecordCodec } from './codec.ts';
 import { loadSchemaCodec } from './codecs.ts';
 import { RegistrySchemas } from './registry-schemas.ts';

@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
-import { isArray, isObject, type Json, JsonNumber, printJson } from '../json-text.ts';
+import { isArray, isObject, type Json, JsonNumber, printJson } from '../../../basics/json-text.ts';
 import { printSchema } from './print.ts';
 import type { AvroType, AvroField } from './types.ts';
 

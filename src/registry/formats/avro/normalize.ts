@@ -2,7 +2,13 @@
  * The form of a schema with `normalize=true`: the order of attributes and the notation of default
  * values make no difference.
  */
-import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+} from '../../../basics/json-text.ts';
 import { printDouble, type AvroPrintStyle } from './print.ts';
 import type { AvroType, AvroField } from './types.ts';
 

@@ -10,9 +10,9 @@ import {
   type Json,
   JsonNumber,
   type JsonObject,
-  parseJson,
   printJson,
-} from '../json-text.ts';
+} from '../../../basics/json-text.ts';
+import { parseSchemaJson } from '../schema-json.ts';
 import { validateAvroFieldDefaults } from './defaults.ts';
 import { printDefinition, printDouble, printSchema } from './print.ts';
 import {
@@ -114,9 +114,13 @@ class Parser {
   }
 
   parse(text: string): AvroType {
-    let rootType = this.#parseType(parseJson(text, { allowsComments: true }), undefined, (type) => {
-      rootType = type;
-    });
+    let rootType = this.#parseType(
+      parseSchemaJson(text, { allowsComments: true }),
+      undefined,
+      (type) => {
+        rootType = type;
+      },
+    );
 
     for (const { name, replace, problem } of this.#unresolvedReferences.splice(0)) {
       const type = this.#typesByName.get(name);
@@ -130,7 +134,7 @@ class Parser {
   }
 
   findUndefinedNames(text: string): readonly string[] {
-    this.#parseType(parseJson(text, { allowsComments: true }), undefined, () => undefined);
+    this.#parseType(parseSchemaJson(text, { allowsComments: true }), undefined, () => undefined);
     return this.#unresolvedReferences
       .filter(({ name }) => !this.#typesByName.has(name))
       .map(({ nameAsWritten }) => nameAsWritten);

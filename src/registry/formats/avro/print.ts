@@ -11,7 +11,7 @@ import {
   MAX_DEPTH,
   printJson,
   printString,
-} from '../json-text.ts';
+} from '../../../basics/json-text.ts';
 import {
   type AvroType,
   type AvroField,

@@ -1,5 +1,5 @@
 /** An Avro schema as a graph of types. Recursive schemas have cycles. */
-import type { Json, JsonObject } from '../json-text.ts';
+import type { Json, JsonObject } from '../../../basics/json-text.ts';
 
 export const PRIMITIVES = [
   'null',

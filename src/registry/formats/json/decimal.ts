@@ -1,5 +1,5 @@
 /** Exact decimal arithmetic. With floating-point numbers, 0.3 is not a multiple of 0.1. */
-import type { JsonNumber } from '../json-text.ts';
+import type { JsonNumber } from '../../../basics/json-text.ts';
 
 export function isMultipleOf(number: JsonNumber, divisor: JsonNumber): boolean {
   const dividendDecimal = parseDecimal(number);

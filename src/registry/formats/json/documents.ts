@@ -4,7 +4,8 @@
  */
 import { safeDecodeUriComponent } from '../../../basics/url-decoded.ts';
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
-import { isArray, isObject, type Json, type JsonObject, parseJson } from '../json-text.ts';
+import { isArray, isObject, type Json, type JsonObject } from '../../../basics/json-text.ts';
+import { parseSchemaJson } from '../schema-json.ts';
 import { getOwnValue } from '../../../basics/own-value.ts';
 
 export type JsonSchemaDraft = 4 | 6 | 7 | 2019 | 2020;
@@ -105,7 +106,7 @@ export class SchemaDocuments {
     const document =
       this.#documentsByName.get(name) ??
       this.#addDocument(
-        parseJson(this.#referencedSchemas.get(name) ?? ''),
+        parseSchemaJson(this.#referencedSchemas.get(name) ?? ''),
         this.#resolveLocation(name),
         scope.draft,
       );

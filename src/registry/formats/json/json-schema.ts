@@ -7,7 +7,8 @@ import {
   type ReferencedSchemas,
   type SchemaFormat,
 } from '../format.ts';
-import { type Json, parseJson, printJson } from '../json-text.ts';
+import { type Json, printJson } from '../../../basics/json-text.ts';
+import { parseSchemaJson } from '../schema-json.ts';
 import { findJsonSchemaDifferences } from './compatibility.ts';
 import { printNumber } from './decimal.ts';
 import { describeDifference } from './differences.ts';
@@ -16,7 +17,8 @@ import type { JsonSchema } from './model.ts';
 
 export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',
-  parse: (text, referencedSchemas) => new ParsedJsonSchema(parseJson(text), referencedSchemas),
+  parse: (text, referencedSchemas) =>
+    new ParsedJsonSchema(parseSchemaJson(text), referencedSchemas),
   findIncompatibilities,
 };
 

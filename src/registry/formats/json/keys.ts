@@ -1,6 +1,6 @@
 /** Computes keys to find schemas with the same text. */
 import { createHash } from 'node:crypto';
-import { isArray, isObject, type Json, printJson } from '../json-text.ts';
+import { isArray, isObject, type Json, printJson } from '../../../basics/json-text.ts';
 
 /**
  * Keys are short, and differ if the schemas differ. The key of a schema is computed from the keys

@@ -1,6 +1,12 @@
 /** Reads the values of keywords, and refuses those of a wrong type. */
 import { InvalidSchema } from '../format.ts';
-import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+} from '../../../basics/json-text.ts';
 
 /** A schema as it is written. `path` is for messages. */
 export interface RawSchema {

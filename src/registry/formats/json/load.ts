@@ -1,6 +1,6 @@
 /** Builds the model of a JSON schema from its text. */
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
-import { isArray, isObject, type Json, printJson } from '../json-text.ts';
+import { isArray, isObject, type Json, printJson } from '../../../basics/json-text.ts';
 import {
   SchemaDocuments,
   type JsonSchemaDraft,

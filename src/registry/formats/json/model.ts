@@ -2,7 +2,7 @@
  * A JSON schema as Confluent's registry compares it: keywords for one type of value form a schema
  * of that type.
  */
-import type { JsonNumber } from '../json-text.ts';
+import type { JsonNumber } from '../../../basics/json-text.ts';
 
 interface SchemaBase {
   readonly hasDefault: boolean;

@@ -3,7 +3,7 @@
  * strings, too.
  */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
-import { type Json, JsonNumber } from '../../formats/json-text.ts';
+import { type Json, JsonNumber } from '../../../basics/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
 import { createMismatchError, parseRecordJson } from '../mismatch.ts';
 import { formatDouble, formatFloat, roundToFloat, NON_FINITE_NUMBER_NAMES } from '../numbers.ts';

@@ -21,7 +21,7 @@ import {
   type Json,
   JsonNumber,
   type JsonObject,
-} from '../../formats/json-text.ts';
+} from '../../../basics/json-text.ts';
 import { parseAvroDateOrTime, formatAvroDateOrTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
 import {

@@ -1,6 +1,6 @@
 /** Converts the formats that are UTF-8: text, JSON, and the UUIDs of Kafka's serializer. */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
-import { parseJson } from '../../formats/json-text.ts';
+import { parseJson } from '../../../basics/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
 import { createMismatchError, parseRecordJson, requireString } from '../mismatch.ts';
 import { decodeUtf8Strictly } from '../utf8.ts';

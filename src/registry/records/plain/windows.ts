@@ -4,7 +4,7 @@
  */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { getErrorMessage } from '../../../basics/thrown.ts';
-import { isObject, type Json, JsonNumber, printJson } from '../../formats/json-text.ts';
+import { isObject, type Json, JsonNumber, printJson } from '../../../basics/json-text.ts';
 import { parseAvroDateOrTime, formatAvroDateOrTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
 import {

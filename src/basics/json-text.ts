@@ -3,7 +3,6 @@
  * all members and the digits of all numbers, because the registry returns schemas as users wrote
  * them, and records contain 64-bit integers.
  */
-import { InvalidSchema } from './format.ts';
 
 export type Json = null | boolean | string | JsonNumber | readonly Json[] | JsonObject;
 export type JsonObject = ReadonlyMap<string, Json>;
@@ -21,7 +20,10 @@ export class JsonNumber {
   }
 }
 
-export class JsonSyntaxError extends InvalidSchema {
+/** The text is no JSON, or exceeds a limit. */
+export class InvalidJson extends Error {}
+
+export class JsonSyntaxError extends InvalidJson {
   readonly problem: string;
   readonly line: number;
   readonly column: number;
@@ -44,7 +46,7 @@ export const isArray = (json: Json | undefined): json is readonly Json[] => Arra
 export const MAX_DEPTH = 1000;
 const MAX_DIGITS = 1000;
 
-interface JsonParseOptions {
+export interface JsonParseOptions {
   /** Comments as in JavaScript, which Avro allows. */
   readonly allowsComments?: boolean;
   readonly allowsTrailingCommas?: boolean;
@@ -98,7 +100,7 @@ class Scanner {
     const firstCharacter = this.#peek();
     if (firstCharacter === '{' || firstCharacter === '[') {
       if (depth === MAX_DEPTH) {
-        throw new InvalidSchema(
+        throw new InvalidJson(
           `Document nesting depth (${MAX_DEPTH + 1}) exceeds the maximum allowed (${MAX_DEPTH})`,
         );
       }
@@ -110,7 +112,7 @@ class Scanner {
     const number = this.#match(NUMBER_PATTERN);
     if (number !== undefined) {
       if (number.length <= MAX_DIGITS) return new JsonNumber(number);
-      throw new InvalidSchema(
+      throw new InvalidJson(
         `Number value length (${number.length}) exceeds the maximum allowed (${MAX_DIGITS})`,
       );
     }
@@ -212,7 +214,7 @@ class Scanner {
     return matchedText;
   }
 
-  #createUnexpectedError(expected: string): InvalidSchema {
+  #createUnexpectedError(expected: string): InvalidJson {
     const character = this.#text[this.#position];
     if (character === undefined) {
       return this.#createSyntaxError(`Unexpected end-of-input: was expecting ${expected}`);
@@ -222,7 +224,7 @@ class Scanner {
     );
   }
 
-  #createSyntaxError(problem: string): InvalidSchema {
+  #createSyntaxError(problem: string): InvalidJson {
     const lines = this.#text.slice(0, this.#position).split('\n');
     const column = (lines.at(-1) ?? '').length + 1;
     return new JsonSyntaxError(problem, lines.length, column);
