@@ -24,7 +24,7 @@ path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
 # Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
 tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
-costly := cli/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
+costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
 	broker/churn control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
 costly += broker/cluster-node/missing-voters broker/cluster-node/replication-throttles compat/% \

@@ -185,7 +185,8 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   library: { values: [...BELOW_BROKER, 'broker'], types: [] },
   prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'server', 'broker', 'library'] },
   containers: { values: ['wire', 'config', 'server', 'lab', 'api', 'broker', 'library'], types: ['world'] },
-  cli: { values: [...BELOW_BROKER, 'broker', 'library', 'prove', 'containers'], types: [] },
+  copy: { values: ['wire', 'registry'], types: [] },
+  cli: { values: [...BELOW_BROKER, 'broker', 'library', 'prove', 'containers', 'copy'], types: [] },
 };
 
 /** Files that may import types from more rooms than their own room allows. */

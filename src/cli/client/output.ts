@@ -9,6 +9,7 @@ import {
   escapeMultilineText,
   escapeControlCharacters,
 } from '../../basics/control-characters.ts';
+import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 
 /** The reader, such as `head`, has closed the pipe. The command ends successfully. */
@@ -19,17 +20,6 @@ export class ReaderGone extends Failure {
 }
 
 type TableCell = string | number | null | undefined;
-
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-/** Returns undefined if the bytes are not UTF-8. */
-export function tryDecodeUtf8(bytes: Buffer): string | undefined {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
 
 /** Escapes control characters and binary data, for a terminal. */
 export const escapeBytesForTerminal = (bytes: Buffer): string =>

@@ -11,7 +11,7 @@ import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/s
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { truncateText } from '../../basics/shortened.ts';
-import { tryDecodeUtf8 } from './output.ts';
+import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import type { TopicRecord } from './record-format.ts';
 import { NUL_BYTES_MESSAGE } from './record-lines.ts';
 import { guessTimestampMs } from './unit-mistakes.ts';

@@ -5,7 +5,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
+import {
+  ignoreNotFound,
+  RegistryRefusal,
+  RejectedLogin,
+} from '../../registry/client/registry-requests.ts';
 import { InvalidJson } from '../../basics/json-text.ts';
 import type {
   DecodeOptions,
@@ -30,7 +34,6 @@ import {
 } from './record-json.ts';
 import {
   mayTopicHaveSchemaSubjects,
-  ignoreNotFound,
   createRegistryFromFlags,
   openRegistryUnlessOtherVendor,
   REGISTRY_FLAGS,
@@ -58,7 +61,7 @@ export function createRecordSchemasFactory(
  */
 const SCHEMA_LOOKUP_RETRY_MS = 10_000;
 
-export interface SchemaWithCodec {
+interface SchemaWithCodec {
   readonly schema: SchemaWithReferences;
   readonly codec: RecordCodec;
 }

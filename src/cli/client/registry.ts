@@ -13,7 +13,6 @@ import {
   readRegistryCa,
 } from '../../library/laboratory/registry-config.ts';
 import { createInProcessHttpCaller } from '../../library/registry/in-process-http.ts';
-import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -196,13 +195,4 @@ export async function mayTopicHaveSchemaSubjects(
     () => hasMatchingSubject,
     () => true,
   );
-}
-
-export async function ignoreNotFound<T>(lookUp: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await lookUp();
-  } catch (error) {
-    if (error instanceof RegistryRefusal && error.kind === 'missing') return undefined;
-    throw error;
-  }
 }

@@ -30,13 +30,18 @@ import {
 } from '../client/registry.ts';
 import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
-import { adviseEnvelopePath, hasMasks, parseMaskedField, Unmaskable } from './fields.ts';
-import { ValueMasker } from './masks.ts';
+import {
+  adviseEnvelopePath,
+  hasMasks,
+  parseMaskedField,
+  Unmaskable,
+} from '../../copy/masking/fields.ts';
+import { ValueMasker } from '../../copy/masking/masks.ts';
 import { resolveCopyRanges, type RangeReader, type CopyStart } from './ranges.ts';
-import { type MaskableFormat, type CopyOptions, RecordCopier } from './records.ts';
-import { MaskReport } from './report.ts';
-import { SchemaCopier, type TargetSchemas } from './schemas.ts';
-import { loadValueShapeForMasking } from './shapes.ts';
+import { type MaskableFormat, type CopyOptions, RecordCopier } from '../../copy/records.ts';
+import { MaskReport } from '../../copy/masking/report.ts';
+import { SchemaCopier, type TargetSchemas } from '../../copy/schemas.ts';
+import { loadValueShapeForMasking } from '../../copy/masking/shapes.ts';
 import {
   prepareTargetTopic,
   planTopicCopy,

@@ -17,9 +17,9 @@ import {
   type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from '../client/data-formats.ts';
-import { ignoreNotFound } from '../client/registry.ts';
-import { tryDecodeWithSchema, replaceSchemaIdAndData } from '../copy/records.ts';
-import { SchemaCopier } from '../copy/schemas.ts';
+import { ignoreNotFound } from '../../registry/client/registry-requests.ts';
+import { tryDecodeWithSchema, replaceSchemaIdAndData } from '../../copy/records.ts';
+import { SchemaCopier } from '../../copy/schemas.ts';
 
 const { signal } = new AbortController();
 

@@ -1,5 +1,5 @@
 /** `blumfeld schema`: shows, checks and changes the schemas of any registry. */
-import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
+import { ignoreNotFound, RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { NewSchema, RegisteredSchema } from '../../registry/client/schema-registry.ts';
 import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
@@ -7,7 +7,6 @@ import { defineClientCommand } from '../client/command.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
 import {
   openClusterRegistry,
-  ignoreNotFound,
   createRegistryFromFlags,
   REGISTRY_FLAGS,
   type RegistrySession,

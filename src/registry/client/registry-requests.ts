@@ -224,3 +224,12 @@ const describeStatus = (status: number, message: string | undefined): string =>
   message === undefined ? `status ${status}` : `status ${status} (${message})`;
 
 const parseBody = <T>(text: string): T | undefined => (tryParseJson(text) as T | null) ?? undefined;
+
+export async function ignoreNotFound<T>(lookUp: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await lookUp();
+  } catch (error) {
+    if (error instanceof RegistryRefusal && error.kind === 'missing') return undefined;
+    throw error;
+  }
+}

@@ -12,7 +12,7 @@ import {
   printJson,
 } from '../../basics/json-text.ts';
 import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
-import { tryDecodeUtf8 } from '../client/output.ts';
+import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { parseEnvelopeSchema, resemblesConnectEnvelope } from './connect-schema.ts';
 import { buildEnvelopeShape } from './connect-shapes.ts';
 import type { ValueMasker } from './masks.ts';

@@ -1,10 +1,10 @@
 /** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
 import { expect } from 'chai';
 import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
-import { parseMaskedField } from '../../src/cli/copy/fields.ts';
-import { ValueMasker } from '../../src/cli/copy/masks.ts';
-import { RecordCopier } from '../../src/cli/copy/records.ts';
-import { MaskReport } from '../../src/cli/copy/report.ts';
+import { parseMaskedField } from '../../src/copy/masking/fields.ts';
+import { ValueMasker } from '../../src/copy/masking/masks.ts';
+import { RecordCopier } from '../../src/copy/records.ts';
+import { MaskReport } from '../../src/copy/masking/report.ts';
 import type { SchemaWithReferences } from '../../src/registry/records/codec.ts';
 import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { SEED } from '../support/property.ts';

@@ -1,7 +1,7 @@
 /** Registers the schemas of copied records in the registry of the target. */
-import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
-import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
-import { ignoreNotFound } from '../client/registry.ts';
+import type { SchemaRegistry, SubjectVersion } from '../registry/client/schema-registry.ts';
+import { parseSubject, resolveRelativeSubject } from '../registry/subject.ts';
+import { ignoreNotFound } from '../registry/client/registry-requests.ts';
 
 interface RegisteredVersion {
   readonly id: number;

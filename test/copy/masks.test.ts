@@ -1,6 +1,6 @@
 /** The masks of `blumfeld copy`. */
 import { expect } from 'chai';
-import { ValueMasker } from '../../src/cli/copy/masks.ts';
+import { ValueMasker } from '../../src/copy/masking/masks.ts';
 
 describe('masks', () => {
   const masks = new ValueMasker(Buffer.from('a key'));

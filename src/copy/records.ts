@@ -7,32 +7,63 @@ import {
   getSchemaIdHeaderName,
   findRecordSchemaId,
   type SchemaIdAndData,
-} from '../../registry/records/schema-id.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
-import type { KafkaRecord } from '../../wire/record.ts';
-import type { ByRecordPart, LoadedFormat } from '../client/data-formats.ts';
-import type { TopicRecord } from '../client/record-format.ts';
-import type { InputRecord } from '../client/record-json.ts';
-import type { SchemaWithCodec, RecordSchemas } from '../client/record-schemas.ts';
-import { type MaskedField, RecordMasker, type MaskingFindings, Unmaskable } from './fields.ts';
-import type { ValueMasker } from './masks.ts';
+} from '../registry/records/schema-id.ts';
+import type { RecordCodec, SchemaWithReferences } from '../registry/records/codec.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import type { KafkaRecord } from '../wire/record.ts';
+import {
+  type MaskedField,
+  RecordMasker,
+  type MaskingFindings,
+  Unmaskable,
+} from './masking/fields.ts';
+import type { ValueMasker } from './masking/masks.ts';
 import type { TargetSchemas } from './schemas.ts';
-import { getSchemaShape } from './shapes.ts';
-import type { ValueShape } from './value-shape.ts';
+import { getSchemaShape } from './masking/shapes.ts';
+import type { ValueShape } from './masking/value-shape.ts';
 
 type Headers = [name: Buffer, value: Buffer | null][];
 
-export interface MaskableFormat extends LoadedFormat {
+interface SourceRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly record: KafkaRecord;
+}
+
+interface CopiedRecord {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: Headers;
+  readonly timestamp: number;
+  /** If undefined, the sender chooses the partition. */
+  readonly partition?: number;
+}
+
+interface SourceSchema {
+  readonly schema: SchemaWithReferences;
+  readonly codec: RecordCodec;
+}
+
+interface SourceSchemas {
+  /** Why `findSchema` has returned undefined. */
+  readonly unknownSchemaReason: string;
+  findSchema(id: SchemaIdAndData['id'], subject: string): Promise<SourceSchema | undefined>;
+}
+
+export interface MaskableFormat {
+  readonly codec: RecordCodec;
   readonly shape: ValueShape;
+  /** The flag with its value, for messages. */
+  readonly flag: string;
 }
 
 export interface CopyOptions {
   readonly fields: readonly MaskedField[];
   readonly valueMasker: ValueMasker;
   /** For keys and values that name no schema. */
-  readonly formats?: ByRecordPart<MaskableFormat>;
+  readonly formats?: { readonly [Part in RecordPart]?: MaskableFormat | undefined };
   /** The schemas of the source. */
-  readonly schemas: RecordSchemas;
+  readonly schemas: SourceSchemas;
   /** Undefined if the source has no schemas. */
   getTargetSchemas(): Promise<TargetSchemas | undefined>;
 }
@@ -51,16 +82,16 @@ export class RecordCopier {
 
   /** Throws Unmaskable. */
   async copyRecord(
-    topicRecord: TopicRecord,
-  ): Promise<{ readonly copy: InputRecord; readonly maskingFindings: MaskingFindings }> {
-    const { partition, record } = topicRecord;
+    sourceRecord: SourceRecord,
+  ): Promise<{ readonly copy: CopiedRecord; readonly maskingFindings: MaskingFindings }> {
+    const { partition, record } = sourceRecord;
     const masker = new RecordMasker(this.#options.fields, this.#options.valueMasker);
     const headers: Headers = record.headers.map(({ key, value }) => [
       Buffer.from(key),
       masker.maskHeader(key, value),
     ]);
-    const key = await this.#copyPart('key', topicRecord, headers, masker);
-    const value = await this.#copyPart('value', topicRecord, headers, masker);
+    const key = await this.#copyPart('key', sourceRecord, headers, masker);
+    const value = await this.#copyPart('value', sourceRecord, headers, masker);
 
     const { maskingFindings } = masker;
     // Joins and compaction need all records of a key in the partition where producers put it.
@@ -78,7 +109,7 @@ export class RecordCopier {
 
   async #copyPart(
     part: RecordPart,
-    { topic, record }: TopicRecord,
+    { topic, record }: SourceRecord,
     headers: Headers,
     masker: RecordMasker,
   ): Promise<Buffer | null> {
@@ -150,7 +181,7 @@ export class RecordCopier {
     part: RecordPart,
     json: string,
     { id, data }: SchemaIdAndData,
-    { schema, codec }: SchemaWithCodec,
+    { schema, codec }: SourceSchema,
     masker: RecordMasker,
   ): Promise<Uint8Array> {
     const protobufMessageName = codec.messages?.readName(data);
@@ -231,7 +262,7 @@ export function replaceSchemaIdAndData(
  * to be masked.
  */
 export function tryDecodeWithSchema(
-  { codec }: Pick<SchemaWithCodec, 'codec'>,
+  { codec }: Pick<SourceSchema, 'codec'>,
   data: Uint8Array,
 ): string | undefined {
   try {
