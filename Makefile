@@ -29,7 +29,7 @@ costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image%
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
 costly += broker/cluster-node/missing-voters broker/cluster-node/replication-throttles compat/% \
 	control/cluster-state control/document control/messages \
-	lab/clear lab/cluster-snapshots lab/explain% lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/review/% \
+	lab/clear lab/cluster-snapshots lab/explain% lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/needs-and-risks/% \
 	lab/settling lab/tail-restart lab/waiting lab/worst-case% \
 	library/restart library/runners/suite-fixture library/thread/own-thread-fixture
 kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions

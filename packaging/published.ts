@@ -72,7 +72,7 @@ export type { Assigned, Committed, GroupType } from '../src/admin/group-kinds.ts
 export type { Progress } from '../src/admin/groups.ts';
 export type { TopicPartition } from '../src/client/partition-offsets.ts';
 export type { Action, Cause, Explanation } from '../src/inspect/explain/cause.ts';
-export type { ReportOptions } from '../src/lab/report.ts';
+export type { ReportOptions } from '../src/lab/failure-report.ts';
 export type { Question } from '../src/inspect/explain/question.ts';
 
 // The option `world`

@@ -2,7 +2,7 @@
  * The control interface of a fixture that uses another Kafka, for the libraries for Java and
  * Python.
  */
-import { buildExternalClusterReport } from '../lab/report.ts';
+import { buildExternalClusterReport } from '../lab/failure-report.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { NeedsBlumfeld } from '../other-kafka/needs-blumfeld.ts';
 import type { OtherKafka } from '../other-kafka/other-kafka.ts';

@@ -55,7 +55,7 @@ import { listSettingsSources, loadOlderRelease } from './settings-sources.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import type { ReportOptions } from '../lab/report.ts';
+import type { ReportOptions } from '../lab/failure-report.ts';
 import type { NodeSummaryWriter } from './run/summary-writer.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
@@ -426,7 +426,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async report(options?: ReportOptions) {
-    const { buildBrokersReport } = await import('../lab/report.ts');
+    const { buildBrokersReport } = await import('../lab/failure-report.ts');
     return buildBrokersReport(this.isRunning ? [this.laboratory] : [], options);
   }
 

@@ -21,7 +21,7 @@ import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
 import { withRequestsBufferedWhileLoading } from '../lab/waiting/early-requests.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import type { ReportOptions } from '../lab/report.ts';
+import type { ReportOptions } from '../lab/failure-report.ts';
 import type { TopicOptions } from './options.ts';
 
 const SET_UP_SNAPSHOT_NAME = 'before-each';

@@ -3,7 +3,7 @@
  * command line has.
  */
 import type { NewRecord } from '../client/writer/produce-request.ts';
-import type { describeRecordedRisks } from '../lab/review/recorded-risks.ts';
+import type { describeRecordedRisks } from '../lab/needs-and-risks/recorded-risks.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FieldPathsByTopic } from './comparing/varying.ts';

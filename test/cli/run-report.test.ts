@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { formatScreenReport } from '../../src/cli/run/report-text.ts';
 import { createHarm, type Harm, type HarmFindings } from '../../src/lab/harm/harm.ts';
-import { mergeReviews, type Review } from '../../src/lab/review/review.ts';
+import { mergeReviews, type Review } from '../../src/lab/needs-and-risks/review.ts';
 import { MAIN, runCommand } from '../support/child-broker.ts';
 
 /** What the scripts of the tests may use. `loseWrite` sends a record to a topic that refuses it for its missing key. */

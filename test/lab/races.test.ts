@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
-import { buildBrokersReport } from '../../src/lab/report.ts';
+import { buildBrokersReport } from '../../src/lab/failure-report.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
 import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

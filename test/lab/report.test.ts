@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { createHarm } from '../../src/lab/harm/harm.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
-import { type TestFailureReport, mergeReportParts } from '../../src/lab/report/text.ts';
+import { type TestFailureReport, mergeReportParts } from '../../src/lab/failure-report/text.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';
 import { FEW_PARTITIONS } from '../support/one-transaction.ts';

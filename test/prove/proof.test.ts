@@ -7,7 +7,7 @@ import { PROOF_EVENTS, type ProofEvent, type StrikeContext } from '../../src/pro
 import { recordBaseline } from '../../src/prove/comparing/baseline.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { sumLag } from '../../src/prove/running/lag.ts';
-import { describeRecordedRisks } from '../../src/lab/review/recorded-risks.ts';
+import { describeRecordedRisks } from '../../src/lab/needs-and-risks/recorded-risks.ts';
 import { KEEP_ALL_RECORDS_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
 import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';

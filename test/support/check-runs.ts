@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Verdict } from '../../src/cli/check/verdict.ts';
-import type { Risk } from '../../src/lab/review/risks.ts';
+import type { Risk } from '../../src/lab/needs-and-risks/risks.ts';
 import { MAIN, runCommand } from './child-broker.ts';
 import { profileWriter } from './profiles.ts';
 

@@ -6,7 +6,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { getEnforcedRights, type Profile } from '../../profile/profile.ts';
-import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
+import { getUncheckedAclWarnings } from '../../lab/failure-report/unchecked-rights.ts';
 import { readAuthorizerSettings } from '../../security/authorizer.ts';
 import { parseJaasModule } from '../../security/jaas.ts';
 import { readJaasPasswordsByUser } from '../../security/login-modules.ts';

@@ -1,7 +1,7 @@
 /** Compares what the clients of a run have used with what production gives. */
 import { groupBy } from '../../basics/grouped-by.ts';
-import type { RequestedTopic } from '../../lab/review/client-requests.ts';
-import type { UsedRight } from '../../lab/review/needed-acls.ts';
+import type { RequestedTopic } from '../../lab/needs-and-risks/client-requests.ts';
+import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { AclOperation, IMPLYING_OPERATIONS } from '../../wire/acl.ts';
 import type { Production } from './production.ts';
 import type { TestOnlyMatcher } from './test-only.ts';

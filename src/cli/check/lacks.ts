@@ -1,10 +1,10 @@
 /** Describes what production lacks, with the commands that would add it. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/review/acl-text.ts';
-import type { RequestedTopic } from '../../lab/review/client-requests.ts';
-import type { UsedRight } from '../../lab/review/needed-acls.ts';
-import { findPrefixBeforeUuid } from '../../lab/review/stable-names.ts';
+import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/needs-and-risks/acl-text.ts';
+import type { RequestedTopic } from '../../lab/needs-and-risks/client-requests.ts';
+import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
+import { findPrefixBeforeUuid } from '../../lab/needs-and-risks/stable-names.ts';
 import type { Comparison, Usage } from './comparison.ts';
 import type { Production, Right } from './production.ts';
 import { createTestOnlyMatcher, suggestPattern, toTypableName } from './test-only.ts';

@@ -1,6 +1,6 @@
 /** What a profile says about production: whether a topic exists, and whether a login has a right. */
 import { toNumericAcl } from '../../admin/acls.ts';
-import type { UsedRight } from '../../lab/review/needed-acls.ts';
+import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { createRightsLookup } from '../../profile/login-rights.ts';
 import { isBrokerManagedTopic } from '../../profile/format.ts';
 import {

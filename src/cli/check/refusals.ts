@@ -1,6 +1,6 @@
 /** What production refuses although it lacks nothing: records, and versions of requests. */
 import type { Harm } from '../../lab/harm/harm.ts';
-import type { RefusedVersion } from '../../lab/review/client-requests.ts';
+import type { RefusedVersion } from '../../lab/needs-and-risks/client-requests.ts';
 import type { ErrorName } from '../../wire/generated/errors.ts';
 import { buildRunReport } from '../run/report.ts';
 import type { RunDirectories } from '../run/summaries.ts';

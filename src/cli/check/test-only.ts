@@ -1,5 +1,5 @@
 /** The patterns of `--test-only`, such as `test-*` or `orders:ALTER`. */
-import { replaceRandomParts } from '../../lab/review/stable-names.ts';
+import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 import { AclOperation } from '../../wire/acl.ts';
 import { compileRe2Pattern } from '../../wire/re2-pattern.ts';
 

@@ -3,8 +3,8 @@ import type {
   ClientRequestNotes,
   RefusedVersion,
   RequestedTopic,
-} from '../../lab/review/client-requests.ts';
-import { UsedRights } from '../../lab/review/needed-acls.ts';
+} from '../../lab/needs-and-risks/client-requests.ts';
+import { UsedRights } from '../../lab/needs-and-risks/needed-acls.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from '../run/summaries.ts';
 import type { Usage } from './comparison.ts';
 

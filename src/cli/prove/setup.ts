@@ -1,6 +1,6 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
 import { basename, join, resolve } from 'node:path';
-import { describeRecordedRisks } from '../../lab/review/recorded-risks.ts';
+import { describeRecordedRisks } from '../../lab/needs-and-risks/recorded-risks.ts';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
 import {
   KEEP_ALL_RECORDS_SETTINGS,

@@ -7,7 +7,7 @@ import { truncateText } from '../../basics/shortened.ts';
 import { compareMinorLast, explainsOnlyTimeouts } from '../../lab/harm/harm.ts';
 import { formatReadyRequest } from '../../lab/harm/remedies.ts';
 import { formatHarms } from '../../lab/harm/text.ts';
-import { formatReview } from '../../lab/review/review.ts';
+import { formatReview } from '../../lab/needs-and-risks/review.ts';
 import type { RunReport } from './report.ts';
 
 const SCREEN_ROWS = 24;

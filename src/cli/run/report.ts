@@ -4,8 +4,8 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { type Harm, type HarmFindings, mergeHarmFindings } from '../../lab/harm/harm.ts';
 import { judgeHarms } from '../../lab/harm/judge.ts';
-import { buildReview, mergeReviews, type Review } from '../../lab/review/review.ts';
-import { needsLoneApplication } from '../../lab/review/risks.ts';
+import { buildReview, mergeReviews, type Review } from '../../lab/needs-and-risks/review.ts';
+import { needsLoneApplication } from '../../lab/needs-and-risks/risks.ts';
 import {
   clusterKeyOf,
   type NodeSummary,

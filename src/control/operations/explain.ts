@@ -9,9 +9,9 @@ import {
 } from '../../lab/explain.ts';
 import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
 import { explainViaKafkaProtocol } from '../../inspect/explain/with-kafka.ts';
-import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
-import { DEFAULT_EXPLAIN_TIMEOUT_MS } from '../../lab/report/likely-cause.ts';
-import { mergeReportParts } from '../../lab/report/text.ts';
+import { buildBrokersReport, type ReportOptions } from '../../lab/failure-report.ts';
+import { DEFAULT_EXPLAIN_TIMEOUT_MS } from '../../lab/failure-report/likely-cause.ts';
+import { mergeReportParts } from '../../lab/failure-report/text.ts';
 import { HARM_KINDS } from '../../lab/harm/harm.ts';
 import type { HarmObservations } from '../../lab/harm/observations.ts';
 import { Failure } from '../failure.ts';

@@ -6,7 +6,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { isBlumfeldClient } from '../review/own-clients.ts';
+import { isBlumfeldClient } from '../needs-and-risks/own-clients.ts';
 import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
 import { DiagnosisContext } from '../../inspect/explain/diagnosis-context.ts';
 import { listMembersDepartedSince } from '../../inspect/explain/membership.ts';

@@ -10,7 +10,7 @@ import {
   extractRequestedResources,
   truncateResourceNames,
 } from '../requests/requested-resources.ts';
-import { isBlumfeldClient } from '../review/own-clients.ts';
+import { isBlumfeldClient } from '../needs-and-risks/own-clients.ts';
 import type { LastError, ObservedPeriod } from './observations.ts';
 import type { ObservedRequest, TrackerContext } from './observed-request.ts';
 import { WorkBudget } from './work-budget.ts';

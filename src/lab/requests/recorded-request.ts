@@ -9,7 +9,7 @@ import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
 import { getResponseBodyPosition, type Struct } from '../decoding.ts';
 import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/redacted-json.ts';
-import { summarizeProduceRequest } from '../review/produce-summary.ts';
+import { summarizeProduceRequest } from '../needs-and-risks/produce-summary.ts';
 import { createRequestAnnotations, type RequestAnnotations } from './request-notes.ts';
 
 /** The contents of larger messages are not kept. */

@@ -3,7 +3,7 @@ import type { MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Fault } from '../faults/fault.ts';
-import type { ProduceSummary } from '../review/produce-summary.ts';
+import type { ProduceSummary } from '../needs-and-risks/produce-summary.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 
 type ErrorSource = 'fault' | 'clear' | 'race';

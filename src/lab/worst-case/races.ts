@@ -3,7 +3,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import type { Harm } from '../harm/harm.ts';
-import { type RaceRating, rateRace } from '../report/races.ts';
+import { type RaceRating, rateRace } from '../failure-report/races.ts';
 import type { DelayName } from './delays.ts';
 
 /** Its texts are sentences without a full stop. */

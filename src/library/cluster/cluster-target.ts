@@ -50,7 +50,7 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
         return explainCluster(brokers, question);
       }),
     report: async (options) => {
-      const { buildBrokersReport } = await import('../../lab/report.ts');
+      const { buildBrokersReport } = await import('../../lab/failure-report.ts');
       return buildBrokersReport(listLaboratories(), options, faults.list());
     },
     reset: () => cluster.reset(),

@@ -10,7 +10,7 @@ import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { BrokerSources } from '../options.ts';
 import { type ExternalKafkaFixture, openExternalKafkaFixture } from './fixture.ts';
 import type { BrokerTarget } from '../broker-node.ts';
-import { buildBrokersReport, buildExternalClusterReport } from '../../lab/report.ts';
+import { buildBrokersReport, buildExternalClusterReport } from '../../lab/failure-report.ts';
 
 /** Each thread loads this file once. */
 const THREAD_ID = new NodeRandom().bytes(8).toString('hex');

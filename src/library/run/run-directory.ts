@@ -3,8 +3,8 @@
  * the variable keeps a summary there, whichever process or language has started the node.
  */
 import type { HarmObservations } from '../../lab/harm/observations.ts';
-import type { RequestedTopic } from '../../lab/review/client-requests.ts';
-import type { ReviewNotes } from '../../lab/review/review-observer.ts';
+import type { RequestedTopic } from '../../lab/needs-and-risks/client-requests.ts';
+import type { ReviewNotes } from '../../lab/needs-and-risks/review-observer.ts';
 
 /** A fixture creates this file if it uses the Kafka in BLUMFELD_KAFKA. */
 export const OTHER_KAFKA_FILE = 'other-kafka';

@@ -6,7 +6,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 import { isClientIdOfOtherBroker } from '../../lab/faults/fetches.ts';
 import { observeHarms } from '../../lab/harm/harm-observer.ts';
-import type { ReviewObserver } from '../../lab/review/review-observer.ts';
+import type { ReviewObserver } from '../../lab/needs-and-risks/review-observer.ts';
 import { startBackgroundTask } from '../../world/node/node-background-task.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
@@ -45,7 +45,7 @@ export async function loadSummaryWriterFactory(
   if (!directory.exists()) return undefined;
 
   const reviewModule = directory.hasFile(REVIEW_REQUESTED_FILE)
-    ? await import('../../lab/review/review-observer.ts')
+    ? await import('../../lab/needs-and-risks/review-observer.ts')
     : undefined;
 
   return (node) => {

@@ -1,7 +1,7 @@
 /** The risks that the requests of an application show, even if nothing happens to it. */
 import { expect } from 'chai';
-import { describeRecordedRisks } from '../../../src/lab/review/recorded-risks.ts';
-import { formatRisks } from '../../../src/lab/review/risks.ts';
+import { describeRecordedRisks } from '../../../src/lab/needs-and-risks/recorded-risks.ts';
+import { formatRisks } from '../../../src/lab/needs-and-risks/risks.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { client as createKafkaJs, eventually, latch } from '../../support/kafkajs.ts';

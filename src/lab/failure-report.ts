@@ -13,18 +13,18 @@ import {
   type Explainer,
   toIncompleteReportReason,
   findLikelyCause,
-} from './report/likely-cause.ts';
+} from './failure-report/likely-cause.ts';
 import { diagnoseWithoutHarm } from './explain.ts';
 import { observeHarms } from './harm/harm-observer.ts';
-import { rateRace } from './report/races.ts';
+import { rateRace } from './failure-report/races.ts';
 import {
   MAX_REPORTED_ERRORS,
   type TestFailureReport,
   type ReportParts,
   mergeReportParts,
-} from './report/text.ts';
-import { getUncheckedAclWarnings } from './report/unchecked-rights.ts';
-import { describeRecordedRisks } from './review/recorded-risks.ts';
+} from './failure-report/text.ts';
+import { getUncheckedAclWarnings } from './failure-report/unchecked-rights.ts';
+import { describeRecordedRisks } from './needs-and-risks/recorded-risks.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
 
 export interface ReportOptions {

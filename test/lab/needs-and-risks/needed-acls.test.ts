@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { formatReview, mergeReviews, type Review } from '../../../src/lab/review/review.ts';
+import { formatReview, mergeReviews, type Review } from '../../../src/lab/needs-and-risks/review.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
 import { client as createKafkaJs, eventually, join } from '../../support/kafkajs.ts';

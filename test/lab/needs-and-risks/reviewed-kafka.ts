@@ -1,6 +1,6 @@
 /** Starts a broker or cluster whose requests are reviewed. It stops after the test. */
-import { buildReview } from '../../../src/lab/review/review.ts';
-import { type ReviewNotes, ReviewObserver } from '../../../src/lab/review/review-observer.ts';
+import { buildReview } from '../../../src/lab/needs-and-risks/review.ts';
+import { type ReviewNotes, ReviewObserver } from '../../../src/lab/needs-and-risks/review-observer.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import type { Cluster } from '../../../src/library/cluster.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
