@@ -17,6 +17,13 @@ import { createVoterRecord } from '../host/metadata/quorum-records.ts';
 import { FIRST_CONTROLLER_ID, getNodeFolderName } from '../library/cluster/cluster-settings.ts';
 import { type MetaProperties, readMetaProperties } from '../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/directories/metadata-topic.ts';
+import { readCleanShutdownEpoch } from '../log/directories/clean-shutdown.ts';
+import type { MetadataImage } from '../machine/metadata/image.ts';
+import {
+  fenceOtherBrokers,
+  findUnavailablePartitions,
+  type RemainingBroker,
+} from '../machine/metadata/remaining-broker.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { pluralize } from '../basics/plural.ts';
 import { formatShellCommand } from '../basics/shell-command.ts';
@@ -28,11 +35,6 @@ import { NodeFiles } from '../world/node/node-files.ts';
 import { NodeRandom } from '../world/node/node-random.ts';
 import { defineCommand, describeErrorAsMessageOnly } from './command.ts';
 import { valueFlag } from './flags.ts';
-import {
-  describeUnavailablePartitions,
-  fenceOtherBrokers,
-  readRemainingBroker,
-} from './remaining-broker.ts';
 import { assertDirectoryNotInUse } from './verify/verify.ts';
 import { describeIgnoredStoredConfigs } from './write-settings/ignored-stored-configs.ts';
 import { warn } from './warn.ts';
@@ -286,7 +288,11 @@ async function exportToBroker(
   const image = metadataCopy.state.committedImage;
   const broker = readRemainingBroker(files, image, brokerIdentity.nodeId, dataDirs);
   const warnings = describeUnavailablePartitions(image, broker);
-  const fencedBrokerIds = fenceOtherBrokers(image, broker);
+  const random = new NodeRandom();
+  const fencedBrokerIds = fenceOtherBrokers(image, broker, {
+    generateUuid: () => randomUuid(random),
+    randomIntBelow: (bound) => random.below(bound),
+  });
 
   const voters = [
     createVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
@@ -379,4 +385,44 @@ function findSiblingFolders(
     id,
     folders: siblingsWithIds.filter((sibling) => sibling.id === id).map(({ path }) => path),
   }));
+}
+
+function readRemainingBroker(
+  files: Files,
+  image: MetadataImage,
+  nodeId: number,
+  dataDirs: readonly string[],
+): RemainingBroker {
+  const registeredEpoch = image.brokers.get(nodeId)?.epoch;
+  const hasStoppedCleanly =
+    dataDirs.length > 0 &&
+    dataDirs.every((path) => readCleanShutdownEpoch(files, path) === registeredEpoch);
+  return { nodeId, hasStoppedCleanly };
+}
+
+function describeUnavailablePartitions(
+  image: MetadataImage,
+  broker: RemainingBroker,
+): readonly string[] {
+  const { nodeId, hasStoppedCleanly } = broker;
+  const { missingNames, ineligibleNames } = findUnavailablePartitions(image, broker);
+
+  const warnings: string[] = [];
+  if (missingNames.length > 0) {
+    warnings.push(
+      `broker ${nodeId} has no replica of ${formatPartitionNames(missingNames)}. These partitions stay offline, so keep the directories of the other brokers`,
+    );
+  }
+  if (ineligibleNames.length > 0) {
+    const reason = hasStoppedCleanly
+      ? 'it was not in sync'
+      : 'it is not known to have shut down cleanly';
+    warnings.push(
+      `broker ${nodeId} may lack records of ${formatPartitionNames(ineligibleNames)}, because ${reason}. ` +
+        'If another broker stopped last and cleanly, repeat the export for that one, with the directories as they were before. ' +
+        'Otherwise these partitions need an unclean election, which gives up the missing records: start this broker, lower min.insync.replicas to 1, and then run ' +
+        '`blumfeld kafka-leader-election --election-type unclean --all-topic-partitions --bootstrap-server HOST:PORT`',
+    );
+  }
+  return warnings;
 }
