@@ -320,7 +320,7 @@ describe('the code', () => {
     });
 
     it('form no cycle', () => {
-      expect(cycleAmong(codeFiles)).to.deep.equal([]);
+      expect(cycleAmong([...codeFiles, ...packaging])).to.deep.equal([]);
     });
 
     it('refer to single files, not to index files or default exports', () => {

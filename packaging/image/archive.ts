@@ -3,8 +3,7 @@
  * which support only one architecture.
  */
 import { packTar } from 'modern-tar';
-import type { Architecture } from './debian.ts';
-import { digestOf, type Layer } from './layer.ts';
+import { type Architecture, digestOf, type Layer } from './layer.ts';
 
 export interface ImageOf {
   readonly architecture: Architecture;

@@ -2,10 +2,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Entry } from './layer.ts';
+import type { Architecture, Entry } from './layer.ts';
 import { USUAL_BASE } from './public-base.ts';
 
-export type Architecture = 'amd64' | 'arm64';
 export type AptSettings = Readonly<Record<string, string>>;
 
 /** The mirror has not delivered what the image needs. */

@@ -5,6 +5,8 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import { packTar } from 'modern-tar';
 
+export type Architecture = 'amd64' | 'arm64';
+
 export interface FileInImage {
   /** The path without a leading slash. */
   readonly path: string;

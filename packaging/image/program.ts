@@ -7,8 +7,7 @@ import { KAFKA_TOOL_NAMES } from '../../src/cli/client-commands.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules } from '../installed.ts';
 import { addRuntimeNotices, type NodeRelease, NOTICES, noticesIn } from '../notices.ts';
-import type { Architecture } from './debian.ts';
-import type { Entry, FileInImage } from './layer.ts';
+import type { Architecture, Entry, FileInImage } from './layer.ts';
 
 const FILES = 'packaging/image/files';
 const MODULES = 'opt/blumfeld/node_modules';

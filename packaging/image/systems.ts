@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { AptError, type AptSettings, type Architecture, debianFiles } from './debian.ts';
-import type { Entry } from './layer.ts';
+import { AptError, type AptSettings, debianFiles } from './debian.ts';
+import type { Architecture, Entry } from './layer.ts';
 
 export interface System {
   readonly architecture: Architecture;
