@@ -6,8 +6,7 @@ import type { Threads } from './threads.ts';
 
 /**
  * The broker's access to the machine, as its caller gives it: the `Given…` types may lack optional
- * members. Implementations are created only in broker/ and cli/, and in
- * tests.
+ * members. Only the rooms broker, library, containers and cli create implementations, and tests.
  */
 export interface GivenWorld {
   readonly clock: GivenClock;
