@@ -16,7 +16,6 @@ import { bundleLibrary } from './library.ts';
 import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
 import { originOf } from './origin.ts';
 import { bundleParts } from './parts.ts';
-import { PLAIN_MEMBERS } from './plain-members.ts';
 import { bundleRunners } from './runners.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -69,7 +68,7 @@ const ofParts = await bundleParts(
     ...COMMON,
     entryPoints,
     define: { buildOrigin: JSON.stringify(origin) },
-    plugins: [CODEC_HALVES, deferredApis(), PLAIN_MEMBERS],
+    plugins: [CODEC_HALVES, deferredApis()],
   },
   { first: 'start', second: 'client' },
   parts,
