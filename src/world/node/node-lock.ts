@@ -22,7 +22,6 @@ import {
 } from '../lock-claim.ts';
 import { isLocalDisk, isProcessRunning, describeCurrentProcess } from './node-claimant.ts';
 import { runFsOperation, getSystemErrorCode } from './node-failures.ts';
-import { listenOnNamedSocket } from './node-listening.ts';
 import { lockOpenFile, type SystemLockState } from './node-system-calls.ts';
 import { NodeRandom } from './node-random.ts';
 import { isTemporaryPath } from './node-temporary.ts';
@@ -416,6 +415,7 @@ function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefine
       server.unref();
       resolve(() => server.close());
     });
-    listenOnNamedSocket(server, `\0blumfeld-${dev}-${ino}`);
+    // Workers of node:cluster would otherwise share the name.
+    server.listen({ path: `\0blumfeld-${dev}-${ino}`, exclusive: true });
   });
 }
