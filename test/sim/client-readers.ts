@@ -22,7 +22,15 @@ function checkPolled(
 ): void {
   const log = world.logOf(partition);
   // If a leader fails while it deletes records, its successor may still have them. The reset then goes back, as in Java.
-  const isReset = records.length === 0 && from < log.model.deletedTo;
+  const isDeleted = from < log.model.deletedTo;
+  // A seek has no leader epoch, so a deposed leader that is cut off answers OFFSET_OUT_OF_RANGE, as in Apache Kafka.
+  const isBeyondDeposedLeader = (): boolean =>
+    world.brokers.some(({ broker }) => {
+      const replica = broker?.services.partitions.find(TOPIC, partition);
+      const epoch = log.records.get(from - 1)?.leaderEpoch ?? -1;
+      return replica?.isLeader === true && replica.leaderEpoch < epoch && replica.log.writtenOffset < from;
+    });
+  const isReset = records.length === 0 && nextPosition.offset < from && (isDeleted || isBeyondDeposedLeader());
   let position = isReset ? 0 : from;
   const pass = (to: number): void => {
     demand(to >= position, () => `${name}: ${log.model.name} goes back from ${position} to ${to}`);

@@ -76,12 +76,13 @@ export class SuccessorChecker extends Observer implements Checker {
             place,
             log,
             life.writes.filter((one) => one.index === index),
+            partition.isLeader,
           );
       }
     }
   }
 
-  private checkRecords(place: string, log: Log, writes: readonly Write[]): void {
+  private checkRecords(place: string, log: Log, writes: readonly Write[], isLeader: boolean): void {
     const latest = new Map<string, number>();
     for (const record of [...batchesBetween(log, 0, log.writtenOffset)].flatMap((batch) => decodeBatchRecords(batch))) {
       const key = String(record.key);
@@ -94,6 +95,10 @@ export class SuccessorChecker extends Observer implements Checker {
     for (const { key, value, offset = Infinity } of writes) {
       if (offset >= log.highWatermark) continue;
       const isDeleted = writes.some((one) => one.key === key && one.value === null && (one.offset ?? Infinity) >= offset);
+      // A follower that is behind copies the compacted log, and gets the newer record of a key only later.
+      const awaitsSuccessor = !isLeader && writes.some((one) => one.key === key && (one.offset ?? -1) >= log.writtenOffset);
+      if (awaitsSuccessor) continue;
+
       const found = latest.get(key);
       if (value === null && found === undefined) this.world.count('tombstone removed');
       demand(
