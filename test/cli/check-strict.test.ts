@@ -21,6 +21,33 @@ describe('blumfeld check --strict', function () {
     ]);
   });
 
+  it('says after the paste that a further action may be a lost right', async () => {
+    const flags = [...STRICT, '--test-only', 'orders:WRITE'];
+    expect((await check(ADMINISTRATOR, SERVICE, flags)).notes.join()).to.include('production has lost these rights');
+  });
+
+  it("names the application's group as unchecked if the tests have renamed it", async () => {
+    const script = "await asTest(() => write('orders')); await read('orders', 'renamed')";
+    const { code, notChecked } = await check(ADMINISTRATOR, script, [...STRICT, '--test-only', 'orders:WRITE,renamed']);
+    expect([code, notChecked.join().includes("the application's group")]).to.deep.equal([0, true]);
+  });
+
+  it('asks for no CREATE on a topic that has lost its only ACL', async () => {
+    const { lacking } = await check({ ...ADMINISTRATOR, acls: ACLS.toSpliced(1, 1) }, "await write('invoices')", STRICT);
+    expect(lacking).to.deep.equal(['WRITE on the topic invoices']);
+  });
+
+  for (const [principal, command] of [
+    ['User:billing', 'kafka-acls --remove --deny-principal User:billing --operation Write --topic invoices'],
+    ['User:*', 'kafka-acls --list --resource-pattern-type match --topic invoices'],
+  ]) {
+    it(`prints for a DENY of ${principal}: ${command}`, async () => {
+      const acls = [...ACLS, { ...allow('WRITE', 'TOPIC', 'invoices'), principal, permissionType: 'DENY' }];
+      const { lacks } = await check({ ...ADMINISTRATOR, acls }, "await write('invoices')", STRICT);
+      expect(lacks.map((lack) => lack.command)).to.deep.equal([command]);
+    });
+  }
+
   it('prints a flag that hides no missing topic, also if a right or a group has its name', async () => {
     const profile = { ...ADMINISTRATOR, acls: [...ACLS, allow('READ', 'TOPIC', 'refunds')] };
     const script =

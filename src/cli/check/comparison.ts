@@ -55,6 +55,8 @@ export function compareWithProduction(
   });
 
   const missingTopics = new Set(topicsByState.get('missing'));
+  const isHidden = (topic: string): boolean =>
+    production.profile.topics.has(topic) && !production.visibleTopics.has(topic);
   const isUsualInTests = createTestRules(usage.rights, production, isTestOnly);
   const rightsByState = groupBy(withoutImpliedRights(usage.rights, production), (right) => {
     const { resourceName, operation } = right;
@@ -63,6 +65,12 @@ export function compareWithProduction(
     // Once production has the topic, these are the tests' own.
     const changesTopic = isOnTopic(right) && (operation === 'CREATE' || isOnlyDeletion(right));
     if (changesTopic && missingTopics.has(resourceName)) return 'part-of-missing-topic';
+
+    // The local broker lacks a topic that production hides from the login, so clients create it.
+    const isAutomaticCreation =
+      operation === 'CREATE' && right.apis.every((api) => api === 'Metadata');
+    if (isAutomaticCreation && isOnTopic(right) && isHidden(resourceName))
+      return 'part-of-hidden-topic';
 
     const decision = production.decide(right);
     if (decision === 'allowed') return decision;

@@ -101,7 +101,7 @@ export function conclude(
 function listLackReasons(lacks: readonly Lack[]): string[] {
   if (lacks.length === 0) return [];
   return lacks.every(({ isProbablyOfTests }) => isProbablyOfTests)
-    ? ['production lacks the rights for actions that probably are their own']
+    ? ['production lacks the rights for actions that probably come from the tests']
     : ['they used what production lacks'];
 }
 

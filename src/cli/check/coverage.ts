@@ -6,7 +6,7 @@ import { findMissingProfileParts, UNCOVERED_RESOURCES_GAP } from '../../profile/
 import { WILDCARD } from '../../wire/acl.ts';
 import type { Comparison } from './comparison.ts';
 import { formatResource } from './lacks.ts';
-import type { Production } from './production.ts';
+import type { Production, Right } from './production.ts';
 import type { RunUsage } from './usage.ts';
 
 const MAX_LISTED_NAMES = 3;
@@ -38,6 +38,9 @@ export function* listUnchecked(
   const gaps = findMissingProfileParts(production.profile);
 
   yield* listUncheckedRights(comparison, production);
+  if (hasOnlyGroupsOfTests(comparison, usage, production)) {
+    yield "the application's group, if it has one (each group of this run counts as one of the tests)";
+  }
   if (gaps.has(UNCOVERED_RESOURCES_GAP)) yield 'rights on names without any ACL';
   if (unknownTopics.length > 0) {
     yield `whether production has ${formatNames(unknownTopics)} (the profile does not cover these names)`;
@@ -90,4 +93,21 @@ function* listUncheckedRights(
     const remedy = hasGroup ? ' (blumfeld profile --group NAME or PREFIX* reads them)' : '';
     yield `rights on ${formatNames(unknownRights.map(formatResource))}${remedy}`;
   }
+}
+
+/** Tests often give the application's group another name, which then has to be left out. */
+function hasOnlyGroupsOfTests(
+  { allowedRights, lackingRights, unknownRights }: Comparison,
+  usage: RunUsage,
+  { profile }: Production,
+): boolean {
+  const isOnGroup = ({ resourceType }: Right): boolean => resourceType === 'GROUP';
+  const comparedRights = [...allowedRights, ...lackingRights, ...unknownRights];
+  const readsTopic = allowedRights.some(({ operation }) => operation === 'READ');
+  return (
+    profile.acls !== undefined &&
+    readsTopic &&
+    usage.rights.some(isOnGroup) &&
+    !comparedRights.some(isOnGroup)
+  );
 }

@@ -1,10 +1,12 @@
 /** Describes what production lacks, with the commands that would add it. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
+import { formatToolOperation } from '../../inspect/explain/rights.ts';
 import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/needs-and-risks/acl-text.ts';
 import type { RequestedTopic } from '../../lab/needs-and-risks/client-requests.ts';
 import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { findPrefixBeforeUuid } from '../../lab/needs-and-risks/stable-names.ts';
+import { type Acl, AclOperation, PatternType } from '../../wire/acl.ts';
 import type { Comparison, Usage } from './comparison.ts';
 import type { Production, Right } from './production.ts';
 import { createTestOnlyMatcher, suggestPattern, toTypableName } from './test-only.ts';
@@ -124,23 +126,42 @@ function describeRight(right: Right, production: Production, productionNames: re
   const { resourceType, resourceName: name, operation } = right;
   const isInProduction = resourceType === 'CLUSTER' || productionNames.includes(name);
   const prefix = isInProduction ? undefined : findPrefixBeforeUuid(name);
-  const command = formatAclCommand({
+  const principal = production.findPrincipal(right) ?? PLACEHOLDER_PRINCIPAL;
+  const allowCommand = formatAclCommand({
     ...right,
-    principal: production.findPrincipal(right) ?? PLACEHOLDER_PRINCIPAL,
+    principal,
     resourceName: prefix || name,
     patternType: prefix ? 'PREFIXED' : 'LITERAL',
   });
 
-  const denialText = production.decide(right) === 'denied' ? ' (first remove its DENY ACL)' : '';
+  const denyAcl = production.findDenyAcl(right);
+  const denialText = denyAcl === undefined ? '' : ' (first remove its DENY ACL)';
   return {
     resourceType,
     name,
     operation,
     text: `${operation} on ${formatResource(right)}${denialText}`,
-    command,
+    command: denyAcl === undefined ? allowCommand : formatDenyCommand(denyAcl, right, principal),
     // The application's own rights on this name have to stay checked.
     testOnly: isInProduction
       ? `${suggestRightPattern(right, production)}:${operation}`
       : suggestPattern(name, productionNames),
   };
+}
+
+/** A wider DENY also guards against others, so its command only shows the ACLs of the resource. */
+function formatDenyCommand(acl: Acl, right: Right, principal: string): string {
+  const { resourceType, resourceName, operation } = right;
+  const resourceFlag = `--${LABEL_BY_RESOURCE_TYPE[resourceType].replace(' ', '-')}`;
+  const resourceArgs = resourceType === 'CLUSTER' ? [resourceFlag] : [resourceFlag, resourceName];
+
+  const deniesOnlyThisRight =
+    acl.principal === principal &&
+    acl.patternType === PatternType.LITERAL &&
+    acl.resourceName === resourceName &&
+    acl.operation === AclOperation[operation];
+  const args = deniesOnlyThisRight
+    ? ['--remove', '--deny-principal', principal, '--operation', formatToolOperation(operation)]
+    : ['--list', '--resource-pattern-type', 'match'];
+  return formatShellCommand('kafka-acls', ...args, ...resourceArgs);
 }

@@ -12,7 +12,13 @@ import {
   UNCOVERED_RESOURCES_GAP,
 } from '../../profile/profile.ts';
 import { StandardAuthorizer } from '../../security/authorizer.ts';
-import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType, WILDCARD } from '../../wire/acl.ts';
+import {
+  type Acl,
+  AclOperation,
+  CLUSTER_RESOURCE_NAME,
+  ResourceType,
+  WILDCARD,
+} from '../../wire/acl.ts';
 import { ANONYMOUS_PRINCIPAL, formatPrincipal } from '../../wire/principal.ts';
 import { compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -31,6 +37,7 @@ export interface Production {
   /** Undefined if neither `--principal` nor the client's login names one. */
   findPrincipal(right: Right): string | undefined;
   decide(right: Right): Decision;
+  findDenyAcl(right: Right): Acl | undefined;
 }
 
 const SILENT_LOG = { isLevelEnabled: () => false, info: () => undefined, debug: () => undefined };
@@ -52,10 +59,11 @@ export function describeProduction(
   const findPrincipal: Production['findPrincipal'] = ({ principal }) =>
     namedPrincipal ?? (principal === formatPrincipal(ANONYMOUS_PRINCIPAL) ? undefined : principal);
 
+  const judgeByAcls = profile.acls && createAclJudge(profile, findPrincipal);
   const decideAlone =
-    profile.acls === undefined
+    judgeByAcls === undefined
       ? createRightsJudge(profile, findTopic)
-      : createAclJudge(profile, findPrincipal);
+      : (right: Right) => judgeByAcls(right).decision;
 
   const isVisible = (resourceName: string): boolean =>
     namedPrincipal === undefined ||
@@ -73,6 +81,7 @@ export function describeProduction(
     createsTopicsAutomatically: createsTopicsAutomatically(profile),
     findTopic,
     findPrincipal,
+    findDenyAcl: (right) => judgeByAcls?.(right).denyAcl,
     decide: (right) => {
       const { resourceType, operation } = right;
       const hasAlternative = resourceType === 'TOPIC' && ['CREATE', 'DELETE'].includes(operation);
@@ -113,10 +122,15 @@ function createRightsJudge(
   };
 }
 
+interface Judgement {
+  readonly decision: Decision;
+  readonly denyAcl?: Acl;
+}
+
 function createAclJudge(
   profile: Profile,
   findPrincipal: Production['findPrincipal'],
-): (right: Right) => Decision {
+): (right: Right) => Judgement {
   const { acls = [], settings } = profile;
   const superUsers = new Set(
     settings
@@ -137,11 +151,11 @@ function createAclJudge(
 
   return (right) => {
     const [type, ...nameParts] = findPrincipal(right)?.split(':') ?? [];
-    if (type === undefined) return 'unknown';
+    if (type === undefined) return { decision: 'unknown' };
 
-    let decision: Decision = 'allowed';
-    authorizer.onDenial(({ matchedDenyAcl }) => {
-      decision = matchedDenyAcl === undefined ? 'refused' : 'denied';
+    let judgement: Judgement = { decision: 'allowed' };
+    authorizer.onDenial(({ matchedDenyAcl: denyAcl }) => {
+      judgement = denyAcl === undefined ? { decision: 'refused' } : { decision: 'denied', denyAcl };
     });
 
     const principal = { type, name: nameParts.join(':') };
@@ -150,6 +164,6 @@ function createAclJudge(
     authorizer.allowed(requester, AclOperation[operation], ResourceType[resourceType], [
       resourceName,
     ]);
-    return decision;
+    return judgement;
   };
 }

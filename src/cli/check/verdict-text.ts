@@ -102,7 +102,9 @@ function formatLacks(lacks: readonly Lack[], isFull: boolean): string[] {
 function formatEntry(first: Lack, others: readonly Lack[]): string[] {
   const lacks = [first, ...others];
   const otherNameCount = new Set(lacks.map(({ name }) => name)).size - 1;
-  const clientIds = lacks.flatMap((lack) => lack.clientIds).map((id) => id || "''");
+  const clientIds = lacks
+    .flatMap((lack) => lack.clientIds)
+    .map((id) => id || 'a client without an id');
   const usersText =
     clientIds.length === 0 ? 'which an option created here' : `used by ${formatNames(clientIds)}`;
 

@@ -103,6 +103,10 @@ const listUncheckedRecords = ({ possible }: RefusingTopics): string[] =>
 const ASSUMPTION_NOTE =
   'Without --strict, check guesses which actions come from the tests. If the application itself does one of them, production will refuse it.';
 
+/** After the first paste, a further action of the tests is less likely than a lost right. */
+const LOST_RIGHT_NOTE =
+  'If the tests have not changed, production has lost these rights; --report prints the commands that grant them.';
+
 function collectFindings(
   run: CheckedRun,
   comparison: Comparison,
@@ -125,6 +129,10 @@ function collectFindings(
     ],
     nextStep: null,
     notes: [
+      ...(run.testOnlyPatterns.length > 0 &&
+      lacks.some(({ isProbablyOfTests }) => isProbablyOfTests)
+        ? [LOST_RIGHT_NOTE]
+        : []),
       ...listTopicNotes(run, comparison, production),
       ...listPrincipalNotes(comparison, production),
       ...(comparison.rightsOfTests.length === 0 ? [] : [ASSUMPTION_NOTE]),

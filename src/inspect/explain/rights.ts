@@ -65,16 +65,26 @@ export function buildAllowAclCommand(
   operation: string,
   connectionFlags: ConnectionFlags,
 ): string {
-  const operationName = operation
-    .split('_')
-    .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`)
-    .join('');
+  const operationName = formatToolOperation(operation);
   const resourceFlag = `--${resourceKind.replace(' ', '-')}`;
 
   const args = ['--allow-principal', principal, '--operation', operationName, resourceFlag];
   if (resourceKind !== 'cluster') args.push(name);
   return formatToolCommand('kafka-acls', connectionFlags, '--add', ...args);
 }
+
+/** kafka-acls spells DESCRIBE_CONFIGS as DescribeConfigs. */
+export const formatToolOperation = (operation: string): string =>
+  operation
+    .split('_')
+    .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`)
+    .join('');
+
+/** The command would otherwise create an ACL for the placeholder. */
+const introducePlaceholder = (command: string): string =>
+  command.includes(' User:NAME ')
+    ? `Replace User:NAME with the client's user: ${command}`
+    : command;
 
 const WILDCARD_PRINCIPAL = 'User:*';
 
@@ -158,12 +168,14 @@ export async function guessMissingReadAcls(
         basis: 'guess',
         cause: `No user may read the group ${groupId}, so no consumer can join it`,
         evidence: `No ACL allows READ on the group${topicReadersNote}. ${ACL_EXEMPTIONS_NOTE}`,
-        remedy: buildAllowAclCommand(
-          suggestedPrincipal,
-          'group',
-          groupId,
-          'READ',
-          context.connectionFlags,
+        remedy: introducePlaceholder(
+          buildAllowAclCommand(
+            suggestedPrincipal,
+            'group',
+            groupId,
+            'READ',
+            context.connectionFlags,
+          ),
         ),
       },
     ];
@@ -236,12 +248,8 @@ export async function guessMissingWriteAcls(
       basis: 'guess',
       cause: `The producer may lack the ACL WRITE on the ${resourceLabel} ${name}`,
       evidence: `No ACL allows WRITE on it, also not to ${formatNameList(users)}, for whom there are other ACLs. ${ACL_EXEMPTIONS_NOTE}`,
-      remedy: buildAllowAclCommand(
-        principal,
-        resourceLabel,
-        name,
-        'WRITE',
-        context.connectionFlags,
+      remedy: introducePlaceholder(
+        buildAllowAclCommand(principal, resourceLabel, name, 'WRITE', context.connectionFlags),
       ),
     },
   ];
