@@ -115,6 +115,7 @@ describe('blumfeld explain', () => {
     it('finds a group that no user may read', async () => {
       expect(await explained('billing')).to.match(/^0: The group makes no progress\.\n\nNo consumer is in the group billing\.\n/);
       await allow('User:alice', 'GROUP', 'other');
+      expect(await explained('billing')).to.include("Replace User:NAME with the client's user: kafka-acls");
       expect(await explained('billing')).to.match(
         /^0: The group makes no progress\.\n\nNo user may read the group billing, so no consumer can join it\.\n/,
       );
@@ -140,6 +141,17 @@ describe('blumfeld explain', () => {
     const answer = await said('group', 'billing', '--control', broker.controlUrl ?? '');
     await member.stop();
     expect(answer).to.equal(`0: The group has read all of orders-0. Asked ${broker.controlUrl}.\n`);
+  });
+
+  it('does not say that a group has read everything if its offset is beyond the end', async () => {
+    await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+    await controlOf(() => broker).ask('POST', 'topics/orders/messages', { value: 'one' });
+    const admin = client(broker.bootstrapServers).admin();
+    await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '50' }] });
+    await admin.disconnect();
+
+    const answer = await said('group', 'billing', '--bootstrap-server', broker.bootstrapServers);
+    expect(answer).to.match(/^0: The group's offset is beyond the end of orders-0/);
   });
 
   it('escapes control characters in names, which could move the cursor of a terminal', async () => {

@@ -263,6 +263,13 @@ function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
   );
   if (nonEmptyPartitions.length === 0) return 'The group has nothing to read';
 
+  const overrunPartitions = nonEmptyPartitions.filter(
+    ({ committedOffset, endOffset }) => committedOffset > (endOffset ?? Infinity),
+  );
+  if (overrunPartitions.length > 0) {
+    return `The group's offset is beyond the end of ${formatPartitionList(overrunPartitions)}`;
+  }
+
   const readAllText = `The group has read all of ${formatPartitionList(nonEmptyPartitions)}`;
   if (group.type === 'share') return `${readAllText}, or began at the end`;
   const preJoinRecordCount = sumBy(nonEmptyPartitions, (partition) => partition.preJoinRecordCount);
