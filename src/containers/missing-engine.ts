@@ -39,6 +39,8 @@ const INFO = {
   NCPU: 1,
   Labels: [],
   Runtimes: {},
+  // Compose would otherwise take a missing external network for one of a swarm.
+  Swarm: { LocalNodeState: 'inactive' },
 };
 
 const buildNetwork = (Name: string, Labels: ContainerConfig['Labels']) => ({

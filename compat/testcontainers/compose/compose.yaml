@@ -39,6 +39,14 @@ services:
   database:
     image: postgres:16
 
+  outside:
+    image: apache/kafka:4.1.0
+    networks: [missing]
+
+networks:
+  missing:
+    external: true
+
 volumes:
   confluent-data:
   bitnami-data:
