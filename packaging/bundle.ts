@@ -6,16 +6,15 @@
 import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
+import { type BuildOptions, buildSync } from 'esbuild';
 import { readPackageVersion } from '../src/library/version.ts';
 import { formatProfileJsonSchema } from '../src/profile/format.ts';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
-import { deferredApis } from './deferred-apis.ts';
 import { bundleLibrary } from './library.ts';
 import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
 import { originOf } from './origin.ts';
-import { bundleParts } from './parts.ts';
+import { generateParts, writeParts } from './parts.ts';
 import { bundleRunners } from './runners.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -36,43 +35,13 @@ const COMMON: BuildOptions = {
   logLevel: 'warning',
 };
 
-/**
- * Brokers use one half of each codec, and clients the other. esbuild does not divide modules, so clients import a second copy.
- * Each copy then contains only the functions that are used.
- */
-const CODEC_HALVES: Plugin = {
-  name: 'codec-halves',
-  setup: (build) => {
-    build.onResolve({ filter: /\/[a-z-]+\.js$/ }, ({ path, importer, resolveDir }) => {
-      const codec = join(resolveDir, path);
-      const isClient = /wire\/generated\/apis\.js$|connections\/peer-apis\.js$/.test(importer);
-      return isClient && CODEC.test(codec) ? { path: codec, suffix: '?client' } : undefined;
-    });
-  },
-};
-const CODEC = /wire\/generated\/(?!server-apis)[a-z-]+\.js$/;
-
 rmSync(bin, { recursive: true, force: true });
-const source = join(here, '../src');
 const origin = originOf(join(here, '../..'), readPackageVersion());
 const ofLibrary = await bundleLibrary(COMMON, bin, !process.argv.includes('--without-types'));
 await bundleRunners(COMMON, bin);
-const entryPoints = {
-  command: join(source, 'cli/main.js'),
-  start: join(source, 'cli/start/start.js'),
-  client: join(source, 'cli/client.js'),
-  library: join(here, 'classes.js'),
-};
-const ofParts = await bundleParts(
-  {
-    ...COMMON,
-    entryPoints,
-    define: { buildOrigin: JSON.stringify(origin) },
-    plugins: [CODEC_HALVES, deferredApis()],
-  },
-  { first: 'start', second: 'client' },
-  parts,
-);
+const generatedParts = await generateParts(origin);
+writeParts(generatedParts, parts);
+const ofParts = generatedParts.flatMap(({ inputs }) => inputs);
 
 const launcher = buildSync({
   ...COMMON,

@@ -3,8 +3,9 @@
  * part synchronously, so requests keep their order, and the bundle behaves like the source code.
  */
 import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import type { OnLoadResult, Plugin } from 'esbuild';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Plugin, PluginContext } from 'rolldown';
 
 /** The file names of the APIs of each feature. The first match counts. */
 const FEATURES = {
@@ -31,42 +32,51 @@ const FEATURES = {
 
 /** The modules that import the handlers and the codecs. They must import only functions from the files of a feature. */
 const TABLES = {
-  handlers: /src[\\/]api[\\/]table\.js$/,
-  codecs: /generated[\\/]server-apis\.js$/,
+  handlers: fileURLToPath(new URL('../src/api/table.js', import.meta.url)),
+  codecs: fileURLToPath(new URL('../src/wire/generated/server-apis.js', import.meta.url)),
 };
 
 const IMPORT = /^import \{([^{}]+)\} from '\.\/([a-z-]+)\.js';/gm;
-const NAMESPACE = 'deferred';
 
 export function deferredApis(): Plugin {
-  const parts = new Map<string, OnLoadResult>();
-  const deferring = (table: string, kind: string): string => {
-    const exportsByFeature = new Map<string, string>();
-    const text = readFileSync(table, 'utf8').replaceAll(IMPORT, (whole, list: string, file: string) => {
-      const feature = Object.entries(FEATURES).find(([, files]) => files.test(file))?.[0];
-      if (feature === undefined) return whole;
-      exportsByFeature.set(feature, `${exportsByFeature.get(feature) ?? ''}export {${list}} from './${file}.js';\n`);
-      const names = list.match(/\w+/g) ?? [];
-      return names.map((name) => `const ${name} = (...args) => ${feature}Part().${name}(...args);`).join('');
-    });
-    const loaders = [...exportsByFeature].map(([feature, contents]) => {
-      parts.set(`${feature}-${kind}`, { contents, resolveDir: dirname(table) });
-      const load = `loadedNow(import('${NAMESPACE}:${feature}-${kind}'))`;
-      return `let ${feature}Loaded;\nconst ${feature}Part = () => (${feature}Loaded ??= ${load});\n`;
-    });
-    if (loaders.length === 0) throw new Error(`${table} imports no API that can be deferred; adapt packaging/deferred-apis.ts`);
-    return loaders.join('') + text;
-  };
+  const codeByPath = new Map<string, string>();
+
   return {
     name: 'deferred-apis',
-    setup: (build) => {
-      for (const [kind, filter] of Object.entries(TABLES))
-        build.onLoad({ filter }, ({ path }) => ({ contents: deferring(path, kind) }));
-      build.onResolve({ filter: new RegExp(`^${NAMESPACE}:`) }, ({ path }) => ({
-        path: path.slice(NAMESPACE.length + 1),
-        namespace: NAMESPACE,
-      }));
-      build.onLoad({ filter: /./, namespace: NAMESPACE }, ({ path }) => parts.get(path));
+    buildStart() {
+      for (const [kind, table] of Object.entries(TABLES)) deferImports(table, kind, codeByPath, this);
     },
+    resolveId: (id) => (codeByPath.has(id) ? id : undefined),
+    load: (id) => codeByPath.get(id),
   };
+}
+
+/** Adds the changed table, and a module for each feature, to `codeByPath`. */
+function deferImports(table: string, kind: string, codeByPath: Map<string, string>, context: PluginContext): void {
+  const exportsByFeature = new Map<string, string>();
+  const text = readFileSync(table, 'utf8').replaceAll(IMPORT, (whole, list: string, file: string) => {
+    const feature = Object.entries(FEATURES).find(([, files]) => files.test(file))?.[0];
+    if (feature === undefined) return whole;
+
+    exportsByFeature.set(feature, `${exportsByFeature.get(feature) ?? ''}export {${list}} from './${file}.js';\n`);
+    const names = list.match(/\w+/g) ?? [];
+    return names.map((name) => `const ${name} = (...args) => ${feature}Part().${name}(...args);`).join('');
+  });
+
+  const loaders = Object.keys(FEATURES).map((feature) => {
+    const code = exportsByFeature.get(feature);
+    if (code === undefined)
+      throw new Error(`${table} imports no API of the feature ${feature}; adapt packaging/deferred-apis.ts`);
+
+    const name = `${feature}-${kind}`;
+    const id = join(dirname(table), `${name}.deferred.js`);
+    codeByPath.set(id, code);
+
+    const reference = context.emitFile({ type: 'chunk', id, name, preserveSignature: 'strict' });
+    const load = `require('./' + import.meta.ROLLUP_FILE_URL_${reference}.split('/').at(-1))`;
+    return `let ${feature}Loaded;\nconst ${feature}Part = () => (${feature}Loaded ??= ${load});\n`;
+  });
+
+  // The lines of the table keep their numbers, for stack traces.
+  codeByPath.set(table, `${loaders.join('').replaceAll('\n', '')}${text}`);
 }

@@ -15,7 +15,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
  * Loads the classes from the parts. Bundlers also find the parts, because the path has a fixed beginning and end.
  */
 const LOADED = `import { requireFrom } from './part-registry.js';
-const library = requireFrom(\`\${__dirname}/parts\`, require, codeOf)('./library.cjs').library();
+const library = requireFrom(\`\${__dirname}/parts\`, require, codeOf)('./library.cjs');
 export const { Broker, Cluster } = library;
 `;
 const CODE_OF = 'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`);';

@@ -1,32 +1,28 @@
 /**
- * Bundles several programs into a shared set of parts. A part is a CommonJS file that Node.js and test runners can load like any
- * other. The launcher loads it with V8's code cache.
- *
- * esbuild splits the code into ES modules, and the program would read a hundred of them on startup. So this file joins all
- * modules that an entry point needs immediately into one file, in which they call each other directly.
+ * Bundles the command and the library into a shared set of parts. A part is a CommonJS file that Node.js and test runners can load
+ * like any other. The launcher loads it with V8's code cache.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type BuildOptions, type Metafile, type Plugin, transform } from 'esbuild';
-import { minifySync } from 'rolldown/utils';
-import { inputsOf } from './notices.ts';
+import { transform } from 'esbuild';
+import { type ChunkingContext, type CodeSplittingGroup, type OutputChunk, type Plugin, rolldown } from 'rolldown';
+import { deferredApis } from './deferred-apis.ts';
 
-interface Chunk {
-  readonly text: string;
-  readonly output: Metafile['outputs'][string];
+export interface Part {
+  readonly fileName: string;
+  readonly code: string;
+  /** The paths of the bundled files. */
+  readonly inputs: readonly string[];
+  /** Source maps as JSON, if they were asked for. The first leads from `code` to the text that the second describes. */
+  readonly sourceMaps: readonly string[];
 }
 
-/** Chunks by their file name in esbuild. The name contains a hash of the code and its imports, except for entry points. */
-type Chunks = ReadonlyMap<string, Chunk>;
-
-/** The name of the part file that contains each chunk. */
-type FilesByChunk = ReadonlyMap<string, string>;
-
-const NAMESPACE = 'chunk';
-const LOADED_PART = fileURLToPath(new URL('loaded-part.js', import.meta.url));
-const IMPORT_META_URL = 'const importMetaUrl=()=>require("node:url").pathToFileURL(__filename).href;';
+const compiledPathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const ENTRY_POINTS = { command: compiledPathOf('../src/cli/main.js'), library: compiledPathOf('classes.js') };
+const START_MODULE = compiledPathOf('../src/cli/start/start.js');
+const CLIENT_MODULE = compiledPathOf('../src/cli/client.js');
 
 /**
  * A part is only a function, which `requireFrom` runs. `require` returns the function. The launcher defines no `module`, so there
@@ -36,152 +32,131 @@ const BEGIN =
   '(typeof module==="object"?run=>{module.exports=run}:run=>run)((function(exports,require,module,__filename,__dirname){';
 const END = '}))';
 
-/**
- * Two entry points that share code. They become `<first>.cjs`, `<second>.cjs`, and `shared.cjs` with the chunks that both need.
- */
-interface Joined {
-  /** Other parts may load every chunk of this entry point. */
-  readonly first: string;
-  /** Chunks that other parts also need stay in separate files. */
-  readonly second: string;
+/** `origin` is the text that `blumfeld --version` adds. */
+export async function generateParts(origin: string, hasSourceMaps = false): Promise<Part[]> {
+  const bundle = await rolldown({
+    input: ENTRY_POINTS,
+    platform: 'node',
+    preserveEntrySignatures: 'allow-extension',
+    transform: { target: 'node20', define: { buildOrigin: JSON.stringify(origin) } },
+    plugins: [OWN_REQUIRE, splitCodecs(), deferredApis()],
+    checks: { ineffectiveDynamicImport: false, pluginTimings: false },
+  });
+
+  const { output } = await bundle.generate({
+    format: 'cjs',
+    entryFileNames: '[name].cjs',
+    // After an upgrade, a running program misses such a file, instead of loading one that does not fit.
+    chunkFileNames: '[name]-[hash].cjs',
+    hashCharacters: 'base36',
+    // `import()` is not available in code that the launcher compiles.
+    dynamicImportInCjs: false,
+    externalLiveBindings: false,
+    minifyInternalExports: true,
+    esModule: false,
+    codeSplitting: { groups: groupStartupModules() },
+    // V8 keeps the text of a part in memory. Functions and classes keep their names, for stack traces.
+    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true } },
+    comments: { legal: true, annotation: false, jsdoc: false },
+    sourcemap: hasSourceMaps && 'hidden',
+  });
+  await bundle.close();
+
+  return Promise.all(output.flatMap((file) => (file.type === 'chunk' ? wrapChunk(file) : [])));
 }
 
-/**
- * Writes the parts into `folder`. Each entry point gets a file `<name>.cjs` with a function `<name>`, which returns the exports.
- * Returns the paths of the bundled files.
- */
-export async function bundleParts(options: BuildOptions, joined: Joined, folder: string): Promise<string[]> {
-  const { chunks, inputs } = await split({ ...options, outdir: folder });
-  const places = placesOf(chunks, joined);
+export function writeParts(parts: readonly Part[], folder: string): void {
   mkdirSync(folder, { recursive: true });
-  await Promise.all(
-    [...new Set(places.values())].map(async (file) => {
-      const own = [...chunks.keys()].filter((name) => places.get(name) === file);
-      const text = await partOf(options, chunks, places, own);
-      writeFileSync(join(folder, file), `${text}//${createHash('sha256').update(text).digest('hex')}`);
-    }),
-  );
-  return inputs;
+  for (const { fileName, code } of parts) writeFileSync(join(folder, fileName), code);
 }
 
-async function split(options: BuildOptions): Promise<{ chunks: Chunks; inputs: string[] }> {
-  const { outputFiles, metafile } = await build({
-    ...options,
-    format: 'esm',
-    splitting: true,
-    metafile: true,
-    write: false,
-    outExtension: { '.js': '.cjs' },
-  });
-  const outputs = new Map(Object.entries(metafile.outputs).map(([path, output]) => [basename(path), output]));
-  const chunks: Chunks = new Map(
-    outputFiles.flatMap(({ path, text }) => {
-      const output = outputs.get(basename(path));
-      return output === undefined ? [] : [[basename(path), { text, output }]];
-    }),
-  );
-  return { chunks, inputs: inputsOf(metafile) };
-}
-
-function placesOf(chunks: Chunks, { first, second }: Joined): FilesByChunk {
-  const [ofFirst, ofSecond] = [first, second].map((name) => loadedAtOnce(chunks, [`${name}.cjs`]));
-  const others = loadedAtOnce(
-    chunks,
-    [...chunks.keys()].filter((name) => !ofFirst?.has(name) && !ofSecond?.has(name)),
-  );
-  const placeOf = (name: string): string => {
-    if (ofFirst?.has(name)) return ofSecond?.has(name) ? 'shared.cjs' : `${first}.cjs`;
-    return ofSecond?.has(name) && !others.has(name) ? `${second}.cjs` : name;
+/** A broker would otherwise read a hundred files on startup. The commands for any cluster need only the shared one of the two. */
+function groupStartupModules(): CodeSplittingGroup[] {
+  const importsByModule = new Map<string, ReadonlySet<string>>();
+  const isImportedBy = (root: string, id: string, context: ChunkingContext): boolean => {
+    if (!importsByModule.has(root)) importsByModule.set(root, listStaticImports(root, context));
+    return importsByModule.get(root)?.has(id) === true;
   };
-  return new Map([...chunks.keys()].map((name) => [name, placeOf(name)]));
+
+  const isShared = (id: string, context: ChunkingContext): boolean =>
+    isImportedBy(START_MODULE, id, context) && isImportedBy(CLIENT_MODULE, id, context);
+  return [
+    { name: (id, context) => (isShared(id, context) ? 'shared' : undefined), priority: 1 },
+    { name: (id, context) => (isImportedBy(START_MODULE, id, context) ? 'start' : undefined) },
+  ];
 }
 
-function loadedAtOnce(chunks: Chunks, names: readonly string[]): ReadonlySet<string> {
-  const found = new Set(names);
-  for (const name of found)
-    for (const { path, kind, external } of chunks.get(name)?.output.imports ?? [])
-      if (external !== true && kind !== 'dynamic-import') found.add(basename(path));
-  return found;
+function listStaticImports(root: string, context: ChunkingContext): ReadonlySet<string> {
+  if (context.getModuleInfo(root) === null) throw new Error(`the bundle lacks ${root}; adapt packaging/parts.ts`);
+
+  const ids = new Set([root]);
+  for (const id of ids) for (const importedId of context.getModuleInfo(id)?.importedIds ?? []) ids.add(importedId);
+  return ids;
 }
 
-/** Joins the chunks `own` in one file. It exports a function for each chunk, because most exports are never used. */
-async function partOf(options: BuildOptions, chunks: Chunks, places: FilesByChunk, own: readonly string[]): Promise<string> {
-  const contents = own.map((name, at) => {
-    const names = chunks.get(name)?.output.exports ?? [];
-    const imported = names.map((one) => `${one} as ${one}_${at}`);
-    const values = names.map((one) => `${one}: ${one}_${at}`);
-    return `import { ${imported.join()} } from './${name}';\nexport const ${nameOf(name)} = () => ({ ${values.join()} });\n`;
-  });
-  const { outputFiles } = await build({
-    ...options,
-    entryPoints: [],
-    stdin: { contents: contents.join(''), resolveDir: '.' },
-    write: false,
-    // `import()` is not available in code that the launcher compiles, so this uses `require`.
-    supported: { 'dynamic-import': false },
-    inject: [LOADED_PART],
-    plugins: [joining(chunks, places, new Set(own))],
-  });
-  return `${BEGIN}${IMPORT_META_URL}\n${await shortenLocalNames(outputFiles[0]?.text ?? '')}${END}\n`;
-}
-
-/** V8 keeps the text of a part in memory. Functions and classes keep their names, for stack traces. */
-async function shortenLocalNames(code: string): Promise<string> {
-  const { code: shortened, errors } = minifySync('part.cjs', code, {
-    compress: false,
-    codegen: { removeWhitespace: true, legalComments: 'inline' },
-    mangle: { toplevel: false, keepNames: true },
-  });
-  if (errors.length > 0) throw new Error(`A part of the bundle cannot be minified: ${errors[0]?.message}`);
-
-  // Node.js prints the source line of an uncaught error, so lines must not be too long.
-  const wrapped = await transform(shortened, {
+async function wrapChunk({ fileName, code, map, moduleIds }: OutputChunk): Promise<Part> {
+  // Node.js prints the source line of an uncaught error, so lines must not be too long. The launcher reads Latin-1.
+  const wrapped = await transform(code.replace(/^#!.*/, ''), {
+    banner: BEGIN,
+    footer: END,
     lineLimit: 200,
     minifyWhitespace: true,
     minifySyntax: true,
     charset: 'ascii',
     target: 'node20',
+    sourcemap: map !== null && 'external',
   });
-  return wrapped.code;
+
+  return {
+    fileName,
+    code: `${wrapped.code}//${createHash('sha256').update(wrapped.code).digest('hex')}`,
+    inputs: moduleIds,
+    sourceMaps: map === null ? [] : [wrapped.map, map.toString()],
+  };
 }
 
-/** The name of a chunk's function: the chunk's name without characters that are invalid in identifiers. */
-const nameOf = (chunk: string): string => chunk.replace(/\.cjs$/, '').replaceAll(/\W/g, '_');
+/** Parts have a `require` function, and creating another one takes a millisecond. */
+const OWN_REQUIRE: Plugin = {
+  name: 'own-require',
+  resolveId: {
+    filter: { id: /^node:module$/ },
+    handler: (id, importer) => (importer?.includes('node_modules') ? undefined : `\0${id}`),
+  },
+  load: {
+    filter: { id: /^\0node:module$/ },
+    handler: () => 'export const createRequire = () => require;',
+  },
+};
 
-const NAMED_IMPORT = /\bimport\{([^{}]*)\}from"\.\/([^"]+)";/g;
+const CLIENT_TABLE_PATTERN = /generated[\\/]apis\.js$|connections[\\/]peer-apis\.js$/;
+const CODEC_PATTERN = /wire[\\/]generated[\\/](?!server-apis)[a-z-]+\.js$/;
+const CLIENT_SUFFIX = '?client';
 
 /**
- * Rewrites imports. Chunks in the same file refer to each other directly, and chunks in other files are loaded with `require`,
- * once for the whole file. `loadedNow(import(...))` loads a chunk synchronously.
+ * Brokers use one half of each codec, and clients the other. The bundler does not divide modules, so clients import a second copy.
+ * Each copy then contains only the functions that are used.
  */
-function joining(chunks: Chunks, places: FilesByChunk, own: ReadonlySet<string>): Plugin {
-  const textOf = (name: string): string => chunks.get(name)?.text ?? '';
-  const file = (name: string): string => `require("./${places.get(name)}")`;
-  const exportsOf = (name: string): string => `${file(name)}.${nameOf(name)}()`;
-  const imports = [...own].flatMap((name) => [...textOf(name).matchAll(NAMED_IMPORT)]);
-  const foreign = (name: string): string => {
-    const lists = imports.filter(([, , from]) => from === name).map(([, list = '']) => list.replaceAll(/ as [^,]+/g, ''));
-    const used = new Set(lists.join().match(/[^,]+/g));
-    return used.size === 0 ? `${file(name)};` : `export const{${[...used].join()}}=${exportsOf(name)};`;
-  };
-  const rewritten = (text: string): string =>
-    text
-      // Parts have a `require` function, and creating another one takes a millisecond.
-      .replaceAll(/\bcreateRequire\d*\(import\.meta\.url\)/g, 'require')
-      .replaceAll('import.meta.url', 'importMetaUrl()')
-      .replaceAll(/\bloadedNow\(import\("\.\/([^"]+)"\)\)/g, (_, name: string) => `loadedNow(()=>${exportsOf(name)})`)
-      .replaceAll(/\bimport\("\.\/([^"]+)"\)/g, (_, name: string) => `loadedPart(()=>${exportsOf(name)})`);
+function splitCodecs(): Plugin {
+  const clientTables = new Set<string>();
+
   return {
-    name: 'joining',
-    setup: (build) => {
-      build.onResolve({ filter: /^\.\// }, ({ path, kind }) =>
-        kind === 'require-call' ? { path, external: true } : { path: basename(path), namespace: NAMESPACE },
-      );
-      build.onResolve({ filter: /^[^.]/, namespace: NAMESPACE }, ({ path }) => ({ path, external: true, sideEffects: false }));
-      build.onLoad({ filter: /./, namespace: NAMESPACE }, ({ path }) => ({
-        contents: own.has(path) ? rewritten(textOf(path)) : foreign(path),
-        loader: 'js',
-      }));
+    name: 'codec-halves',
+    resolveId(id, importer = '') {
+      const path = join(dirname(importer), id);
+      if (!CLIENT_TABLE_PATTERN.test(importer) || !CODEC_PATTERN.test(path)) return undefined;
+
+      clientTables.add(importer);
+      return path + CLIENT_SUFFIX;
+    },
+    load: {
+      filter: { id: /\?client$/ },
+      handler(id) {
+        return this.fs.readFile(id.slice(0, -CLIENT_SUFFIX.length), { encoding: 'utf8' });
+      },
+    },
+    buildEnd(error) {
+      if (error !== undefined || clientTables.size === 2) return;
+      throw new Error(`${CLIENT_TABLE_PATTERN} matches ${clientTables.size} of two files; adapt packaging/parts.ts`);
     },
   };
 }

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { addRuntimeNotices, bundledNotices, NOTICES, noticesIn } from '../packaging/notices.ts';
-import { bundleParts } from '../packaging/parts.ts';
+import { build } from 'esbuild';
+import { addRuntimeNotices, bundledNotices, inputsOf, NOTICES, noticesIn } from '../packaging/notices.ts';
 
 const versionOf = (name: string): string =>
   (JSON.parse(readFileSync(`node_modules/${name}/package.json`, 'utf8')) as { version: string }).version;
@@ -31,8 +31,8 @@ describe('the notices', function () {
   /** Bundles a program that imports the package, as the build does. */
   async function noticesOfProgramWith(name: string): Promise<string> {
     write({ 'start.js': `import '${name}';` });
-    const options = { bundle: true, entryPoints: [join(folder, 'start.js')] };
-    return bundledNotices(await bundleParts(options, { first: 'start', second: 'client' }, join(folder, 'parts')));
+    const { metafile } = await build({ bundle: true, entryPoints: [join(folder, 'start.js')], metafile: true, write: false });
+    return bundledNotices(inputsOf(metafile));
   }
 
   it('contain the version and licence of packages in the command and in the console', () => {

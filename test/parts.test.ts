@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { loadedPart } from '../packaging/loaded-part.ts';
+import { requireFrom, type Run } from '../packaging/part-registry.ts';
 import { Broker as BrokerClass } from '../src/library/broker.ts';
-import { PARTS, readPart } from './support/bundle-parts.ts';
+import { findPart, PARTS, readPart } from './support/bundle-parts.ts';
 import { runCommand } from './support/child-broker.ts';
 import { address, PlainClient } from './support/plain-client.ts';
 import { TokenServer } from './support/token-server.ts';
@@ -23,7 +23,8 @@ describe('the parts of the package', function () {
   const files = readdirSync(PARTS).filter((name) => name.endsWith('.cjs'));
   const filesWith = (name: string): string[] =>
     files.filter((file) => new RegExp(`\\b(?:class ${name}|${name}=class)\\b`).test(readPart(file)));
-  const isRead = (file: string): boolean => ['start.cjs', 'shared.cjs'].includes(file);
+  const startupFiles = [findPart('start'), findPart('shared')];
+  const isRead = (file: string): boolean => startupFiles.includes(file);
 
   it('are separate from the files that every startup loads', () => {
     for (const name of APART) {
@@ -44,7 +45,7 @@ describe('the parts of the package', function () {
   });
 
   it('have code caches with the functions that run at startup', () => {
-    const cache = readFileSync(join(PARTS, 'shared.cache'), 'latin1');
+    const cache = readFileSync(join(PARTS, findPart('shared').replace('.cjs', '.cache')), 'latin1');
     // This text is only in the function `thisProcess`, which runs when the broker locks its data directory.
     expect(cache).to.include('/proc/sys/kernel/random/boot_id');
   });
@@ -68,7 +69,8 @@ describe('the parts of the package', function () {
   });
 
   it('load the Kafka client only for commands that need it', () => {
-    const users = files.filter((file) => readPart(file).includes('./client.cjs'));
+    const client = findPart('client');
+    const users = files.filter((file) => readPart(file).includes(client) && !readPart(client).includes(file));
     expect(users).to.have.members(['command.cjs']);
   });
 
@@ -160,13 +162,28 @@ describe('the parts of the package', function () {
     await client.call('saslAuthenticate', { authBytes: Buffer.from('{}') }, 2, 'test');
     client.close();
     expect(isLoaded()).to.equal(true);
-    expect(ofIam).not.to.include('client.cjs');
+    expect(ofIam).not.to.include(findPart('client'));
   });
 
-  it('report the cause if an upgrade has removed them', async () => {
+  it('report the cause if an upgrade has removed them', () => {
     const load = createRequire(import.meta.url);
-    const found = await loadedPart(() => load('./gone.cjs') as unknown).catch((error: Error) => error.message);
-    expect(found).to.match(/^a file of blumfeld is missing; after an upgrade, restart the program \(.*gone\.cjs/);
+    const requirePart = requireFrom(PARTS, load, (id) => load(id) as Run);
+    expect(() => requirePart('./gone.cjs')).to.throw(
+      /^a file of blumfeld is missing; after an upgrade, restart the program \(.*gone\.cjs/,
+    );
+  });
+
+  it("have frames that lead to the source's line", async () => {
+    const { Broker } = createRequire(import.meta.url)(resolve('build/bin/broker.cjs'));
+    const { stack, message } = await Broker.start({ port: 0, topics: { orders: 1 }, like: 'kafka:99' }).catch(
+      (error: Error) => error,
+    );
+    expect(stack).to.match(/parts.+\.cjs:\d+:\d+/);
+
+    const located = execFileSync(process.execPath, ['build/packaging/locate-frames.js'], { input: stack, encoding: 'utf8' });
+    const [, path = '', line] = /(src\/\S+\.ts):(\d+)/.exec(located) ?? [];
+    expect(located).to.include(message).and.not.include('.cjs');
+    expect(readFileSync(path, 'utf8').split('\n')[Number(line) - 1]).to.match(/new \w*(?:Error|Refusal)\(/);
   });
 
   it('import only each other and Node.js modules', async () => {

@@ -10,6 +10,7 @@ import kafkajs, { type Producer } from 'kafkajs';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import type { Facts } from '../../src/server/logger.ts';
+import { findPart, readPart } from '../support/bundle-parts.ts';
 
 const ORDERS = { orders: { partitions: 2, replicas: 3 } };
 const PATIENT = { initialRetryTime: 20, factor: 0, multiplier: 1, retries: 500 };
@@ -200,7 +201,7 @@ describe('A cluster in a test', function () {
   });
 
   it('needs code that a single broker does not load', () => {
-    const start = readFileSync('build/bin/parts/start.cjs', 'utf8');
+    const start = readPart(findPart('start'));
     // The bundler breaks long lines after any token.
     expect(start)
       .to.match(/\bBroker\.\s*startFrom\b/)
