@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { listProjectFiles } from './support/project-files.ts';
 
 const filesIn = (commands: string): string[] => commands.match(/build\/test\/\S+\.test\.js/g) ?? [];
 const filesOf = (target: string): string[] => filesIn(execFileSync('make', ['--dry-run', target], { encoding: 'utf8' }));
@@ -27,4 +28,28 @@ describe('the test targets', () => {
   it('both run in CI', () => {
     expect(readFileSync('.ci/run', 'utf8').match(/(?<=^step .* make )\S+$/gm)).to.have.members(['test', 'test-system']);
   });
+});
+
+describe('each path in a list of the build or the suites', () => {
+  for (const file of [
+    '.oxlintrc.json',
+    'biome.json',
+    'compat/mutation/selection.ts',
+    'packaging/runners.ts',
+    'test/house.test.ts',
+  ]) {
+    it(`matches a file, in ${file}`, () => {
+      const files = listProjectFiles();
+      const paths =
+        readFileSync(file, 'utf8').match(/(?<=['"]!?(?:\.\.\/)?)(?:src|test|compat|packaging|protocol)\/[\w./*-]+(?=['"])/g) ??
+        [];
+      const hasMatch = (path: string): boolean => {
+        const pattern = new RegExp(`^${path.replace(/\.js$/, '.ts').replaceAll(/\*+(?:\/\*+)?/g, '.*')}`);
+        return files.some((name) => pattern.test(name));
+      };
+
+      expect(paths).not.to.have.length(0);
+      expect(paths.filter((path) => !hasMatch(path))).to.deep.equal([]);
+    });
+  }
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { changedFiles, neededBy, readPlan, selectForChange, type Suite } from '../../compat/plan.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
+import { listProjectFiles } from '../support/project-files.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
 
 const run = (...args: string[]): string[] =>
@@ -79,9 +80,9 @@ describe('the plan of the suites', () => {
     expect(namesOf(neededBy(plan, documents))).to.deep.equal(['make test', 'make test-system']);
   });
 
-  it('has no path in src/ that matches nothing', () => {
-    const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).map((name) => `src/${name}`);
-    const patterns = plan.flatMap(({ paths }) => paths).filter(({ source }) => source.startsWith('^src'));
+  it('has no path that matches nothing', () => {
+    const files = listProjectFiles();
+    const patterns = plan.flatMap(({ paths }) => paths);
     expect(patterns.filter((pattern) => !files.some((file) => pattern.test(file)))).to.deep.equal([]);
   });
 
