@@ -1,5 +1,10 @@
 /** Reads the JSON of a schema. */
-import { InvalidJson, type Json, type JsonParseOptions, parseJson } from '../../basics/json-text.ts';
+import {
+  InvalidJson,
+  type Json,
+  type JsonParseOptions,
+  parseJson,
+} from '../../basics/json-text.ts';
 import { InvalidSchema } from './format.ts';
 
 export function parseSchemaJson(text: string, options?: JsonParseOptions): Json {
