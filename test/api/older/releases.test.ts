@@ -1,4 +1,5 @@
 /** Tests brokers that imitate an older release, with requests in the versions that only these releases serve. */
+import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
@@ -680,11 +681,15 @@ describe('A cluster like an older release', () => {
 
 describe('The code for older releases', () => {
   it('is in a file that a broker without the option does not load', () => {
-    const partsWith = (text: string): string[] => readdirSync(PARTS).filter((name) => readPart(name).includes(text));
-    const files = partsWith('OLDER_APIS');
-    expect(files).to.have.lengthOf(1);
-    // Only the option and the actions of the command `profile` load it.
-    expect(files.flatMap(partsWith).map((name) => name.split('-')[0])).to.have.members(['release', 'actions']);
+    const [file = ''] = readdirSync(PARTS).filter((name) => readPart(name).includes('function withOlderVersions('));
+    const listLoadedFiles = (options: object): string => {
+      const start = `require('./build/bin/broker.cjs').Broker.start(${JSON.stringify(options)})`;
+      const program = `${start}.then((broker) => broker.stop()).then(() => console.log(Object.keys(require.cache).join()))`;
+      return execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' });
+    };
+
+    expect(listLoadedFiles({ port: 0, like: 'kafka:2.8' })).to.include(file);
+    expect(listLoadedFiles({ port: 0 })).not.to.include(file);
   });
 });
 
