@@ -37,7 +37,8 @@ system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
 # Long files and files that wait in real time start first, so that short files keep all cores busy until the end.
 early := examples package surface broker/% library/% client/% console/% control/% e2e/% hostile/% lab/% sim/% other-kafka/%
-files_of = $(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
+unmatched := $(strip $(foreach entry,$(costly) $(kafkajs) $(early),$(if $(filter $(entry),$(tests)),,$(entry))))
+files_of = $(if $(unmatched),$(error No test file matches $(unmatched); correct the lists in the Makefile))$(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
 
 # Two steps run at a time, because most steps of the build use one core, and the first tests mostly wait.
 ifeq ($(MAKECMDGOALS),test)
@@ -58,14 +59,13 @@ test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs
 		'packaging and examples (make test-system); the browser and other clients (make compat).'
 
 test-rooms: $(built)
-	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
 
 test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, hostile input, simulations, memory, end-to-end tests, packaging, examples
 	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
-	@$(path) mocha --no-config --parallel --jobs 2 --timeout 60000 --reporter build/test/support/reporter.js \
-		--require build/test/support/end-of-run.js $$(node build/test/support/quick.js)
+	@$(path) mocha --jobs 2 $$(node build/test/support/quick.js)
 
 build: $(built) ## generates the codecs and compiles everything into build/
 

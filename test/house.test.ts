@@ -39,6 +39,9 @@ const packaging = filesBelow('packaging', '.ts');
 /** Shell scripts have no ending. */
 const scripts = ['Makefile', '.ci/run', ...filesBelow('compat', '').filter((path) => !basename(path).includes('.'))];
 const code = new Map([...codeFiles, ...packaging].map((path) => [path, withoutComments(readFileSync(path, 'utf8'))]));
+const MOCHA_PLUGINS = (JSON.parse(readFileSync('.mocharc.json', 'utf8')).require as string[]).map((path) =>
+  path.replace(/^build\/(.*)js$/, '$1ts'),
+);
 const documents = filesBelow('.', '.md');
 const sources = codeFiles.filter((path) => path.startsWith('src/'));
 
@@ -119,7 +122,7 @@ function unusedExports(): string[] {
   const usedByTests = namesImported(codeFiles);
   const used = namesImported([...sources, ...packaging]);
   return codeFiles
-    .filter((path) => !USED_FROM_OUTSIDE.has(path))
+    .filter((path) => !USED_FROM_OUTSIDE.has(path) && !MOCHA_PLUGINS.includes(path))
     .flatMap((path) => {
       const words: readonly string[] = (code.get(path) ?? '').match(/\w+/g) ?? [];
       const isUnused = ({ name, isType }: Export): boolean => {
@@ -344,7 +347,7 @@ describe('the code', () => {
         ...RUNNERS,
       ]);
       const tests = codeFiles.filter((path) => path.endsWith('.test.ts') || path.startsWith('compat/'));
-      const used = reachableFrom(tests);
+      const used = reachableFrom([...tests, ...MOCHA_PLUGINS]);
       // `invariants.ts` files contain functions that tests and simulations call after every step.
       const kept = (path: string): boolean => alive.has(path) || (path.endsWith('/invariants.ts') && used.has(path));
       expect(sources.filter((path) => !kept(path))).to.deep.equal([]);

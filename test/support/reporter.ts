@@ -37,6 +37,7 @@ function printDurations(reports: readonly FileReport[], path: string): void {
 
 function printFailedFile({ file, seed, output }: FileReport): void {
   print(`${file} failed. Its random tests used SEED=${seed}, unless the failure names another seed.`);
+  if (process.env['ORDER'] === 'random') print(`ORDER=random SEED=${seed} repeats the order of its tests.`);
   if (output !== '') print(`It printed:\n${output.trimEnd().replaceAll(/^/gm, '  | ')}`);
 }
 
