@@ -37,7 +37,11 @@ import {
   createRecordSchemasFactory,
 } from './client/record-schemas.ts';
 import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
-import { assignTombstonesToPartitions, type Tombstone } from './client/tombstones.ts';
+import {
+  assignTombstonesToPartitions,
+  type Tombstone,
+  warnUnlessCompacted,
+} from './client/tombstones.ts';
 import {
   CARRIAGE_RETURN_PROBLEM,
   type EncodingIssue,
@@ -378,6 +382,7 @@ async function produceTombstones(
   }
   if (tombstones.length === 0) return warn('The input has no keys, so no tombstone was written');
 
+  await warnUnlessCompacted(client, options.topic);
   const records = hasChosenPartitions(options)
     ? tombstones
     : await assignTombstonesToPartitions(client, options.topic, tombstones);

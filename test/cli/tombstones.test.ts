@@ -3,7 +3,9 @@ import { useCommandBroker } from '../support/command-broker.ts';
 
 describe('blumfeld produce --tombstone', function () {
   this.timeout(60_000);
-  const { getBroker, run, runQuietly } = useCommandBroker({ topics: { spread: 4, longs: 4, lines: 4, hashed: 7, refused: 1 } });
+  const compacted = (partitions: number) => ({ partitions, configs: { 'cleanup.policy': 'compact' } });
+  const topics = { spread: compacted(4), longs: compacted(4), lines: compacted(4), hashed: compacted(7), refused: 1, plain: 1 };
+  const { getBroker, run, runQuietly } = useCommandBroker({ topics });
   const listTombstones = async (topic: string): Promise<string[]> =>
     (await getBroker().messages(topic))
       .filter(({ value }) => value === null)
@@ -17,6 +19,12 @@ describe('blumfeld produce --tombstone', function () {
     expect((await run('produce spread --tombstone a typo')).stderr).to.match(/no value for 1 of the keys.*: typo;/);
     expect((await run('produce spread --tombstone typo')).stderr).to.include('typo');
     expect((await listTombstones('spread')).join()).not.to.include('typo');
+  });
+
+  it('warns that a topic without compaction keeps the earlier values', async () => {
+    await getBroker().produce('plain', 'v', { key: 'a' });
+    expect((await run('produce plain --tombstone a')).stderr).to.include('cleanup.policy=delete, so Kafka keeps');
+    expect(await listTombstones('plain')).to.deep.equal(['a@0']);
   });
 
   it('encodes the key', async () => {

@@ -2,9 +2,11 @@
  * Finds the partitions for tombstones. A tombstone deletes its key only in its own partition, and
  * no hash tells where the key is: clients differ in their partitioners, and topics grow.
  */
+import { describeConfigs } from '../../admin/configs.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { fetchTopic } from '../../client/metadata.ts';
+import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 import { exitCodeOf, Failure } from './failure.ts';
@@ -18,6 +20,20 @@ const LONG_SEARCH_MS = 10_000;
 const SKIP_SEARCH_ADVICE = '--partition N or --partitioner java|librdkafka writes without a search';
 
 export type Tombstone = InputRecord & { readonly key: Buffer };
+
+/** A user who may only write the topic gets no configs, and then no warning. */
+export async function warnUnlessCompacted(client: KafkaClient, topic: string): Promise<void> {
+  if (!(await client.supportsApi('describeConfigs', 0))) return;
+
+  const resource = { type: ConfigResourceType.TOPIC, name: topic };
+  const { configs } = await describeConfigs(resource, client, ['cleanup.policy']);
+  const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
+  if (typeof policy !== 'string' || policy.includes('compact')) return;
+
+  warn(
+    `Topic ${topic} has cleanup.policy=${policy}, so Kafka keeps the earlier values of these keys; only a compacted topic deletes them`,
+  );
+}
 
 /** Returns a tombstone for each partition that has its key, and warns of keys that none has. */
 export async function assignTombstonesToPartitions(
