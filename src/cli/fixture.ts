@@ -14,6 +14,7 @@ import { parseArguments } from './arguments.ts';
 import { onStdinEnd, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
+/** The libraries know these lines by their first member: `notice`, `bootstrapServers` or `error`. */
 const printJsonLine = (line: object): void =>
   void process.stdout.write(`${JSON.stringify(line)}\n`);
 

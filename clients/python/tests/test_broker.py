@@ -276,6 +276,14 @@ def test_names_missing_security(blumfeld: Blumfeld) -> None:
         blumfeld.client_settings("alice")
 
 
+def test_starts_although_a_preloaded_agent_prints(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    agent = tmp_path / "agent.cjs"
+    agent.write_text("console.log('agent started'); console.log(JSON.stringify({ level: 'info' }));")
+    monkeypatch.setenv("NODE_OPTIONS", f"--require {agent}")
+    with Blumfeld(topics={"orders": 1}) as kafka:
+        assert kafka.messages("orders") == []
+
+
 def test_ignores_settings_in_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KAFKA_LOG_RETENTION_MS", "many")
     monkeypatch.setenv("BLUMFELD_CONTROL_TOKEN", "0123456789abcdef")

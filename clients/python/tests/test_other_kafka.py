@@ -139,3 +139,10 @@ def test_like_in_the_configuration_is_an_error(pytester: pytest.Pytester) -> Non
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(errors=1)
     result.stdout.fnmatch_lines(["*configuration would skip all tests: *the option like needs Blumfeld*"])
+
+
+def test_a_preloaded_agent_may_print(pytester: pytest.Pytester, address: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    agent = pytester.makefile(".cjs", agent="console.log('agent started'); console.log(JSON.stringify({ level: 'info' }));")
+    monkeypatch.setenv("NODE_OPTIONS", f"--require {agent}")
+    pytester.makepyfile(f"def test_address(blumfeld): assert blumfeld.bootstrap_servers == {address!r}")
+    pytester.runpytest_subprocess().assert_outcomes(passed=1)

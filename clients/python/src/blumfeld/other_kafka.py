@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import secrets
 import signal
 import sys
@@ -22,6 +23,8 @@ __tracebackhide__ = True  # pytest shows the line of the caller instead
 STOP_TIMEOUT_SECONDS = 120
 #: Tells this process from those with the same id on other machines.
 PROCESS = secrets.token_hex(8)
+#: An agent that NODE_OPTIONS preloads may print other lines, also in JSON.
+OWN_LINE = re.compile(rb'{"(notice|bootstrapServers|error)":')
 
 #: Where people see notices. pytest would capture `sys.stderr`.
 terminals: list[TextIO] = []
@@ -79,7 +82,7 @@ class OtherKafka(Process):
         try:
             # A forked process would inherit the lock of the buffer, which this thread holds while it waits.
             with open(self._child.stdout.fileno(), "rb", buffering=0, closefd=False) as lines:
-                for line in map(json.loads, lines):
+                for line in map(json.loads, filter(OWN_LINE.match, lines)):
                     if "notice" in line:
                         _say(line["notice"])
                     else:

@@ -145,9 +145,13 @@ class Process:
         timer = threading.Timer(START_TIMEOUT_SECONDS, give_up)
         timer.daemon = True
         timer.start()
-        line = self._child.stdout.readline().decode("utf-8", "replace")
+        # An agent that NODE_OPTIONS preloads may print its own lines first.
+        line = ""
+        found = None
+        while found is None and (output := self._child.stdout.readline()):
+            line = output.decode("utf-8", "replace")
+            found = addresses_in(line)
         timer.cancel()
-        found = addresses_in(line)
         if found is not None:
             return found
         self._child.kill()

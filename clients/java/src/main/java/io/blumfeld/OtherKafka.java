@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ final class OtherKafka implements Server {
 
     /** The command empties the Kafka before it ends. */
     private static final int STOP_MS = 120_000;
+
+    /** An agent that NODE_OPTIONS preloads may print other lines, also in JSON. */
+    private static final Pattern OWN_LINE = Pattern.compile("\\{\"(notice|bootstrapServers|error)\":");
 
     private static final String PROCESS = UUID.randomUUID().toString();
     private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
@@ -113,6 +117,8 @@ final class OtherKafka implements Server {
         Thread errors = BrokerProcess.background("blumfeld log", () -> readLog(started));
         try (BufferedReader out = BrokerProcess.reader(started.getInputStream())) {
             for (String text = out.readLine(); text != null; text = out.readLine()) {
+                if (!OWN_LINE.matcher(text).lookingAt()) continue;
+
                 Map<String, Object> line = (Map<String, Object>) Json.read(text);
                 if (line.containsKey("announcement")) sayOnce((String) line.get("announcement"));
                 if (line.containsKey("notice")) System.err.println("Blumfeld: " + line.get("notice"));
