@@ -313,7 +313,8 @@ async function exportToBroker(
 
   const lines = [
     `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${metadataCopy.id.endOffset}. Start it with`,
-    `${command.join(' ')}, and never start the other controllers again.`,
+    `  ${command.join(' ')}`,
+    'Never start the other controllers again.',
   ];
   if (fencedBrokerIds.length > 0) {
     lines.push(
@@ -324,6 +325,7 @@ async function exportToBroker(
   if (image.brokers.size > 1) {
     lines.push(
       'If min.insync.replicas is above 1, lower it after the start. Until then, writes with acks=all fail, and consumers may not see the newest records.',
+      'Remove each other broker with blumfeld kafka-cluster unregister --bootstrap-server HOST:PORT --id ID',
     );
   }
   if (otherDataDirs.length > 0) {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { splitShellWords } from '../../src/basics/shell-words.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -84,6 +85,24 @@ describe('blumfeld export-quorum --alone, with a broker of a cluster', function 
     await runTool(broker, election);
     await expectAllRecords(broker);
   }
+
+  it('prints a start command that works, after which the other brokers can be removed', async () => {
+    await runCluster(stopBrokersInTurn);
+    const [, printedArgs = ''] = /^ *blumfeld (start .*)$/m.exec((await exportTo(3)).stdout) ?? [];
+
+    const child = runCommand([...splitShellWords(printedArgs), '--host', '127.0.0.1', '--port', '0', '--control', '0']);
+    try {
+      const servers = ['--bootstrap-server', `127.0.0.1:${await child.port()}`];
+      const runClusterTool = (...args: string[]) => runCommand(['kafka-cluster', ...args, ...servers]).ended;
+      for (const id of ['1', '2']) expect(await runClusterTool('unregister', '--id', id)).to.include({ code: 0 });
+
+      const { stdout } = await runClusterTool('list-endpoints', '--include-fenced-brokers');
+      expect(stdout.match(/^\d+/gm)).to.deep.equal(['3']);
+    } finally {
+      child.process.kill();
+      await child.ended;
+    }
+  });
 
   it('does not warn about a broker that is still eligible as leader', async () => {
     await runCluster(stopBrokersInTurn);

@@ -85,7 +85,7 @@ describe('blumfeld export-quorum', function () {
     const away = join(folder, 'elsewhere');
     renameSync(three, away);
     const { stdout } = await run(one, '--alone', one);
-    const [, command = ''] = /--data-dir '(.*)' --override node.id=1, and never/.exec(stdout) ?? [];
+    const [, command = ''] = /--data-dir '(.*)' --override node.id=1\n/.exec(stdout) ?? [];
     expect(command.split(',')[0]).to.equal(one);
     expect(command.split(',')).to.have.members([one, two]);
     const id = readMetaProperties(new NodeFiles(), away)?.directoryId;
