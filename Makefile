@@ -51,7 +51,7 @@ help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
 # Once everything is compiled, an incremental build is faster than one of only the shipped code.
-run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on localhost:9092 with its data in ./data, after a build if necessary (PORT=, DATA=)
+run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on port 9092 of all addresses, with its data in ./data, after a build if necessary (PORT=, DATA=)
 	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
 test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs against a broker

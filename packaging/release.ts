@@ -126,7 +126,7 @@ const sums = await Promise.all(
 writeFileSync(join(folder, 'SHA256SUMS'), sums.join(''));
 process.stdout.write(sums.join(''));
 
-const steps = /^`make release` ends with[^]*?^```sh\n([^]*?)^```$/m.exec(readFileSync('CONTRIBUTING.md', 'utf8'))?.[1];
-if (steps === undefined) throw new Error('CONTRIBUTING.md does not contain the steps that publish a release');
+const steps = /^`make release` ends with[^]*?^```sh\n([^]*?)^```$/m.exec(readFileSync('RELEASING.md', 'utf8'))?.[1];
+if (steps === undefined) throw new Error('RELEASING.md does not contain the steps that publish a release');
 if (origin !== '') process.stdout.write(`\nThese files are ${origin}. The first step below builds those to publish.\n`);
 process.stdout.write(`\nTo publish version ${version}:\n\n${steps.replaceAll('VERSION', version)}`);

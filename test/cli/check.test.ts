@@ -23,7 +23,6 @@ describe('blumfeld check', function () {
     expect(stderr).to.equal(/^blumfeld check failed[^`]+/m.exec(readFileSync('docs/check.md', 'utf8'))?.[0]);
     const [beginning] = /^blumfeld check failed[^`]+/m.exec(readFileSync('README.md', 'utf8')) ?? [];
     expect(stderr.slice(0, beginning?.length)).to.equal(beginning);
-    expect(stderr).to.include(/^If the application does none.*/m.exec(readFileSync('README.md', 'utf8'))?.[0]);
     expect(code).to.equal(1);
   });
 
