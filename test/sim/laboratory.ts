@@ -145,6 +145,10 @@ async function settle(lab: Lab): Promise<void> {
     const led = (): Partition[] =>
       brokers.flatMap(({ services }) => [...services.partitions.listCreated()].filter(({ isLeader }) => isLeader));
     const ends = new Map(led().map((one) => [one, { epoch: one.leaderEpoch, offset: one.log.logEndOffset }]));
+    // An earlier transaction may end during the wait, which does not cover it. A truncation may also have left one open.
+    const hasEarlierTransaction = ({ log }: Partition): boolean =>
+      [...log.producerState.entries()].some(({ currentTxnFirstOffset: first }) => first >= 0 && first < (committed?.offset ?? 0));
+    const wasBlocked = led().some((one) => one.name === committed?.name && hasEarlierTransaction(one));
     const clock = new SimulatedClock(world.scheduler, world.random);
     const settlingOf = ({ services, worstCase }: RunningBroker) =>
       new PendingWorkWaiter(
@@ -160,10 +164,7 @@ async function settle(lab: Lab): Promise<void> {
       if (partition.highWatermark < offset) problem = `the high watermark of ${partition.name} is below ${offset}`;
       // A shorter log belongs to a new topic of the same name.
       if (partition.name !== committed?.name || offset <= committed.offset) continue;
-      // A truncation may have left an earlier transaction open.
-      const isEarlier = (first: number): boolean => first >= 0 && first < committed.offset;
-      const hasEarlier = [...partition.log.producerState.entries()].some((one) => isEarlier(one.currentTxnFirstOffset));
-      if (!hasEarlier && partition.log.lastStableOffset <= committed.offset)
+      if (!wasBlocked && !hasEarlierTransaction(partition) && partition.log.lastStableOffset <= committed.offset)
         problem = `${partition.name} hides the committed record at ${committed.offset}`;
     }
   };
