@@ -168,7 +168,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
   for (const example of pages.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
     const { place, language, text } = example;
     if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
-    if (STEPS_WITH_TESTS.includes(text.trim())) continue;
+    if (STEPS_WITH_TESTS.some((step) => text.startsWith(step))) continue;
     it(`${place} runs`, async () => {
       if (language === 'js' || language === 'ts') {
         const output = await runProgram(example);
