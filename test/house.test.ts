@@ -39,7 +39,7 @@ const packaging = filesBelow('packaging', '.ts');
 /** Shell scripts have no ending. */
 const scripts = ['Makefile', '.ci/run', ...filesBelow('compat', '').filter((path) => !basename(path).includes('.'))];
 const code = new Map([...codeFiles, ...packaging].map((path) => [path, withoutComments(readFileSync(path, 'utf8'))]));
-const MOCHA_PLUGINS = (JSON.parse(readFileSync('.mocharc.json', 'utf8')).require as string[]).map((path) =>
+const MOCHA_PLUGINS = (JSON.parse(readFileSync('.mocharc.json', 'utf8')) as { require: string[] }).require.map((path) =>
   path.replace(/^build\/(.*)js$/, '$1ts'),
 );
 const documents = filesBelow('.', '.md');

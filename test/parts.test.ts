@@ -168,16 +168,14 @@ describe('the parts of the package', function () {
   it('report the cause if an upgrade has removed them', () => {
     const load = createRequire(import.meta.url);
     const requirePart = requireFrom(PARTS, load, (id) => load(id) as Run);
-    expect(() => requirePart('./gone.cjs')).to.throw(
+    expect(() => void requirePart('./gone.cjs')).to.throw(
       /^a file of blumfeld is missing; after an upgrade, restart the program \(.*gone\.cjs/,
     );
   });
 
   it("have frames that lead to the source's line", async () => {
-    const { Broker } = createRequire(import.meta.url)(resolve('build/bin/broker.cjs'));
-    const { stack, message } = await Broker.start({ port: 0, topics: { orders: 1 }, like: 'kafka:99' }).catch(
-      (error: Error) => error,
-    );
+    const { Broker } = createRequire(import.meta.url)(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const { stack, message } = (await Broker.start({ port: 0, like: 'kafka:99' }).catch((error: unknown) => error)) as Error;
     expect(stack).to.match(/parts.+\.cjs:\d+:\d+/);
 
     const located = execFileSync(process.execPath, ['build/packaging/locate-frames.js'], { input: stack, encoding: 'utf8' });

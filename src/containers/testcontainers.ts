@@ -105,8 +105,9 @@ export async function openTestcontainersSocket({
       // Test runners often hide the cause of a failed start.
       const status = error instanceof EngineError ? error.status : 500;
       const message = getErrorMessage(error);
-      if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted)
+      if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted) {
         outcome.noteRefusal(message);
+      }
       return toJsonResponse({ message: `blumfeld: ${message}` }, status);
     }
   });

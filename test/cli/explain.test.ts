@@ -83,7 +83,7 @@ describe('blumfeld explain', () => {
       );
       const [command = ''] = /kafka-consumer-groups .*/.exec(output) ?? [];
       const { code, stderr } = await runCommand(splitShellWords(command)).ended;
-      const [{ partitions = [] } = {}] = await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] });
+      const partitions = (await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] }))[0]?.partitions ?? [];
       await admin.disconnect();
       expect([code, partitions[0]?.offset], output + stderr).to.deep.equal([0, '0']);
     });

@@ -60,7 +60,7 @@ describe('a set-up under --testcontainers', function () {
       await once(engine.listen(join(folder, 'engine.sock')), 'listening');
       try {
         docker = await openDockerApi(folder, RUN, { TESTCONTAINERS_HOST_OVERRIDE: '' });
-        expect(JSON.parse(await docker.call('GET /info')).Name).to.equal(existsSync('/.dockerenv') ? 'blumfeld' : 'real');
+        expect(JSON.parse(await docker.call('GET /info'))).to.include({ Name: existsSync('/.dockerenv') ? 'blumfeld' : 'real' });
       } finally {
         await once(engine.close(), 'close');
       }

@@ -72,14 +72,14 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
     return id;
   }
 
-  async function startKafka({ Env = [] as string[], files = {}, config = {} as Record<string, unknown>, lastLines = '' } = {}) {
+  async function startKafka({ Env = [] as string[], files = {}, config = {}, lastLines = '' } = {}) {
     const id = await start({
       Image: 'apache/kafka',
       Hostname: 'kafka',
       Env: [...KAFKA_VARIABLES, ...Env],
       Cmd: ['sh', '-c', `while [ ! -f ${START_SCRIPT} ]; do sleep 0.1; done; ${START_SCRIPT}`],
       ...config,
-      HostConfig: { PortBindings: { '9093/tcp': [{ HostPort: '' }] }, ...(config['HostConfig'] as object) },
+      HostConfig: { PortBindings: { '9093/tcp': [{ HostPort: '' }] }, ...(config as { HostConfig?: object }).HostConfig },
     });
 
     const address = `localhost:${await findPort(id)}`;

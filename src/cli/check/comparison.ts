@@ -69,8 +69,9 @@ export function compareWithProduction(
     // The local broker lacks a topic that production hides from the login, so clients create it.
     const isAutomaticCreation =
       operation === 'CREATE' && right.apis.every((api) => api === 'Metadata');
-    if (isAutomaticCreation && isOnTopic(right) && isHidden(resourceName))
+    if (isAutomaticCreation && isOnTopic(right) && isHidden(resourceName)) {
       return 'part-of-hidden-topic';
+    }
 
     const decision = production.decide(right);
     if (decision === 'allowed') return decision;

@@ -8,7 +8,7 @@ import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 import { CANNOT_IMITATE_REASON } from '../profile.ts';
-import { type ReasonByUnreadablePart } from './gaps.ts';
+import type { ReasonByUnreadablePart } from './gaps.ts';
 
 /** What Blumfeld has when it imitates a release. */
 export interface ReleaseCapabilities {
