@@ -12,6 +12,8 @@ const ADMINISTRATION = CONTROL_OPERATIONS.filter(
   (one) => one.runsOn === 'kafka' || one.runsOn === 'brokerOrKafka' || one.runsOn === 'inspectionSource',
 ).filter(({ isOmittedByConsoleCommand }) => isOmittedByConsoleCommand !== true);
 const CHANGES = ADMINISTRATION.filter(({ isMutating, path }) => isMutating && path !== 'acls');
+const WRITES = CHANGES.filter(({ method }) => method !== 'DELETE');
+const DELETIONS = CHANGES.filter(({ method }) => method === 'DELETE');
 
 function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown {
   const { parameters = {}, body } = operation.example ?? {};
@@ -26,8 +28,8 @@ describe('administrative operations', () => {
   let client: KafkaClient;
   let own: Kafka;
 
-  before(async () => {
-    broker = await Broker.start({ port: 0, topics: { orders: 2 } });
+  async function start(): Promise<void> {
+    broker = await Broker.start({ port: 0, topics: { orders: 2 }, settings: { 'offsets.topic.num.partitions': 1 } });
     const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
     client = createKafkaClient(config);
     own = (await broker.laboratory).kafka;
@@ -50,28 +52,46 @@ describe('administrative operations', () => {
         },
       ],
     });
-  });
-  after(async () => {
+  }
+
+  async function stop(): Promise<void> {
     client.close();
     await broker.stop();
+  }
+
+  /** Gives the questions and deletions something to find, such as a user and a quota. */
+  async function runAllWrites(): Promise<void> {
+    for (const write of WRITES) await run(client, write);
+  }
+
+  describe('that change the cluster', () => {
+    beforeEach(start);
+    afterEach(stop);
+
+    for (const write of WRITES)
+      it(`run ${write.method} ${write.path} over TCP`, async () => {
+        expect(await run(client, write)).to.be.an('object');
+      });
+
+    for (const deletion of DELETIONS)
+      it(`run ${deletion.method} ${deletion.path} over TCP`, async () => {
+        await runAllWrites();
+        expect(await run(client, deletion)).to.deep.equal({});
+      });
   });
 
-  for (const change of CHANGES.filter(({ method }) => method !== 'DELETE'))
-    it(`run ${change.method} ${change.path} over TCP`, async () => {
-      expect(await run(client, change)).to.be.an('object');
-    });
+  describe('that only read', () => {
+    before(start);
+    before(runAllWrites);
+    after(stop);
 
-  for (const question of ADMINISTRATION.filter(({ isMutating, format }) => !isMutating && format === 'json'))
-    it(`return the same response to ${question.path} over TCP and in process`, async () => {
-      const answer = await run(client, question);
-      expect(answer).to.deep.equal(await run(own, question));
-      expect(JSON.stringify(answer)).to.match(
-        /billing|orders|alice|retention.ms|isEnabled|isInSync|controllerId|transactions|messages/,
-      );
-    });
-
-  for (const change of CHANGES.filter(({ method }) => method === 'DELETE').toReversed())
-    it(`run ${change.method} ${change.path} over TCP`, async () => {
-      expect(await run(client, change)).to.deep.equal({});
-    });
+    for (const question of ADMINISTRATION.filter(({ isMutating, format }) => !isMutating && format === 'json'))
+      it(`return the same response to ${question.path} over TCP and in process`, async () => {
+        const answer = await run(client, question);
+        expect(answer).to.deep.equal(await run(own, question));
+        expect(JSON.stringify(answer)).to.match(
+          /billing|orders|alice|retention.ms|isEnabled|isInSync|controllerId|transactions|messages/,
+        );
+      });
+  });
 });

@@ -26,12 +26,12 @@ describe('the administration of release 2.1', () => {
   let broker: Broker;
   let kafka: KafkaClient;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, like: 'kafka:2.1', topics: { orders: 1 }, settings: { 'num.partitions': '4' } });
     kafka = clientTo(broker);
   });
 
-  after(async () => {
+  afterEach(async () => {
     kafka.close();
     await broker.stop();
   });

@@ -10,7 +10,7 @@ describe('CreateTopics', () => {
   let ask: Ask;
 
   before(async () => {
-    broker = await Broker.start({ port: 0, settings: { 'num.partitions': 3 } });
+    broker = await Broker.start({ port: 0, topics: { taken: 1 }, settings: { 'num.partitions': 3 } });
     ask = handlersOf(broker);
   });
   after(() => broker.stop());
@@ -49,14 +49,14 @@ describe('CreateTopics', () => {
   });
 
   it('returns an error with its reason for each refused topic', async () => {
-    const topics = [topic('fine'), topic('not fine'), topic('at-2'), topic('wide', 1, 2)];
+    const topics = [topic('fine'), topic('not fine'), topic('taken'), topic('wide', 1, 2)];
     const answer = await ask('createTopics', 7, { topics, timeoutMs: 1000 });
     expect(answer.topics.map(({ name, errorCode }) => [name, errorCode])).to.deep.equal([
       ['fine', 0],
       ['not fine', ErrorCode.INVALID_TOPIC_EXCEPTION],
-      ['at-2', ErrorCode.TOPIC_ALREADY_EXISTS],
+      ['taken', ErrorCode.TOPIC_ALREADY_EXISTS],
       ['wide', ErrorCode.INVALID_REPLICATION_FACTOR],
     ]);
-    expect(answer.topics[2]?.errorMessage).to.equal("Topic 'at-2' already exists.");
+    expect(answer.topics[2]?.errorMessage).to.equal("Topic 'taken' already exists.");
   });
 });

@@ -21,11 +21,15 @@ describe('Config requests', () => {
   before(async () => {
     broker = await Broker.start({
       port: 0,
-      topics: { orders: { partitions: 1, configs: { 'retention.ms': '5000' } }, plain: 1 },
+      topics: { orders: { partitions: 1, configs: { 'retention.ms': '5000' } }, plain: 1, altered: 1 },
       settings: { 'log.retention.hours': 3, 'ssl.key.password': 'secret' },
       log: { error() {}, warn() {}, info() {}, debug() {} },
     });
     ask = handlersOf(broker);
+  });
+  afterEach(async () => {
+    const resources = [{ resourceType: TOPIC, resourceName: 'altered', configs: [] }];
+    await ask('alterConfigs', 2, { resources, validateOnly: false });
   });
   after(() => broker.stop());
 
@@ -39,13 +43,13 @@ describe('Config requests', () => {
   const alter = async (version: number, ...configs: [name: string, operation: number, value: string | null][]) => {
     const resource = {
       resourceType: TOPIC,
-      resourceName: 'orders',
+      resourceName: 'altered',
       configs: configs.map(([name, configOperation, value]) => ({ name, configOperation, value })),
     };
     const { responses } = await ask('incrementalAlterConfigs', version, { resources: [resource], validateOnly: false });
     return [responses[0]?.errorCode, responses[0]?.errorMessage];
   };
-  const logConfig = () => broker.services.partitions.find('orders', 0)?.log.config;
+  const logConfig = () => broker.services.partitions.find('altered', 0)?.log.config;
 
   for (const version of versionsOf('describeConfigs')) {
     it(`return the source of a value, in version ${version}`, async () => {
@@ -170,12 +174,12 @@ describe('Config requests', () => {
   for (const version of versionsOf('alterConfigs')) {
     it(`replace all configs of a resource, in version ${version}`, async () => {
       await alter(1, ['retention.ms', SET, '9000'], ['flush.messages', SET, '7']);
-      const resources = [{ resourceType: TOPIC, resourceName: 'orders', configs: [{ name: 'retention.ms', value: '8000' }] }];
+      const resources = [{ resourceType: TOPIC, resourceName: 'altered', configs: [{ name: 'retention.ms', value: '8000' }] }];
       const checked = await ask('alterConfigs', version, { resources, validateOnly: true });
       expect(checked.responses[0]?.errorCode).to.equal(0);
       expect(logConfig()).to.include({ retentionMs: 9000, flushMessages: 7 });
       const { responses } = await ask('alterConfigs', version, { resources, validateOnly: false });
-      expect(responses[0]).to.include({ errorCode: 0, resourceName: 'orders' });
+      expect(responses[0]).to.include({ errorCode: 0, resourceName: 'altered' });
       expect(logConfig()).to.include({ retentionMs: 8000, flushMessages: Number.MAX_SAFE_INTEGER });
     });
   }

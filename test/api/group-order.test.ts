@@ -48,17 +48,21 @@ describe('The order of groups and members', () => {
   });
 
   it('is the same as in Apache Kafka for members of consumer and share groups', async () => {
+    // These groups must not appear in the list of the shared broker.
+    await using own = await Broker.start({ port: 0, topics: { t: { partitions: 2 } } });
+    const askOwn = handlersOf(own);
+    await askOwn('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['g'] });
     for (let at = 0; at < 14; at++) {
       const member = { memberId: `member-${(at * 6007) % 997}`, memberEpoch: 0 };
       const more = { rebalanceTimeoutMs: 30_000, topicPartitions: [] };
       const answers = [
-        await ask('consumerGroupHeartbeat', 1, { groupId: 'c', ...member, ...more, subscribedTopicNames: ['t'] }),
-        await ask('shareGroupHeartbeat', 1, { groupId: 's', ...member, subscribedTopicNames: ['t'] }),
+        await askOwn('consumerGroupHeartbeat', 1, { groupId: 'c', ...member, ...more, subscribedTopicNames: ['t'] }),
+        await askOwn('shareGroupHeartbeat', 1, { groupId: 's', ...member, subscribedTopicNames: ['t'] }),
       ];
       expect(answers.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.NONE, ErrorCode.NONE]);
     }
-    const consumers = await ask('consumerGroupDescribe', 1, { groupIds: ['c'], includeAuthorizedOperations: false });
-    const shares = await ask('shareGroupDescribe', 1, { groupIds: ['s'], includeAuthorizedOperations: false });
+    const consumers = await askOwn('consumerGroupDescribe', 1, { groupIds: ['c'], includeAuthorizedOperations: false });
+    const shares = await askOwn('shareGroupDescribe', 1, { groupIds: ['s'], includeAuthorizedOperations: false });
     for (const { groups } of [consumers, shares]) {
       expect(groups[0]?.members.map(({ memberId }) => memberId)).to.deep.equal(named('member', MEMBERS));
     }

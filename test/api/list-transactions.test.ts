@@ -5,11 +5,12 @@ import { versionsOf } from '../support/handlers.ts';
 import { type Producer, TransactionalBroker } from '../support/transactional-broker.ts';
 
 describe('ListTransactions', () => {
-  const one = new TransactionalBroker();
+  let one: TransactionalBroker;
   let open: Producer;
   let idle: Producer;
 
-  before(async () => {
+  beforeEach(async () => {
+    one = new TransactionalBroker();
     await one.small.createTopic('t', 2);
     open = await one.init('open');
     await one.add(open, 't', 0, 1);

@@ -7,23 +7,28 @@ import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
 
+/** Each test creates the internal topics on disk, which is slow with 50 partitions. */
+const FEW_PARTITIONS = { 'offsets.topic.num.partitions': 2, 'share.coordinator.state.topic.num.partitions': 2 };
+
 const endOfTurn = () => new Promise((resolve) => setTimeout(resolve, 5));
 
 describe('Share groups', () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-share-'));
-  const options = { port: 0, dataDir, topics: { t: { partitions: 2 }, u: {} } };
+  let dataDir: string;
   let broker: Broker;
   let ask: Ask;
 
   async function start(): Promise<void> {
-    broker = await Broker.start(options);
+    broker = await Broker.start({ port: 0, dataDir, topics: { t: { partitions: 2 }, u: {} }, settings: FEW_PARTITIONS });
     ask = handlersOf(broker);
     await ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['g'] });
   }
 
-  before(start);
+  beforeEach(async () => {
+    dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-share-'));
+    await start();
+  });
 
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
     rmSync(dataDir, { recursive: true, force: true });
   });
@@ -61,6 +66,7 @@ describe('Share groups', () => {
   });
 
   it('survive a restart of the broker', async () => {
+    await joined('g', 'a', ['t'], 2);
     const { memberEpoch } = await beat('g', 'a', 0, ['t']);
     await broker.stop();
     await start();
@@ -86,6 +92,7 @@ describe('Share groups', () => {
       const { groups } = await ask('describeShareGroupOffsets', 1, request);
       return groups[0]?.topics[0]?.partitions[0]?.startOffset;
     };
+    await joined('g', 'a', ['t'], 2);
     expect((await alter(7)).errorCode).to.equal(ErrorCode.NON_EMPTY_GROUP);
     await beat('g', 'a', -1);
     const altered = await alter(7);

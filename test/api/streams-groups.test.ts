@@ -10,6 +10,9 @@ import { subtopology } from '../machine/group/streams/applications.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
 import { allowingOnly } from '../support/small-authorizer.ts';
 
+/** Each test creates the offsets topic on disk, which is slow with 50 partitions. */
+const FEW_PARTITIONS = { 'offsets.topic.num.partitions': 3 };
+
 const endOfTurn = () => new Promise((resolve) => setTimeout(resolve, 5));
 
 type Request = StreamsGroupHeartbeatRequestDraft;
@@ -34,20 +37,22 @@ function joining(groupId: string, config: string, value: string): Request {
 }
 
 describe('Streams groups', () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-streams-'));
-  const options = { port: 0, dataDir, topics: { lines: { partitions: 2 } } };
+  let dataDir: string;
   let broker: Broker;
   let ask: Ask;
 
   async function start(): Promise<void> {
-    broker = await Broker.start(options);
+    broker = await Broker.start({ port: 0, dataDir, topics: { lines: { partitions: 2 } }, settings: FEW_PARTITIONS });
     ask = handlersOf(broker);
     await ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['g'] });
   }
 
-  before(start);
+  beforeEach(async () => {
+    dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-streams-'));
+    await start();
+  });
 
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
     rmSync(dataDir, { recursive: true, force: true });
   });
@@ -68,6 +73,11 @@ describe('Streams groups', () => {
 
   const beat = (request: Request) => ask('streamsGroupHeartbeat', 1, request);
 
+  async function joinUntilAssigned(groupId: string): Promise<void> {
+    await beat(joining(groupId, 'cleanup.policy', 'compact'));
+    await until(groupId, ({ activeTasks }) => activeTasks ?? undefined);
+  }
+
   it('get their missing internal topics first, and then their tasks', async () => {
     const first = await beat(joining('g', 'cleanup.policy', 'compact'));
     expect(first.status?.[0]?.statusDetail).to.equal('Internal topics are missing: g-counts');
@@ -79,6 +89,7 @@ describe('Streams groups', () => {
   });
 
   it('are described correctly, even after a restart of the broker', async () => {
+    await joinUntilAssigned('g');
     const described = () =>
       ask('streamsGroupDescribe', 1, { groupIds: ['g'], includeAuthorizedOperations: false, includeTopologyDescription: true });
     const { groups } = await described();
@@ -164,6 +175,7 @@ describe('Streams groups', () => {
   });
 
   it('can be deleted once they have no members', async () => {
+    await joinUntilAssigned('g');
     const deletion = async () => (await ask('deleteGroups', 2, { groupsNames: ['g'] })).results[0]?.errorCode;
     expect(await deletion()).to.equal(ErrorCode.NON_EMPTY_GROUP);
     await beat({ groupId: 'g', memberId: 'm', memberEpoch: -1, endpointInformationEpoch: -1 });
