@@ -29,14 +29,18 @@ describe('operations on a cluster', () => {
     return (await runOnAllBrokers(actors, operation, input)) as T;
   };
 
+  async function createWithRecords(topic: string): Promise<void> {
+    await ask('POST', 'topics', {}, { name: topic, partitions: 6, replicationFactor: 2 });
+    const producer = kafka.producer();
+    await producer.connect();
+    await producer.send({ topic, messages: [0, 1, 2, 3, 4, 5].map((partition) => ({ partition, value: 'order' })) });
+    await producer.disconnect();
+  }
+
   before(async () => {
     cluster = await SmallCluster.start(3);
     kafka = client(...[...cluster.brokers.values()].map(({ bootstrapServers }) => bootstrapServers));
-    await ask('POST', 'topics', {}, { name: 'orders', partitions: 6, replicationFactor: 2 });
-    const producer = kafka.producer();
-    await producer.connect();
-    await producer.send({ topic: 'orders', messages: [0, 1, 2, 3, 4, 5].map((partition) => ({ partition, value: 'order' })) });
-    await producer.disconnect();
+    await createWithRecords('orders');
   });
   after(() => cluster.stop());
 
@@ -81,10 +85,11 @@ describe('operations on a cluster', () => {
   });
 
   it('delete records at every leader', async () => {
+    await createWithRecords('refunds');
     const offsets = [0, 1, 2, 3, 4, 5].map((partition) => ({ partition, offset: -1 }));
-    await ask('POST', 'topics/orders/delete-records', {}, { offsets });
+    await ask('POST', 'topics/refunds/delete-records', {}, { offsets });
     const { topics } = await ask<TopicList>('GET', 'topics');
-    expect(topics.find(({ name }) => name === 'orders')?.records).to.equal(0);
+    expect(topics.find(({ name }) => name === 'refunds')?.records).to.equal(0);
   });
 
   it('change the configs of a broker at that broker', async () => {

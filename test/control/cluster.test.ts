@@ -12,18 +12,24 @@ import { eventually } from '../support/kafkajs.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
 import { ask as question } from '../support/one-question.ts';
 
+const startCluster = (): Promise<Cluster> => Cluster.start({ brokers: 2, control: true, topics: { orders: 2 } });
+
+const askerOf =
+  (cluster: () => Cluster) =>
+  async (path: string): Promise<readonly [number, unknown]> => {
+    const response = await fetch(`${cluster().controlUrl}${path}`);
+    return [response.status, await response.json()];
+  };
+
 describe('the control interface of a cluster', function () {
   this.timeout(60_000);
   let cluster: Cluster;
   before(async () => {
-    cluster = await Cluster.start({ brokers: 2, control: true, topics: { orders: 2 } });
+    cluster = await startCluster();
   });
   after(() => cluster.stop());
 
-  async function ask(path: string): Promise<readonly [number, unknown]> {
-    const response = await fetch(`${cluster.controlUrl}${path}`);
-    return [response.status, await response.json()];
-  }
+  const ask = askerOf(() => cluster);
 
   it('runs operations on all brokers, or on the selected broker', async () => {
     const { clusterId } = cluster;
@@ -93,50 +99,6 @@ describe('the control interface of a cluster', function () {
     expect(faults.flatMap(({ hits }) => hits)).to.have.length(1);
   });
 
-  it('reports ready when all brokers are ready', async () => {
-    expect(await ask('/health')).to.deep.equal([200, { isReady: true, reasons: [] }]);
-    await cluster.brokers[1]?.stop();
-    const reason = 'the broker is not running, or still starting: it may be recovering its logs';
-    expect(await ask('/health')).to.deep.equal([503, { isReady: false, reasons: [`broker 2: ${reason}`] }]);
-    expect(await ask('/health?broker=1')).to.deep.equal([200, { isReady: true, reasons: [] }]);
-    const [status, answer] = (await ask('/api/broker')) as [number, { brokers: object[] }];
-    const error = { code: 'unavailable', message: 'broker 2 is not running, or still starting' };
-    expect([status, answer.brokers[1]]).to.deep.equal([200, { broker: 2, error }]);
-    await cluster.brokers[1]?.restart();
-    expect(await ask('/health')).to.deep.equal([200, { isReady: true, reasons: [] }]);
-  });
-
-  it('resets and restores the whole cluster', async () => {
-    const [first] = cluster.brokers;
-    const names = () => [...(first?.services.image.topicsByName.keys() ?? [])];
-    const change = async (method: string, path: string, body?: object): Promise<readonly [number, unknown]> => {
-      const headers = { authorization: `Bearer ${cluster.controlToken}` };
-      const response = await fetch(`${cluster.controlUrl}/api/${path}`, {
-        method,
-        headers,
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      });
-      return [response.status, await response.json()];
-    };
-    expect((await change('POST', 'topics', { name: 'made' }))[0]).to.equal(200);
-    expect(await change('PUT', 'snapshots/seeded')).to.deep.equal([200, {}]);
-    expect(await change('POST', 'reset')).to.deep.equal([200, {}]);
-    expect(names()).to.deep.equal(['orders']);
-    expect(await change('POST', 'snapshots/seeded/restore')).to.deep.equal([200, {}]);
-    expect(names().sort()).to.deep.equal(['made', 'orders']);
-    const [, { snapshots }] = (await ask('/api/snapshots')) as [number, { snapshots: { name: string }[] }];
-    expect(snapshots.map(({ name }) => name)).to.deep.equal(['seeded']);
-    expect(await change('POST', 'reset?broker=2')).to.deep.equal([
-      409,
-      {
-        error: {
-          code: 'conflict',
-          message: 'this operation applies to the whole cluster; leave out broker=2',
-        },
-      },
-    ]);
-  });
-
   it('merges the streams of all brokers', async () => {
     const things: Record<number, readonly (() => Promise<object>)[]> = {};
     let release: (value: object) => void = () => undefined;
@@ -184,5 +146,59 @@ describe('the control interface of a cluster', function () {
     expect(await control.ask('PUT', 'coordinator?group=billing', { broker: before })).to.deep.equal({});
     await eventually(coordinator, (nodeId) => nodeId === before);
     expect(await control.refused('PUT', 'coordinator', { broker: 1 })).to.match(/^400 a coordinator belongs to either/);
+  });
+});
+
+describe('the control interface of a cluster that a test stops or resets', () => {
+  let cluster: Cluster;
+  beforeEach(async () => {
+    cluster = await startCluster();
+  });
+  afterEach(() => cluster.stop());
+
+  const ask = askerOf(() => cluster);
+
+  it('reports ready when all brokers are ready', async () => {
+    expect(await ask('/health')).to.deep.equal([200, { isReady: true, reasons: [] }]);
+    await cluster.brokers[1]?.stop();
+    const reason = 'the broker is not running, or still starting: it may be recovering its logs';
+    expect(await ask('/health')).to.deep.equal([503, { isReady: false, reasons: [`broker 2: ${reason}`] }]);
+    expect(await ask('/health?broker=1')).to.deep.equal([200, { isReady: true, reasons: [] }]);
+    const [status, answer] = (await ask('/api/broker')) as [number, { brokers: object[] }];
+    const error = { code: 'unavailable', message: 'broker 2 is not running, or still starting' };
+    expect([status, answer.brokers[1]]).to.deep.equal([200, { broker: 2, error }]);
+    await cluster.brokers[1]?.restart();
+    expect(await ask('/health')).to.deep.equal([200, { isReady: true, reasons: [] }]);
+  });
+
+  it('resets and restores the whole cluster', async () => {
+    const [first] = cluster.brokers;
+    const names = () => [...(first?.services.image.topicsByName.keys() ?? [])];
+    const change = async (method: string, path: string, body?: object): Promise<readonly [number, unknown]> => {
+      const headers = { authorization: `Bearer ${cluster.controlToken}` };
+      const response = await fetch(`${cluster.controlUrl}/api/${path}`, {
+        method,
+        headers,
+        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      });
+      return [response.status, await response.json()];
+    };
+    expect((await change('POST', 'topics', { name: 'made' }))[0]).to.equal(200);
+    expect(await change('PUT', 'snapshots/seeded')).to.deep.equal([200, {}]);
+    expect(await change('POST', 'reset')).to.deep.equal([200, {}]);
+    expect(names()).to.deep.equal(['orders']);
+    expect(await change('POST', 'snapshots/seeded/restore')).to.deep.equal([200, {}]);
+    expect(names().sort()).to.deep.equal(['made', 'orders']);
+    const [, { snapshots }] = (await ask('/api/snapshots')) as [number, { snapshots: { name: string }[] }];
+    expect(snapshots.map(({ name }) => name)).to.deep.equal(['seeded']);
+    expect(await change('POST', 'reset?broker=2')).to.deep.equal([
+      409,
+      {
+        error: {
+          code: 'conflict',
+          message: 'this operation applies to the whole cluster; leave out broker=2',
+        },
+      },
+    ]);
   });
 });

@@ -11,11 +11,11 @@ describe('settings in the control interface', () => {
   let broker: Broker;
   const { ask, refused } = controlOf(() => broker);
 
-  before(async () => {
+  beforeEach(async () => {
     const settings = { 'ssl.keystore.password': SECRET };
     broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 }, settings });
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const setting = async (kind: string, name: string, wanted: string): Promise<SettingsList['settings'][number] | undefined> =>
     (await ask<SettingsList>('GET', `settings?kind=${kind}&name=${encodeURIComponent(name)}`)).settings.find(
@@ -38,6 +38,7 @@ describe('settings in the control interface', () => {
 
   it('are changed atomically', async () => {
     const path = 'settings?kind=topics&name=orders';
+    await ask('PUT', path, { set: { 'retention.ms': '1000' } });
     await ask('PUT', path, { set: { 'max.message.bytes': '2000' }, remove: ['retention.ms'] });
     expect(await setting('topics', 'orders', 'retention.ms')).to.include({ source: 'DEFAULT_CONFIG' });
     expect(await refused('PUT', path, { set: { 'max.message.bytes': '3000', 'retention.ms': 'soon' } })).to.match(

@@ -11,12 +11,14 @@ describe('topics in the control interface', () => {
   const { ask, refused } = controlOf(() => broker);
 
   before(async () => {
-    broker = await Broker.start({ port: 0, control: true, topics: { orders: 2 } });
+    broker = await Broker.start({ port: 0, control: true, topics: { orders: 2, refunds: 2 } });
     kafka = client(broker.bootstrapServers);
     const producer = kafka.producer();
     await producer.connect();
-    await producer.send({ topic: 'orders', messages: [1, 2, 3].map((n) => ({ partition: 0, value: `order ${n}` })) });
-    await producer.send({ topic: 'orders', messages: [{ partition: 1, value: 'order 4' }] });
+    for (const topic of ['orders', 'refunds']) {
+      await producer.send({ topic, messages: [1, 2, 3].map((n) => ({ partition: 0, value: `order ${n}` })) });
+      await producer.send({ topic, messages: [{ partition: 1, value: 'order 4' }] });
+    }
     await producer.disconnect();
   });
   after(() => broker.stop());
@@ -75,17 +77,17 @@ describe('topics in the control interface', () => {
       { partition: 0, offset: 2 },
       { partition: 1, offset: -1 },
     ];
-    expect(await ask('POST', 'topics/orders/delete-records', { offsets })).to.deep.equal({
+    expect(await ask('POST', 'topics/refunds/delete-records', { offsets })).to.deep.equal({
       partitions: [
         { partition: 0, startOffset: 2 },
         { partition: 1, startOffset: 1 },
       ],
     });
-    expect(await refused('POST', 'topics/orders/delete-records', { offsets: [{ partition: 0, offset: 9 }] })).to.equal(
-      '400 records of orders-0 were not deleted: the offset is beyond the high watermark; name a lower one, or -1 for all records',
+    expect(await refused('POST', 'topics/refunds/delete-records', { offsets: [{ partition: 0, offset: 9 }] })).to.equal(
+      '400 records of refunds-0 were not deleted: the offset is beyond the high watermark; name a lower one, or -1 for all records',
     );
-    expect(await refused('POST', 'topics/orders/delete-records', { offsets: [{ partition: 7, offset: 0 }] })).to.equal(
-      '404 topic orders has no partition 7; it has 2, from 0 on',
+    expect(await refused('POST', 'topics/refunds/delete-records', { offsets: [{ partition: 7, offset: 0 }] })).to.equal(
+      '404 topic refunds has no partition 7; it has 2, from 0 on',
     );
   });
 

@@ -14,9 +14,10 @@ interface Met {
   readonly request?: { readonly api: string };
 }
 
+const topics = { orders: 4, payments: 1, refunds: 2 };
 const started = [
-  ['a broker', () => Broker.start({ port: 0, control: true, topics: { orders: 4 } })],
-  ['a cluster', () => Cluster.start({ brokers: 2, control: true, topics: { orders: 4 } })],
+  ['a broker', () => Broker.start({ port: 0, control: true, topics })],
+  ['a cluster', () => Cluster.start({ brokers: 2, control: true, topics })],
 ] as const;
 
 for (const [what, start] of started)
@@ -29,16 +30,16 @@ for (const [what, start] of started)
     after(() => place.stop());
     const { ask, refused } = controlOf(() => place);
 
-    const send = async (...values: readonly string[]): Promise<void> => {
+    const send = async (topic: string, ...values: readonly string[]): Promise<void> => {
       const producer = client(...place.bootstrapServers.split(',')).producer();
       await producer.connect();
-      await producer.send({ topic: 'orders', messages: values.map((value, partition) => ({ value, partition })) });
+      await producer.send({ topic, messages: values.map((value, partition) => ({ value, partition })) });
       await producer.disconnect();
     };
 
     it('returns the data that met the condition', async () => {
       const messages = ask<Met>('GET', 'wait?topic=orders&messages=4');
-      await send('a', 'b', 'c', 'd');
+      await send('orders', 'a', 'b', 'c', 'd');
       expect((await messages).messages?.map(({ value }) => value)).to.have.members(['a', 'b', 'c', 'd']);
       const read = ask<Met>('GET', 'wait?group=billing&lag=0');
       const member = await join(client(...place.bootstrapServers.split(',')), 'billing', { topics: ['orders'] });
@@ -50,18 +51,19 @@ for (const [what, start] of started)
 
     it('waits for the next request', async () => {
       let heard: Met | undefined;
-      const waiting = ask<Met>('GET', 'wait?request=Produce&topic=orders').then((met) => {
+      const waiting = ask<Met>('GET', 'wait?request=Produce&topic=payments').then((met) => {
         heard = met;
       });
       // Only requests after the call count.
-      while (heard === undefined) await send('again');
+      while (heard === undefined) await send('payments', 'again');
       await waiting;
       expect(heard.request).to.include({ api: 'Produce' });
     });
 
     it('describes the current state after a timeout', async () => {
-      expect(await refused('GET', 'wait?topic=orders&messages=999999&timeoutMs=20')).to.match(
-        /^409 waited 20 ms for 999999 messages in orders; there are \d+/,
+      await send('refunds', 'a', 'b');
+      expect(await refused('GET', 'wait?topic=refunds&messages=999999&timeoutMs=20')).to.match(
+        /^409 waited 20 ms for 999999 messages in refunds; there are \d+/,
       );
       expect(await refused('GET', 'wait?group=none&timeoutMs=20')).to.match(
         /^409 waited 20 ms for group none to be Stable; there is no such group$/,
