@@ -22,10 +22,10 @@ const SCHEMAS = {
 
 describe('messages with a schema', () => {
   let broker: Broker;
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, schemaRegistry: true, control: true, topics: { orders: 1 } });
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const register = async (subject: string, schema: SchemaWithReferences): Promise<number> => {
     const request = { method: 'POST', body: JSON.stringify(schema) };
@@ -82,6 +82,9 @@ describe('messages with a schema', () => {
   });
 
   it('are decoded by the present schemas, even if an id was used before a reset', async () => {
+    const former = await register('orders-value', SCHEMAS.order);
+    await produce([null, await encoded(former, SCHEMAS.order, '{"id": 1, "note": null}')]);
+    expect((await broker.messages('orders', { decoded: true }))[0]?.decoded).to.deep.equal({ value: { id: 1, note: null } });
     await broker.reset();
     const id = await register('orders-value', SCHEMAS.item);
     await produce([null, await encoded(id, SCHEMAS.item, '{"name": "b"}')]);

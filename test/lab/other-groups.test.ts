@@ -15,24 +15,40 @@ describe('share groups in the laboratory', () => {
   let broker: Broker;
   let ask: Ask;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 2 } });
     ask = handlersOf(broker);
     await ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['workers'] });
   });
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
   });
 
-  it('have members, assignments, start offsets and lag', async () => {
-    const beat = (memberEpoch: number) =>
-      ask('shareGroupHeartbeat', 1, { groupId: 'workers', memberId: 'a', memberEpoch, subscribedTopicNames: ['orders'] });
+  const beat = (memberEpoch: number) =>
+    ask('shareGroupHeartbeat', 1, { groupId: 'workers', memberId: 'a', memberEpoch, subscribedTopicNames: ['orders'] });
+
+  async function join(): Promise<void> {
     let answer = await beat(0);
     for (let assigned = 0; assigned < 2; answer = await beat(answer.memberEpoch)) {
       expect(answer.errorCode).to.equal(ErrorCode.NONE);
       assigned = answer.assignment?.topicPartitions.flatMap(({ partitions }) => partitions).length ?? 0;
       await endOfTurn();
     }
+  }
+
+  /** Leaves the group empty, at offset 1 of the three records of partition 0. */
+  async function leaveWithLag(): Promise<void> {
+    const producer = client(broker.bootstrapServers).producer();
+    await producer.connect();
+    await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ partition: 0, value })) });
+    await producer.disconnect();
+    await beat(-1);
+    const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 1n }] }];
+    expect((await ask('alterShareGroupOffsets', 0, { groupId: 'workers', topics })).errorCode).to.equal(ErrorCode.NONE);
+  }
+
+  it('have members, assignments, start offsets and lag', async () => {
+    await join();
     const { kafka } = await broker.laboratory;
     const group = await describeGroupWithOffsets('workers', kafka);
     expect([group.type, group.state, group.members.map(({ assignment }) => assignment)]).to.deep.equal([
@@ -50,13 +66,7 @@ describe('share groups in the laboratory', () => {
       ['orders'],
     ]);
 
-    const producer = client(broker.bootstrapServers).producer();
-    await producer.connect();
-    await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ partition: 0, value })) });
-    await producer.disconnect();
-    await beat(-1);
-    const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 1n }] }];
-    expect((await ask('alterShareGroupOffsets', 0, { groupId: 'workers', topics })).errorCode).to.equal(ErrorCode.NONE);
+    await leaveWithLag();
     const { offsets, members } = await describeGroupWithOffsets('workers', kafka);
     expect(members).to.deep.equal([]);
     expect(offsets.map(({ partition, committedOffset, lag }) => [partition, committedOffset, lag])).to.deep.equal([[0, 1, 2]]);
@@ -86,11 +96,15 @@ describe('share groups in the laboratory', () => {
   });
 
   it('are explained although they commit no offsets', async () => {
+    await join();
+    await leaveWithLag();
     const { causes } = await broker.explain({ group: 'workers' });
     expect(causes[0]?.evidence).to.equal('It is a share group without members');
   });
 
   it('get new start offsets from a reset, which a dry run shows in advance', async () => {
+    await join();
+    await leaveWithLag();
     const { kafka } = await broker.laboratory;
     const moved = { topic: 'orders', partition: 0, committedOffset: 1, newOffset: 3 };
     const starts = async (): Promise<readonly number[]> =>

@@ -162,7 +162,8 @@ describe('a cluster', () => {
   let client: PlainClient;
   let whenSent: (() => Promise<void>) | undefined;
   let isDelayed = false;
-  before(async () => {
+  // A reset keeps internal topics, so it cannot separate these tests.
+  beforeEach(async () => {
     for (const method of ['submit', 'forward'] as const) {
       const original = RemoteController.prototype[method] as (...given: unknown[]) => Promise<unknown>;
       mock.method(RemoteController.prototype, method, async function (this: RemoteController, ...given: unknown[]) {
@@ -175,7 +176,7 @@ describe('a cluster', () => {
     // The first reset loads the code.
     await cluster.reset();
   });
-  after(async () => {
+  afterEach(async () => {
     mock.restoreAll();
     client.close();
     await cluster.stop();

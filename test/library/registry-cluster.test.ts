@@ -6,10 +6,10 @@ import { registryOver, type SmallRegistry } from '../support/small-registry.ts';
 
 describe('schema registries of several brokers', () => {
   let cluster: Cluster;
-  before(async () => {
+  beforeEach(async () => {
     cluster = await Cluster.start({ brokers: 3, schemaRegistry: true });
   });
-  after(() => cluster.stop());
+  afterEach(() => cluster.stop());
 
   it('give no id and no version twice, and lose no schema', async () => {
     const registries = cluster.brokers.map((broker) => registryOver(broker.registryHost as RegistryHost));

@@ -38,7 +38,7 @@ const STRING = { schema: '"string"' };
 
 describe('the schema registry of a secured broker', () => {
   let broker: Broker;
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({
       port: 0,
       schemaRegistry: true,
@@ -64,7 +64,7 @@ describe('the schema registry of a secured broker', () => {
     const results = await broker.services.controller.submit('createAcls', { creations: [{ ...acl, operation: 3 }] });
     expect(results.map(({ errorCode }) => errorCode)).to.deep.equal([0]);
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   it('accepts only the users of the broker, over its certificate', async () => {
     expect(broker.schemaRegistryUrl).to.match(/^https:/);

@@ -24,11 +24,13 @@ describe('the schema registry of a broker', () => {
   after(() => broker.stop());
 
   it('loses its subjects in a reset, but assigns no id again', async () => {
-    expect(await register(broker, 'orders-value')).to.equal(1);
-    expect(await register(broker, 'others-value', '"string"')).to.equal(2);
-    await broker.reset();
-    expect(await ask(broker, '/subjects')).to.deep.equal([]);
-    expect(await register(broker, 'orders-value', '"long"')).to.equal(3);
+    // Only a new registry starts at id 1.
+    await using own = await Broker.start({ port: 0, schemaRegistry: true });
+    expect(await register(own, 'orders-value')).to.equal(1);
+    expect(await register(own, 'others-value', '"string"')).to.equal(2);
+    await own.reset();
+    expect(await ask(own, '/subjects')).to.deep.equal([]);
+    expect(await register(own, 'orders-value', '"long"')).to.equal(3);
   });
 
   it('returns to a snapshot, even if it has the same number of records since', async () => {

@@ -6,10 +6,10 @@ import { type SmallRegistry, smallRegistry } from '../support/small-registry.ts'
 
 describe('the limits of the schema registry', () => {
   let registry: SmallRegistry;
-  before(async () => {
+  beforeEach(async () => {
     registry = await smallRegistry();
   });
-  after(() => registry.stop());
+  afterEach(() => registry.stop());
 
   const codeOf = async (request: string, body?: object | string): Promise<unknown> =>
     ((await registry.ask(request, body)).body as { readonly error_code: number }).error_code;
