@@ -103,6 +103,16 @@ describe('ACLs in a cluster', () => {
     return (await ask(user, nodeId, 'produce', request, 9)).responses[0]?.partitionResponses[0]?.errorCode;
   };
 
+  /** Creates a topic, and checks that an ACL lets Alice write to it. */
+  const createForAlice = async (topic: string): Promise<void> => {
+    expect(await create('node', 1, topic)).to.equal(ErrorCode.NONE);
+    await allow('alice', topic, AclOperation.WRITE);
+    const places = () => BROKERS.map((id) => cluster.brokers.get(id)?.services.image.topicsByName.get(topic)?.partitions.get(0));
+    await cluster.until(() => places().every((place) => place?.isr.length === 2));
+    const leader = places()[0]?.leader ?? 0;
+    expect(await write('alice', leader, topic)).to.equal(ErrorCode.NONE);
+  };
+
   it('apply to the client if a broker forwards its request to the controller', async () => {
     for (const id of BROKERS) expect(await create('alice', id, 'orders')).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     await allow('alice', 'orders', AclOperation.CREATE);
@@ -114,13 +124,7 @@ describe('ACLs in a cluster', () => {
   });
 
   it('apply on every broker', async () => {
-    expect(await create('node', 1, 'payments')).to.equal(ErrorCode.NONE);
-    await allow('alice', 'payments', AclOperation.WRITE);
-    const places = () =>
-      BROKERS.map((id) => cluster.brokers.get(id)?.services.image.topicsByName.get('payments')?.partitions.get(0));
-    await cluster.until(() => places().every((place) => place?.isr.length === 2));
-    const leader = places()[0]?.leader ?? 0;
-    expect(await write('alice', leader, 'payments')).to.equal(ErrorCode.NONE);
+    await createForAlice('payments');
     for (const id of BROKERS) {
       expect(await write('bob', id, 'payments')).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       const { topics } = await ask('bob', id, 'metadata', { topics: [{ name: 'payments' }] }, 12);
@@ -129,10 +133,11 @@ describe('ACLs in a cluster', () => {
   });
 
   it('stop applying on every broker once they are deleted', async () => {
+    await createForAlice('refunds');
     const filters = [
       {
         resourceTypeFilter: ResourceType.TOPIC,
-        resourceNameFilter: 'payments',
+        resourceNameFilter: 'refunds',
         patternTypeFilter: LITERAL,
         principalFilter: null,
         hostFilter: null,
@@ -144,7 +149,7 @@ describe('ACLs in a cluster', () => {
     expect(filterResults[0]?.matchingAcls).to.have.length(1);
     const left = cluster.controller.services.image.acls.size;
     await cluster.until(() => BROKERS.every((id) => cluster.brokers.get(id)?.services.image.acls.size === left));
-    for (const id of BROKERS) expect(await write('alice', id, 'payments')).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    for (const id of BROKERS) expect(await write('alice', id, 'refunds')).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   });
 
   it('allow only brokers to forward requests', async () => {

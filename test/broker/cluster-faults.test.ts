@@ -43,7 +43,9 @@ describe('The laboratory of a cluster', () => {
   });
 
   it('injects the faults of one broker only into that broker, even after a restart', async () => {
-    const [first, second] = cluster.brokers;
+    // A restart moves the leaders, which the other tests need on both brokers.
+    await using own = await Cluster.start({ brokers: 2 });
+    const [first, second] = own.brokers;
     if (first === undefined || second === undefined) throw new Error('there are two brokers');
     const faults = [first, second].map((broker) => broker.faults.on('Metadata').delay(1).everyTime());
     await second.restart();

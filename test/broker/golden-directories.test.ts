@@ -95,23 +95,34 @@ async function listed(ask: Ask, partition: string, timestamp: bigint, isolationL
   return String(answer.topics[0]?.partitions[0]?.offset);
 }
 
+interface GoldenBroker extends AsyncDisposable {
+  readonly ask: Ask;
+}
+
+async function startOnCopy(name: string): Promise<GoldenBroker> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-'));
+  execFileSync('tar', ['xzf', join(FACTS, 'disk', `${name}.tar.gz`), '-C', dataDir]);
+  const broker = await Broker.start({ port: 0, dataDir, clock: new VirtualClock(GOLDEN_NOW) });
+  return {
+    ask: handlersOf(broker),
+    async [Symbol.asyncDispose]() {
+      await broker.stop();
+      rmSync(dataDir, { recursive: true });
+    },
+  };
+}
+
 for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
   describe(`A broker on the golden data directory ${name}`, () => {
     const { view } = JSON.parse(readFileSync(join(FACTS, 'disk', `${name}.json`), 'utf8')) as Golden;
-    let dataDir: string;
-    let broker: Broker;
+    let shared: GoldenBroker;
     let ask: Ask;
 
     before(async () => {
-      dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-'));
-      execFileSync('tar', ['xzf', join(FACTS, 'disk', `${name}.tar.gz`), '-C', dataDir]);
-      broker = await Broker.start({ port: 0, dataDir, clock: new VirtualClock(GOLDEN_NOW) });
-      ask = handlersOf(broker);
+      shared = await startOnCopy(name);
+      ask = shared.ask;
     });
-    after(async () => {
-      await broker.stop();
-      rmSync(dataDir, { recursive: true });
-    });
+    after(() => shared[Symbol.asyncDispose]());
 
     it('returns every partition from its start offset to its end offset', async () => {
       const { topics } = await ask('metadata', 12, { topics: null });
@@ -158,8 +169,10 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
     });
 
     it('returns the transactions, and aborts the open one', async () => {
+      // The abort moves the offsets that the other tests compare.
+      await using own = await startOnCopy(name);
       const known = await eventually(
-        () => ask('listTransactions', 1, { stateFilters: [], producerIdFilters: [] }),
+        () => own.ask('listTransactions', 1, { stateFilters: [], producerIdFilters: [] }),
         ({ errorCode }) => errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
       );
       const states = Object.fromEntries(
@@ -171,12 +184,14 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
       expect(states).to.deep.equal(view.transactions);
       for (const transactionalId of Object.keys(view.transactions)) {
         await eventually(
-          () => ask('initProducerId', 5, { transactionalId, transactionTimeoutMs: 60_000 }),
+          () => own.ask('initProducerId', 5, { transactionalId, transactionTimeoutMs: 60_000 }),
           ({ errorCode }) => errorCode === 0,
         );
       }
       for (const partition of Object.keys(view.partitions)) {
-        expect(await listed(ask, partition, -1n, READ_COMMITTED), partition).to.equal(await listed(ask, partition, -1n, 0));
+        expect(await listed(own.ask, partition, -1n, READ_COMMITTED), partition).to.equal(
+          await listed(own.ask, partition, -1n, 0),
+        );
       }
     });
   });

@@ -130,8 +130,8 @@ describe('a topic that validates schema ids', () => {
   it('validates keys separately', async () => {
     const key = await register('keyed-key', '"long"');
     expect(await produce('keyed', batchOf([record(Buffer.from('text'), { key: withId(key) })]))).to.equal(undefined);
-    const errors = await produce('keyed', batchOf([record(withId(key), { key: withId(ids.order) })]));
-    expect(reasonOf(errors)).to.equal(`the schema ${ids.order} of the key belongs to subject orders-value, not to keyed-key`);
+    const errors = await produce('keyed', batchOf([record(withId(key), { key: withId(ids.other) })]));
+    expect(reasonOf(errors)).to.equal(`the schema ${ids.other} of the key belongs to subject other-value, not to keyed-key`);
   });
 
   it('derives the subject with the strategy of the topic', async () => {

@@ -31,8 +31,10 @@ interface Asked {
 
 describe('A fetch with client.rack', () => {
   let cluster: SmallCluster;
+  /** The offset of the record that was written for the current test. Fetches start there by default. */
+  let ownOffset: number;
 
-  before(async () => {
+  async function start(): Promise<void> {
     cluster = await SmallCluster.start(0);
     const settings = {
       'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
@@ -46,8 +48,7 @@ describe('A fetch with client.rack', () => {
     const assignments = [{ partitionIndex: 0, brokerIds: [LEADER, FOLLOWER, THIRD] }];
     const created = await cluster.ask(LEADER, 'createTopics', { topics: [{ ...topic, assignments }], timeoutMs: 5000 }, 7);
     assert.equal(created.topics[0]?.errorCode, ErrorCode.NONE);
-  });
-  after(() => cluster.stop());
+  }
 
   async function produce(): Promise<number> {
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batch }] }];
@@ -58,7 +59,7 @@ describe('A fetch with client.rack', () => {
   }
 
   async function fetch(from: number, asked: Asked = {}): Promise<FetchResponsePartitionData> {
-    const { rackId = '', offset = 0, maxWaitMs = 0, epoch = -1, version = 12 } = asked;
+    const { rackId = '', offset = ownOffset, maxWaitMs = 0, epoch = -1, version = 12 } = asked;
     const partition = { partition: 0, currentLeaderEpoch: epoch, fetchOffset: offset, partitionMaxBytes: 1000 };
     const topics = [{ topic: 'orders', partitions: [partition] }];
     const limits = { maxWaitMs, minBytes: 1, maxBytes: 1000 };
@@ -70,57 +71,69 @@ describe('A fetch with client.rack', () => {
 
   const sizeOf = ({ records }: FetchResponsePartitionData): number => records?.length ?? 0;
 
-  it("returns the replica in the consumer's rack, immediately and without records", async () => {
-    await produce();
-    const data = await fetch(LEADER, { rackId: 'b', maxWaitMs: PATIENCE_MS });
-    assert.equal(data.preferredReadReplica, FOLLOWER);
-    assert.equal(sizeOf(data), 0);
-    assert.equal(Number(data.highWatermark), 1);
-    assert.equal((await fetch(LEADER, { rackId: 'c' })).preferredReadReplica, THIRD);
+  describe('while all brokers run', () => {
+    before(start);
+    beforeEach(async () => void (ownOffset = await produce()));
+    after(() => cluster.stop());
+
+    it("returns the replica in the consumer's rack, immediately and without records", async () => {
+      const data = await fetch(LEADER, { rackId: 'b', maxWaitMs: PATIENCE_MS });
+      assert.equal(data.preferredReadReplica, FOLLOWER);
+      assert.equal(sizeOf(data), 0);
+      assert.equal(Number(data.highWatermark), ownOffset + 1);
+      assert.equal((await fetch(LEADER, { rackId: 'c' })).preferredReadReplica, THIRD);
+    });
+
+    it("returns records if the consumer is in the leader's rack, in an unknown rack, or in no rack", async () => {
+      for (const rackId of ['a', 'z', '']) {
+        const data = await fetch(LEADER, { rackId });
+        assert.equal(data.preferredReadReplica, -1, rackId);
+        assert.equal(sizeOf(data), batch.length, rackId);
+      }
+    });
+
+    it('returns OFFSET_OUT_OF_RANGE, not another replica, if the offset does not exist', async () => {
+      assert.equal((await fetch(LEADER, { rackId: 'b', offset: 99 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
+    });
+
+    it('returns records from a follower as soon as they are committed', async () => {
+      for (let i = 0; i < 3; i++) {
+        const offset = Number((await fetch(LEADER)).highWatermark);
+        const waiting = fetch(FOLLOWER, { rackId: 'b', offset, maxWaitMs: PATIENCE_MS });
+        assert.equal(await produce(), offset);
+        assert.equal(sizeOf(await waiting), batch.length);
+      }
+    });
+
+    it('returns the errors of a follower', async () => {
+      const errorOf = async (asked: Asked): Promise<number> => (await fetch(FOLLOWER, asked)).errorCode;
+      assert.equal(await errorOf({ offset: 99 }), ErrorCode.OFFSET_OUT_OF_RANGE);
+      assert.equal(await errorOf({ epoch: 99 }), ErrorCode.UNKNOWN_LEADER_EPOCH);
+      assert.equal(await errorOf({ version: 10 }), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      assert.equal((await fetch(FOLLOWER, { rackId: 'c' })).preferredReadReplica, -1);
+    });
+
+    it('observes a new log start offset on followers immediately', async () => {
+      const offset = BigInt(await produce());
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, offset }] }];
+      const answer = await cluster.ask(LEADER, 'deleteRecords', { topics, timeoutMs: PATIENCE_MS }, 2);
+      assert.deepEqual(answer.topics[0]?.partitions, [{ partitionIndex: 0, lowWatermark: offset, errorCode: ErrorCode.NONE }]);
+      assert.equal((await fetch(FOLLOWER, { rackId: 'b' })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
+    });
   });
 
-  it("returns records if the consumer is in the leader's rack, in an unknown rack, or in no rack", async () => {
-    for (const rackId of ['a', 'z', '']) {
-      const data = await fetch(LEADER, { rackId });
-      assert.equal(data.preferredReadReplica, -1, rackId);
-      assert.equal(sizeOf(data), batch.length, rackId);
-    }
-  });
+  describe('when a broker stops', () => {
+    before(start);
+    beforeEach(async () => void (ownOffset = await produce()));
+    after(() => cluster.stop());
 
-  it('returns OFFSET_OUT_OF_RANGE, not another replica, if the offset does not exist', async () => {
-    assert.equal((await fetch(LEADER, { rackId: 'b', offset: 99 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
-  });
-
-  it('returns records from a follower as soon as they are committed', async () => {
-    for (let i = 0; i < 3; i++) {
-      const offset = Number((await fetch(LEADER)).highWatermark);
-      const waiting = fetch(FOLLOWER, { rackId: 'b', offset, maxWaitMs: PATIENCE_MS });
-      assert.equal(await produce(), offset);
-      assert.equal(sizeOf(await waiting), batch.length);
-    }
-  });
-
-  it('returns the errors of a follower', async () => {
-    const errorOf = async (asked: Asked): Promise<number> => (await fetch(FOLLOWER, asked)).errorCode;
-    assert.equal(await errorOf({ offset: 99 }), ErrorCode.OFFSET_OUT_OF_RANGE);
-    assert.equal(await errorOf({ epoch: 99 }), ErrorCode.UNKNOWN_LEADER_EPOCH);
-    assert.equal(await errorOf({ version: 10 }), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    assert.equal((await fetch(FOLLOWER, { rackId: 'c' })).preferredReadReplica, -1);
-  });
-
-  it('observes a new log start offset on followers immediately', async () => {
-    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, offset: 1n }] }];
-    const answer = await cluster.ask(LEADER, 'deleteRecords', { topics, timeoutMs: PATIENCE_MS }, 2);
-    assert.deepEqual(answer.topics[0]?.partitions, [{ partitionIndex: 0, lowWatermark: 1n, errorCode: ErrorCode.NONE }]);
-    assert.equal((await fetch(FOLLOWER, { rackId: 'b' })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
-  });
-
-  it('returns records from the leader again once the nearest replica has left the ISR', async () => {
-    await cluster.brokers.get(FOLLOWER)?.stop();
-    cluster.brokers.delete(FOLLOWER);
-    let data: FetchResponsePartitionData;
-    do data = await fetch(LEADER, { rackId: 'b', offset: 1 });
-    while (data.preferredReadReplica === FOLLOWER);
-    assert.ok(sizeOf(data) > 0);
+    it('returns records from the leader again once the nearest replica has left the ISR', async () => {
+      await cluster.brokers.get(FOLLOWER)?.stop();
+      cluster.brokers.delete(FOLLOWER);
+      let data: FetchResponsePartitionData;
+      do data = await fetch(LEADER, { rackId: 'b' });
+      while (data.preferredReadReplica === FOLLOWER);
+      assert.ok(sizeOf(data) > 0);
+    });
   });
 });

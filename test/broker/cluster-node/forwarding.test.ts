@@ -59,9 +59,11 @@ describe('Requests that a broker forwards', () => {
   });
 
   it('can concern any broker if they are sent to the controller listener', async () => {
-    assert.deepEqual(await alter(CONTROLLER_ID, change(BROKER, '1', 'log.cleaner.threads', '3')), [ErrorCode.NONE]);
-    await until(async () => (await valueOf(1, BROKER, 'log.cleaner.threads')) === '3');
-    assert.deepEqual(await alter(CONTROLLER_ID, change(BROKER, 'one', 'log.cleaner.threads', '3')), [ErrorCode.INVALID_REQUEST]);
+    assert.deepEqual(await alter(CONTROLLER_ID, change(BROKER, '1', 'log.retention.bytes', '3000')), [ErrorCode.NONE]);
+    await until(async () => (await valueOf(1, BROKER, 'log.retention.bytes')) === '3000');
+    assert.deepEqual(await alter(CONTROLLER_ID, change(BROKER, 'one', 'log.retention.bytes', '3000')), [
+      ErrorCode.INVALID_REQUEST,
+    ]);
   });
 
   it("are charged to the client's quota, no matter which broker forwards them", async () => {

@@ -114,17 +114,24 @@ function goldenBatches(golden: Golden, partition: string): GoldenBatch[] {
   return logs.toSorted().flatMap((path) => golden.files[path]?.batches ?? []);
 }
 
+const readGolden = (name: string): Golden => JSON.parse(readFileSync(join(FACTS, 'disk', `${name}.json`), 'utf8')) as Golden;
+
+function unpack(name: string): string {
+  const path = mkdtempSync(join(tmpdir(), 'blumfeld-'));
+  execFileSync('tar', ['xzf', join(FACTS, 'disk', `${name}.tar.gz`), '-C', path]);
+  return path;
+}
+
 for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
   describe(`Golden log directory ${name}`, () => {
-    const golden = JSON.parse(readFileSync(join(FACTS, 'disk', `${name}.json`), 'utf8')) as Golden;
+    const golden = readGolden(name);
     const files = new NodeFiles();
     let path: string;
     let directory: LogDirectory;
     let metadata: Log;
 
     before(async () => {
-      path = mkdtempSync(join(tmpdir(), 'blumfeld-'));
-      execFileSync('tar', ['xzf', join(FACTS, 'disk', `${name}.tar.gz`), '-C', path]);
+      path = unpack(name);
       directory = await open(path);
       metadata = await directory.openMetadataLog(CONFIG);
       await directory.openLogs(() => CONFIG);
@@ -219,39 +226,45 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
         expect(encodeProducerSnapshot(parseProducerSnapshot(bytes) ?? []).toString('hex'), file).to.equal(bytes.toString('hex'));
       }
     });
-
-    // Only for the first directory. The others were written after a restart, when Apache Kafka starts a new index interval, and
-    // compaction uses other intervals.
-    if (name === 'before-cleaning')
-      it('rebuilds the same indexes as Apache Kafka from the log files', async () => {
-        await directory.stop({ clean: true, brokerEpoch: -1 });
-        const remade = ['.index', '.timeindex', '.txnindex'];
-        for (const file of Object.keys(golden.files)) {
-          if (remade.some((suffix) => file.endsWith(suffix)) && !file.includes('-delete')) files.remove(`${path}/${file}`);
-        }
-        for (const checkpoint of ['.kafka_cleanshutdown', 'recovery-point-offset-checkpoint'])
-          files.remove(`${path}/${checkpoint}`);
-        directory = await open(path);
-        const intervals = await indexIntervals(await directory.openMetadataLog(CONFIG));
-        await directory.openLogs((topic) => ({
-          ...CONFIG,
-          indexIntervalBytes: intervals.get(topic) ?? CONFIG.indexIntervalBytes,
-        }));
-        await directory.stop({ clean: true, brokerEpoch: -1 });
-        for (const [file, { entries, aborted }] of Object.entries(golden.files)) {
-          // Apache Kafka does not close the metadata log, so its time index does not have the last entry.
-          if (file.includes('-delete') || file === '__cluster_metadata-0/00000000000000000000.timeindex') continue;
-          const size = entries !== undefined ? entries.length * (file.endsWith('.index') ? 8 : 12) : (aborted?.length ?? 0) * 34;
-          if (!remade.some((suffix) => file.endsWith(suffix))) continue;
-          const bytes = files.stat(`${path}/${file}`) === undefined ? Buffer.alloc(0) : files.readFile(`${path}/${file}`);
-          expect(bytes.length, file).to.equal(size);
-          for (const [i, [first, second]] of (entries ?? []).entries()) {
-            const shown = file.endsWith('.index')
-              ? [bytes.readInt32BE(i * 8), bytes.readInt32BE(i * 8 + 4)]
-              : [String(bytes.readBigInt64BE(i * 12)), bytes.readInt32BE(i * 12 + 8)];
-            expect(shown, file).to.deep.equal([first, second]);
-          }
-        }
-      });
   });
 }
+
+// Only for the first directory. The others were written after a restart, when Apache Kafka starts a new index interval, and
+// compaction uses other intervals.
+describe('Golden log directory before-cleaning without its indexes', () => {
+  const golden = readGolden('before-cleaning');
+  const files = new NodeFiles();
+  let path: string;
+
+  before(() => void (path = unpack('before-cleaning')));
+  after(() => rmSync(path, { recursive: true }));
+
+  it('rebuilds the same indexes as Apache Kafka from the log files', async () => {
+    const remade = ['.index', '.timeindex', '.txnindex'];
+    for (const file of Object.keys(golden.files)) {
+      if (remade.some((suffix) => file.endsWith(suffix)) && !file.includes('-delete')) files.remove(`${path}/${file}`);
+    }
+    for (const checkpoint of ['.kafka_cleanshutdown', 'recovery-point-offset-checkpoint']) files.remove(`${path}/${checkpoint}`);
+    const directory = await open(path);
+    const intervals = await indexIntervals(await directory.openMetadataLog(CONFIG));
+    await directory.openLogs((topic) => ({
+      ...CONFIG,
+      indexIntervalBytes: intervals.get(topic) ?? CONFIG.indexIntervalBytes,
+    }));
+    await directory.stop({ clean: true, brokerEpoch: -1 });
+    for (const [file, { entries, aborted }] of Object.entries(golden.files)) {
+      // Apache Kafka does not close the metadata log, so its time index does not have the last entry.
+      if (file.includes('-delete') || file === '__cluster_metadata-0/00000000000000000000.timeindex') continue;
+      const size = entries !== undefined ? entries.length * (file.endsWith('.index') ? 8 : 12) : (aborted?.length ?? 0) * 34;
+      if (!remade.some((suffix) => file.endsWith(suffix))) continue;
+      const bytes = files.stat(`${path}/${file}`) === undefined ? Buffer.alloc(0) : files.readFile(`${path}/${file}`);
+      expect(bytes.length, file).to.equal(size);
+      for (const [i, [first, second]] of (entries ?? []).entries()) {
+        const shown = file.endsWith('.index')
+          ? [bytes.readInt32BE(i * 8), bytes.readInt32BE(i * 8 + 4)]
+          : [String(bytes.readBigInt64BE(i * 12)), bytes.readInt32BE(i * 12 + 8)];
+        expect(shown, file).to.deep.equal([first, second]);
+      }
+    }
+  });
+});
