@@ -129,7 +129,9 @@ function withUnappliedConfigsAsGaps(profile: Profile, release: OlderRelease | un
 
   for (const [topicName, topic] of profile.topics) {
     for (const [name, value] of topic.configs) {
-      if (knownConfigs.has(name) && canImitateTopicConfig(name, value)) continue;
+      // The broker accepts the other configs that it cannot apply, and warns that they have no effect.
+      const needsTieredStorage = name.startsWith('remote.') && !canImitateTopicConfig(name, value);
+      if (knownConfigs.has(name) && !needsTieredStorage) continue;
 
       const reason = knownConfigs.has(name)
         ? CANNOT_IMITATE_REASON
