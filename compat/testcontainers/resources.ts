@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { dirname } from 'node:path';
-import { type DockerApi, openDockerApi } from '../../test/support/docker-api.ts';
+import { type DockerApi, inNetwork, openDockerApi } from '../../test/support/docker-api.ts';
 import { client } from '../../test/support/kafkajs.ts';
 import { Checks } from '../checks.ts';
 import { lastAnswer, until } from '../until.ts';
@@ -64,10 +64,11 @@ async function checkManyContainers(docker: DockerApi): Promise<void> {
 }
 
 async function checkInterruption(docker: DockerApi): Promise<void> {
-  const { id, address } = await docker.startKafka();
+  const { id } = await docker.startKafka({ config: inNetwork('schemas') });
   await docker.start({
     Image: 'confluentinc/cp-schema-registry',
-    Env: [`SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=${address}`],
+    Env: ['SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=events:9092'],
+    HostConfig: { NetworkMode: 'schemas' },
   });
   const Cmd = ['kafka-console-consumer', '--bootstrap-server', 'localhost:9092', '--topic', 'orders'];
   await docker.call(`POST /exec/${await docker.create(`POST /containers/${id}/exec`, { Cmd })}/start`, { Detach: true });
