@@ -83,7 +83,8 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
       .flatMap((batch) => decodeBatchRecords(batch).map(({ value }) => value?.toString('latin1') ?? ''))
       .filter((value) => value.startsWith(`${name}:`));
   // With tiny reads, followers take seconds for hundreds of batches. If they leave the ISR, acks=all may be refused.
-  const hasSlowFollowers = acks === -1 && !world.isSingle && world.plan.sizes?.maxReadBytes !== undefined;
+  const hasTinyReads = world.plan.sizes?.maxReadBytes !== undefined || 'replica.fetch.max.bytes' in (world.plan.settings ?? {});
+  const hasSlowFollowers = acks === -1 && !world.isSingle && hasTinyReads;
   let hasLackedReplicas = false;
   const isExcused = (): boolean => {
     hasLackedReplicas ||= hasSlowFollowers && partition.isr.length < MIN_INSYNC_REPLICAS;
