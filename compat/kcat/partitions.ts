@@ -16,7 +16,7 @@ const KEYS = Array.from({ length: KEY_COUNT }, (_unused, index) => {
 const buildLines = (suffix: string): Buffer => Buffer.from(KEYS.map((key) => `${key}${suffix}\n`).join(''), 'latin1');
 
 describe(`blumfeld produce beside kcat (SEED=${SEED})`, () => {
-  const { getBroker, runQuietly } = useCommandBroker();
+  const { getBroker, run, runQuietly } = useCommandBroker();
 
   async function runKcat(args: readonly string[], input?: Buffer): Promise<string> {
     const result = promisify(execFile)('kcat', ['-b', getBroker().bootstrapServers, ...args], { encoding: 'latin1' });
@@ -29,7 +29,9 @@ describe(`blumfeld produce beside kcat (SEED=${SEED})`, () => {
       const topic = `keys-${partitionCount}`;
       await runQuietly(`topic create ${topic}:${partitionCount}`);
       await runKcat(['-P', '-t', topic, '-K', ':'], buildLines(':1'));
-      await runQuietly(`produce ${topic} --raw --tombstone`, buildLines(''));
+      // Compaction would remove the records that this test compares.
+      const { stderr } = await run(`produce ${topic} --raw --tombstone`, buildLines(''));
+      expect(stderr).to.match(/^[^\n]*cleanup\.policy=delete[^\n]*\n$/);
       await runQuietly(`produce ${topic} --raw --partitioner librdkafka --key-separator :`, buildLines(':22'));
 
       const lines = (await runKcat(['-C', '-e', '-t', topic, '-f', '%S:%p %k\\n'])).split('\n');
