@@ -1,4 +1,5 @@
 /** Compares the figures of the current build with those of the last release, and decides which have really grown. */
+import { ACCEPTED_COSTS, type AcceptedCost } from './accepted-costs.ts';
 import { number, spread } from './report.ts';
 import { median } from './samples.ts';
 
@@ -53,20 +54,20 @@ export function rankOfLeast(count: number): number {
   return rank;
 }
 
-function verdictOf(least: number, ratio: number, most: number): Change['verdict'] {
-  if (least > 1) return ratio > 1 + MOST_GROWTH ? 'grew too much' : 'grew';
+function verdictOf(least: number, ratio: number, most: number, maxGrowth: number): Change['verdict'] {
+  if (least > 1) return ratio > 1 + maxGrowth ? 'grew too much' : 'grew';
   if (most < 1) return 'fell';
-  return most > 1 + MOST_GROWTH ? 'unclear, too much noise' : 'no change';
+  return most > 1 + maxGrowth ? 'unclear, too much noise' : 'no change';
 }
 
-export function changeOf({ release, current }: Pairs): Change {
+export function changeOf({ release, current }: Pairs, maxGrowth = MOST_GROWTH): Change {
   const ratios = release.map((value, round) => (current[round] ?? Number.NaN) / value).toSorted((a, b) => a - b);
   const rank = rankOfLeast(ratios.length);
   if (rank === 0) throw new Error(`${ratios.length} rounds are too few to distinguish a change from noise`);
   const least = ratios[rank - 1] ?? 0;
   const ratio = median(ratios) ?? 0;
   const most = ratios.at(-rank) ?? 0;
-  return { ratio, least, most, verdict: verdictOf(least, ratio, most) };
+  return { ratio, least, most, verdict: verdictOf(least, ratio, most, maxGrowth) };
 }
 
 export const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
@@ -84,10 +85,17 @@ interface CountRow {
   readonly ratio?: number;
   /** Why there is no ratio. */
   readonly reason?: string;
+  readonly hasGrown?: boolean;
   readonly isTooMuch: boolean;
 }
 
-function countRow(row: string, release: Count, current: Count): CountRow {
+const findAcceptedGrowth = (costs: readonly AcceptedCost[], name: string): number | undefined =>
+  costs.find(({ figureNames }) => figureNames.includes(name))?.maxGrowth;
+
+const describeAcceptedCost = ({ figureNames, maxGrowth, reason }: AcceptedCost): string =>
+  `Accepted up to ${percent(1 + maxGrowth)}: ${figureNames.join('; ')}. ${reason}.`;
+
+function countRow(row: string, release: Count, current: Count, costs: readonly AcceptedCost[]): CountRow {
   const name = row.replace(' | ', ': ');
   const values = [release, current].map((count) => (typeof count === 'number' ? number(count) : '–')).join(' | ');
   if (typeof release === 'string' || typeof current === 'string') {
@@ -96,9 +104,11 @@ function countRow(row: string, release: Count, current: Count): CountRow {
     return { name, reason, line: `| ${row} | ${values} | – | not counted |`, isTooMuch: typeof release === 'number' };
   }
   const ratio = current / release;
-  const isTooMuch = ratio > 1 + MOST_COUNT_GROWTH;
+  const hasGrown = ratio > 1 + MOST_COUNT_GROWTH;
+  const isTooMuch = ratio > 1 + (findAcceptedGrowth(costs, name) ?? MOST_COUNT_GROWTH);
   const otherwise = ratio < 1 - MOST_COUNT_GROWTH ? 'fell' : 'no change';
-  return { name, ratio, isTooMuch, line: `| ${row} | ${values} | **${percent(ratio)}** | ${isTooMuch ? 'grew' : otherwise} |` };
+  const line = `| ${row} | ${values} | **${percent(ratio)}** | ${hasGrown ? 'grew' : otherwise} |`;
+  return { name, ratio, hasGrown, isTooMuch, line };
 }
 
 /** Returns the report, and whether a figure has grown too much. */
@@ -106,12 +116,18 @@ export function releaseReport(
   commit: string,
   pairs: readonly Pairs[],
   counts: ReleaseRun['counts'] = { release: {}, current: {} },
+  acceptedCosts = ACCEPTED_COSTS,
 ): { readonly text: string; readonly isTooMuch: boolean } {
-  const rows = pairs.map((one) => ({ ...one, change: changeOf(one) }));
-  const counted = Object.entries(counts.current).map(([row, count]) => countRow(row, counts.release[row] ?? 'no result', count));
+  const costs = acceptedCosts.filter(({ releaseCommit }) => releaseCommit === commit);
+  const rows = pairs.map((one) => ({ ...one, change: changeOf(one, findAcceptedGrowth(costs, one.name)) }));
+  const counted = Object.entries(counts.current).map(([row, count]) =>
+    countRow(row, counts.release[row] ?? 'no result', count, costs),
+  );
   const grown = [
     ...rows.filter(({ change }) => change.least > 1).map(({ name, change }) => `${name} (${percent(change.ratio)})`),
-    ...counted.flatMap(({ name, ratio, isTooMuch }) => (isTooMuch && ratio !== undefined ? `${name} (${percent(ratio)})` : [])),
+    ...counted.flatMap(({ name, ratio, hasGrown }) =>
+      hasGrown === true && ratio !== undefined ? `${name} (${percent(ratio)})` : [],
+    ),
   ];
   const unclear = rows.filter(({ change }) => change.verdict === 'unclear, too much noise').map(({ name }) => name);
   const text = [
@@ -126,6 +142,7 @@ export function releaseReport(
     ...counted.flatMap(({ name, reason }) =>
       reason === undefined ? [] : `Not counted: ${name}: \`${reason.replaceAll('`', "'")}\``,
     ),
+    ...costs.flatMap((cost) => ['', describeAcceptedCost(cost)]),
     '',
     `Both builds ran in alternation. Each change is the median of their ratios, and the range after it takes the noise into account. The comparison fails if one of these figures grew by more than ${MOST_GROWTH * 100} %.`,
     '',

@@ -42,6 +42,23 @@ describe('the comparison with the last release', () => {
     expect(countReport(1000, 1030).text).to.contain('Grown since `abc`: a Fetch: instructions (+3.0 %)');
   });
 
+  it('accepts a listed cost only up to its limit, for its figures and against its release', () => {
+    const figureNames = ['idle memory, MB', 'a Fetch: instructions'];
+    const costs = [{ releaseCommit: 'abc', figureNames, maxGrowth: 0.2, reason: 'It is simpler' }];
+    const reportGrowth = (commit: string, memory: number, count: number, row = ROW) =>
+      releaseReport(commit, [figure(memory)], { release: { [row]: 1 }, current: { [row]: count } }, costs);
+
+    const { text, isTooMuch } = reportGrowth('abc', 1.1, 1.1);
+    expect(isTooMuch).to.equal(false);
+    expect(text).to.contain('Grown since `abc`: idle memory, MB (+10.0 %); a Fetch: instructions (+10.0 %)');
+    expect(text).to.contain('Accepted up to +20.0 %: idle memory, MB; a Fetch: instructions. It is simpler.');
+
+    expect(reportGrowth('abc', 1.3, 1).isTooMuch).to.equal(true);
+    expect(reportGrowth('abc', 1, 1.3).isTooMuch).to.equal(true);
+    expect(reportGrowth('abc', 1, 1.1, 'a Fetch | system calls').isTooMuch).to.equal(true);
+    expect(reportGrowth('def', 1.1, 1).isTooMuch).to.equal(true);
+  });
+
   it('says what was not counted, and fails if only the current build has no count', () => {
     const missing = countReport('spawn valgrind ENOENT', 'spawn valgrind ENOENT');
     expect(missing.text).to.contain('Not counted: a Fetch: instructions: `spawn valgrind ENOENT`');
