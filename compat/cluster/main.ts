@@ -12,6 +12,7 @@ import { type BrokerName, THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { allOf, Nodes } from '../nodes.ts';
+import { LAGGING_REPLICAS } from './lagging-replicas.ts';
 import type { Known, RequestStep, Step, ToolStep } from './step.ts';
 import { STEPS } from './steps.ts';
 import { lastAnswer } from '../until.ts';
@@ -19,14 +20,26 @@ import { jarsOf } from '../apache-kafka/java.ts';
 
 const PATIENCE_MS = 40_000;
 
-/** Short session timeouts, so that the controller soon detects that a broker was killed. */
-const SETTINGS = [
-  ...THREE_BROKERS,
-  'broker.session.timeout.ms=3000',
-  'broker.heartbeat.interval.ms=500',
-  'replica.lag.time.max.ms=4000',
-  'replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector',
-];
+const SUITES = {
+  all: {
+    steps: STEPS,
+    // Short session timeouts, so that the controller soon detects that a broker was killed.
+    settings: [
+      'broker.session.timeout.ms=3000',
+      'broker.heartbeat.interval.ms=500',
+      'replica.lag.time.max.ms=4000',
+      'replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector',
+    ],
+  },
+  lagging: {
+    steps: LAGGING_REPLICAS,
+    // Long timeouts, so that a paused broker stays in the ISR.
+    settings: ['broker.session.timeout.ms=120000', 'replica.lag.time.max.ms=120000', 'log.cleaner.backoff.ms=500'],
+  },
+} satisfies Record<string, { steps: readonly Step[]; settings: readonly string[] }>;
+
+const suiteName = process.argv[2] === 'lagging' ? 'lagging' : 'all';
+const { steps, settings } = SUITES[suiteName];
 
 interface Side {
   readonly nodes: Nodes;
@@ -43,13 +56,13 @@ async function play(kind: BrokerName, toolJars: string, brokerJars: string): Pro
   const nodes = await new Nodes(brokerJars, folder, {
     ...allOf(kind),
     startsInOrder: true,
-    settingsOf: ({ id }) => [...SETTINGS, `broker.rack=rack-${id}`],
+    settingsOf: ({ id }) => [...THREE_BROKERS, ...settings, `broker.rack=rack-${id}`],
   }).open();
   const tools = startToolServer(toolJars);
   try {
     const side = { nodes, folder, tools, toolJars };
     const said: string[][] = [];
-    for (const step of STEPS) {
+    for (const step of steps) {
       const lines =
         only === undefined || 'act' in step || /--create/.test(step.title) || step.title.includes(only)
           ? await ask(step, side)
@@ -146,7 +159,7 @@ function difference(theirs: readonly string[], ours: readonly string[]): string 
 
 const toolJars = jarsOf('tools');
 const brokerJars = jarsOf('broker');
-const kept = process.env['SAID'] === undefined ? undefined : join(process.env['SAID'], 'apache-kafka.json');
+const kept = process.env['SAID'] === undefined ? undefined : join(process.env['SAID'], `apache-kafka-${suiteName}.json`);
 let theirs: Record<string, string[]>;
 if (kept !== undefined && existsSync(kept)) theirs = JSON.parse(readFileSync(kept, 'utf8')) as Record<string, string[]>;
 else {
@@ -164,7 +177,7 @@ checks.end();
 /** Returns the output of each step by its title. If several steps have the same title, a number distinguishes them. */
 function byTitle(said: readonly string[][]): Record<string, string[]> {
   const all: Record<string, string[]> = {};
-  for (const [i, { title }] of STEPS.entries()) {
+  for (const [i, { title }] of steps.entries()) {
     let name = title;
     for (let n = 2; name in all; n++) name = `${title} (${n})`;
     all[name] = said[i] ?? [];
