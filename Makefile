@@ -25,13 +25,15 @@ path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 # Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
 tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
 costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
-	broker/churn control/large-answers machine/quorum/simulation
+	broker/churn broker/released-directory control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
-costly += broker/cluster-node/missing-voters broker/cluster-node/replication-throttles compat/% \
+costly += broker/cluster-node/missing-voters broker/cluster-node/quorum-watch broker/cluster-node/replication-throttles \
+	broker/like/profile-start compat/% \
 	control/cluster-state control/document control/messages \
-	lab/clear lab/cluster-snapshots lab/explain% lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/needs-and-risks/% \
+	lab/clear lab/cluster-snapshots lab/explain% lab/former-producers lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/needs-and-risks/% \
 	lab/settling lab/tail-restart lab/waiting lab/worst-case% \
-	library/restart library/runners/suite-fixture library/thread/own-thread-fixture
+	library/restart library/runners/suite-fixture library/thread/own-thread-fixture \
+	profile/profile-file registry/large-schemas
 kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
 system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
@@ -55,13 +57,13 @@ run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on por
 	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
 test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs against a broker
-	@echo 'Left out: commands, parts of the laboratory, prove, hostile input, simulations, memory, more end-to-end tests,' \
+	@echo 'Left out: commands, parts of the laboratory, prove, hostile input, simulations, memory, older data, more end-to-end tests,' \
 		'packaging and examples (make test-system); the browser and other clients (make compat).'
 
 test-rooms: $(built)
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
 
-test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, hostile input, simulations, memory, end-to-end tests, packaging, examples
+test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, hostile input, simulations, memory, older data, end-to-end tests, packaging, examples
 	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
