@@ -2,7 +2,7 @@
 import type { RequestContext, Handler } from '../../src/api/context.ts';
 import { shareAcknowledge } from '../../src/api/share-acknowledge.ts';
 import { shareFetch } from '../../src/api/share-fetch.ts';
-import type { Controller } from '../../src/host/metadata/controller.ts';
+import { type Controller, ControllerUnavailable } from '../../src/host/metadata/controller.ts';
 import { createSharePartitions, type ShareDeliveryOptions } from '../../src/host/share/share-delivery.ts';
 import type { ControllerOperations } from '../../src/machine/metadata/controller.ts';
 import type { SharePartitions } from '../../src/partition/share/share-partitions.ts';
@@ -96,11 +96,14 @@ export class ShareBroker extends SmallBroker {
   end = new AbortController();
   /** Resolves when the broker has the newest metadata. Tests can replace this function. */
   upToDate = (): Promise<void> => Promise.resolve();
+  /** The number of further requests that no controller answers. */
+  unansweredRequests = 0;
   shares = this.#open();
 
   #open(): SharePartitions {
     const { clock, image, partitions, configs, stored } = this;
     const submit: Controller['submit'] = async (_operation, request) => {
+      if (this.unansweredRequests-- > 0) throw new ControllerUnavailable('no active controller');
       const { topics } = request as ControllerOperations['createTopics']['request'];
       for (const { name } of topics) await this.createTopic(name, 2);
       return topics.map(({ name }) => ({ name, errorCode: ErrorCode.NONE })) as never;

@@ -20,7 +20,7 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Controller, Metadata } from '../metadata/controller.ts';
+import { type Controller, ControllerUnavailable, type Metadata } from '../metadata/controller.ts';
 import { startDelay } from '../../world/pause.ts';
 import { ClockTimeSlicer } from '../../world/slices.ts';
 import { buildDeadLetterBatches } from './dead-letter-batches.ts';
@@ -46,6 +46,9 @@ export interface DeadLetterWriterOptions {
 
 /** The queue's leader has refused a batch, and would refuse it again. */
 class RefusedDeadLetters extends Error {}
+
+/** The queue's leader may accept the batch later. */
+class QueueUnavailable extends Error {}
 
 const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable';
 const MAX_ATTEMPTS = 5;
@@ -80,9 +83,9 @@ export class DeadLetterWriter {
   ): Promise<DeadLetterOutcome> => {
     let writtenCount = 0;
     try {
-      const topic = await this.#ensureQueueTopic(source.groupId);
+      const topic = await this.#retry(() => this.#ensureQueueTopic(source.groupId));
       for await (const batch of this.#buildBatches(source, changes, topic)) {
-        await this.#send(topic, source.partition.index, batch.bytes);
+        await this.#retry(() => this.#send(topic, source.partition.index, batch.bytes));
         writtenCount = batch.completedChangeCount;
       }
     } catch (reason) {
@@ -217,26 +220,38 @@ export class DeadLetterWriter {
     });
   }
 
-  async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
-    const { clock, image, stopSignal } = this.#options;
+  /** Repeats the work while the queue's leader or the controller is not available. */
+  async #retry<T>(work: () => Promise<T>): Promise<T> {
+    const { clock, stopSignal } = this.#options;
     for (let attempt = 1; ; attempt++) {
       stopSignal.throwIfAborted();
-      const queue = image.topicsByName.get(topic);
-      if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
-
-      const error = await this.#sendOnce(queue, sourceIndex % queue.partitions.size, batch);
-      if (error === ErrorCode.NONE) return;
-
-      const message = `${topic} returns ${ERROR_NAMES.get(error) ?? error}`;
-      if (!RETRIABLE_ERRORS.has(error)) throw new RefusedDeadLetters(message);
-      if (attempt === MAX_ATTEMPTS) throw new Error(message);
+      try {
+        return await work();
+      } catch (error) {
+        const isRetriable =
+          error instanceof QueueUnavailable || error instanceof ControllerUnavailable;
+        if (!isRetriable || attempt === MAX_ATTEMPTS) throw error;
+      }
 
       const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS);
       await startDelay(clock, backoffMs, stopSignal).promise;
     }
   }
 
-  async #sendOnce(
+  async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
+    const queue = this.#options.image.topicsByName.get(topic);
+    if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
+
+    const error = await this.#produce(queue, sourceIndex % queue.partitions.size, batch);
+    if (error === ErrorCode.NONE) return;
+
+    const message = `${topic} returns ${ERROR_NAMES.get(error) ?? error}`;
+    throw RETRIABLE_ERRORS.has(error)
+      ? new QueueUnavailable(message)
+      : new RefusedDeadLetters(message);
+  }
+
+  async #produce(
     { id: topicId, name, partitions }: TopicImage,
     index: number,
     batch: Buffer,

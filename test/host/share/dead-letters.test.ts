@@ -125,6 +125,43 @@ describe('dead-letter queues', () => {
     expect(broker.producedElsewhere).to.have.length(1);
   });
 
+  describe('whose topic cannot be created for lack of a controller', () => {
+    beforeEach(async () => {
+      broker.settings.set('errors.deadletterqueue.auto.create.topics.enable', 'true');
+      await broker.append('orders', ['a']);
+    });
+
+    it('receive the records if the fifth attempt succeeds', async () => {
+      broker.unansweredRequests = 4;
+      await reject(0, 0);
+      await broker.advance(30_000);
+
+      expect(broker.lost).to.deep.equal([]);
+      expect(await queued()).to.have.length(1);
+    });
+
+    it('report the loss after five attempts', async () => {
+      broker.unansweredRequests = 5;
+      await reject(0, 0);
+      expect(broker.lost).to.deep.equal([]);
+
+      await broker.advance(30_000);
+      expect(broker.lost).to.deep.equal([
+        'records 0 to 0 of orders-0 are not in the dead-letter queue of workers: no active controller',
+      ]);
+    });
+
+    it('leave the records to the next leader if the broker stops between two attempts', async () => {
+      broker.unansweredRequests = 1;
+      await reject(0, 0);
+      broker.end.abort();
+      await broker.advance(30_000);
+
+      expect(broker.lost).to.deep.equal([]);
+      expect(broker.image.topicsByName.has('dlq-orders')).to.equal(false);
+    });
+  });
+
   describe('with copies', () => {
     const listValues = async (): Promise<string[]> => (await queued()).map(({ value }) => value);
 
