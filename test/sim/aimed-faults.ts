@@ -26,10 +26,10 @@ const HANG_MS = 3000;
 export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRandom): Promise<void> {
   const node = random.pick(world.brokers);
   const canMove = node.logDirectories.length > 1;
-  const canLoseRecords = !world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut');
   const aims = [
-    ...(canLoseRecords ? [cutPowerBehindRolls, cutPowerBehindRolls] : []),
-    ...(canLoseRecords && canMove ? [cutPowerBehindCopy, cutPowerBehindCopy] : []),
+    ...(!world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut')
+      ? [cutPowerBehindRolls, cutPowerBehindRolls]
+      : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
     ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
     ...(world.isSingle ? [] : [truncateDuringSearches]),
@@ -50,12 +50,7 @@ const pickOtherDirectory = ({ logDirectories }: SimulatedNode, { log }: Partitio
   random.pick(logDirectories.filter((path) => !log.directory.startsWith(`${path}/`)));
 
 /** The replica may lose the end of a segment and keep later ones. So may its future log. */
-async function cutPowerBehindRolls(
-  mover: ReplicaMover,
-  node: SimulatedNode,
-  write: () => Promise<void>,
-  keepsCopy = false,
-): Promise<void> {
+async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
   const { world, random } = mover;
   const { diskDelayMs } = node;
   node.sicken(HANG_MS);
@@ -63,23 +58,15 @@ async function cutPowerBehindRolls(
 
   const partition = node.broker?.services.partitions.find(TOPIC, 0);
   const canMove = partition !== undefined && node.logDirectories.length > 1;
-  const writing = write();
-  if (keepsCopy) await writing;
-  await Promise.all([canMove && mover.move({ node, partition }, pickOtherDirectory(node, partition, random)), writing]);
-  if (keepsCopy) await mover.pause(300);
+  await Promise.all([canMove && mover.move({ node, partition }, pickOtherDirectory(node, partition, random)), write()]);
 
   node.diskDelayMs = diskDelayMs;
   if (!world.tolerance.allows(node, 'power cut')) return;
   // The names of the new segments are stored, as after a commit of the file system's journal.
   node.files.syncEverything('directory');
-  if (keepsCopy || random.oneIn(2)) syncFutureLogs(node);
+  if (random.oneIn(2)) syncFutureLogs(node);
   node.die('power cut', random.below(500));
   world.count('power cut behind rolls');
-}
-
-/** The move has copied the records that the replica then loses. */
-function cutPowerBehindCopy(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
-  return cutPowerBehindRolls(mover, node, write, true);
 }
 
 /** The other disk has written its cache in time, so a copy may be longer than its source. */

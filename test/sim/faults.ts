@@ -1,6 +1,7 @@
 /** Everything that can go wrong in a simulated world. Each seed uses a random part of the list. */
 import type { ClientEndpoint } from './environment.ts';
 import { hostOf } from './layouts.ts';
+import { Link } from './link.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { Death, SimulatedNode } from './simulated-node.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -217,9 +218,20 @@ async function emptyMajority({ world, random }: Strike): Promise<boolean> {
   if (controllers.length < 3 || controllers.some((one) => world.brokers.includes(one))) return false;
   await world.until(() => world.nodes.every(({ hasFault }) => !hasFault));
   const intact = controllers.find(({ broker }) => broker?.services.controller.isActive);
-  if (!world.isWhole || controllers.some(({ promises }) => promises?.epoch !== intact?.promises?.epoch)) return false;
-  for (const one of controllers) one.die('kill', one === intact ? 1 : random.between(1500, 1505));
-  for (const one of controllers) if (one !== intact) one.replaceDisk(false);
+  if (intact === undefined || !world.isWhole) return false;
+  if (controllers.some(({ promises }) => promises?.epoch !== intact.promises?.epoch)) return false;
+
+  const emptied = controllers.filter((one) => one !== intact);
+  for (const one of controllers) one.die('kill', one === intact ? 1 : undefined);
+  for (const one of emptied) one.replaceDisk(false);
+
+  // With a slow disk, the voter listens seconds before it answers.
+  await world.until(() => world.network.inUse.ports.includes(intact.port));
+  const link = new Link(world, intact.port, 'operator', random);
+  await link.request('apiVersions', 0, {});
+  link.close();
+
+  for (const one of emptied) one.startAfter(random.between(1000, 1005));
   await scheduler.sleep(8000, 'fault');
   return true;
 }
