@@ -21,15 +21,16 @@ export const AIMED_EVENTS = [
 
 const TOPIC = 'rolling';
 const HANG_MS = 3000;
+/** Few seeds allow this fault, and a power cut often loses nothing. */
+const CUTS_BEHIND_COPY = 4;
 
 /** Call it while all nodes are healthy. They are healthy again afterwards. */
 export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRandom): Promise<void> {
   const node = random.pick(world.brokers);
   const canMove = node.logDirectories.length > 1;
+  const canLoseRecords = (): boolean => !world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut');
   const aims = [
-    ...(!world.isSingle && !world.syncsEverything && world.tolerance.allows(node, 'power cut')
-      ? [cutPowerBehindRolls, cutPowerBehindRolls]
-      : []),
+    ...(canLoseRecords() ? [cutPowerBehindRolls, cutPowerBehindRolls] : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
     ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
     ...(world.isSingle ? [] : [truncateDuringSearches]),
@@ -39,9 +40,15 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
   const client = new ReplicaMover(world, 'aimer');
   const targets = targetsOf([await createTopic(client, TOPIC, 1, { 'segment.ms': '1' })]);
   await producePlainly(new Client(world, 'before'), targets, -1, 2);
-  await random.pick(aims)(client, node, () => producePlainly(new Client(world, 'during'), targets, -1, 8));
-
+  const write = (name: string): Promise<void> => producePlainly(new Client(world, name), targets, -1, 8);
+  await random.pick(aims)(client, node, () => write('during'));
   await recover(world);
+
+  for (let round = 0; round < CUTS_BEHIND_COPY && canMove && canLoseRecords(); round++) {
+    await cutPowerBehindCopy(client, node, () => write(`copied-${round}`));
+    await recover(world);
+  }
+
   await client.checkMoves();
   await fetchToEnd(client, targets);
 }
@@ -49,18 +56,33 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
 const pickOtherDirectory = ({ logDirectories }: SimulatedNode, { log }: Partition, random: SeededRandom): string =>
   random.pick(logDirectories.filter((path) => !log.directory.startsWith(`${path}/`)));
 
+function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
+  return cutPowerBeforeSyncs(mover, node, () => Promise.all([moveIfPossible(mover, node), write()]));
+}
+
+/** The move has time to copy the unsynced records. */
+function cutPowerBehindCopy(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
+  return cutPowerBeforeSyncs(mover, node, async () => {
+    await write();
+    await moveIfPossible(mover, node);
+    await mover.pause(300);
+  });
+}
+
+async function moveIfPossible(mover: ReplicaMover, node: SimulatedNode): Promise<void> {
+  const partition = node.broker?.services.partitions.find(TOPIC, 0);
+  if (partition === undefined || node.logDirectories.length === 1) return;
+  await mover.move({ node, partition }, pickOtherDirectory(node, partition, mover.random));
+}
+
 /** The replica may lose the end of a segment and keep later ones. So may its future log. */
-async function cutPowerBehindRolls(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
-  const { world, random } = mover;
+async function cutPowerBeforeSyncs({ world, random }: Client, node: SimulatedNode, work: () => Promise<unknown>): Promise<void> {
   const { diskDelayMs } = node;
   node.sicken(HANG_MS);
   node.diskDelayMs = (operation, path) => (operation === 'sync' && path.endsWith('.log') && path.includes(TOPIC) ? HANG_MS : 0);
-
-  const partition = node.broker?.services.partitions.find(TOPIC, 0);
-  const canMove = partition !== undefined && node.logDirectories.length > 1;
-  await Promise.all([canMove && mover.move({ node, partition }, pickOtherDirectory(node, partition, random)), write()]);
-
+  await work();
   node.diskDelayMs = diskDelayMs;
+
   if (!world.tolerance.allows(node, 'power cut')) return;
   // The names of the new segments are stored, as after a commit of the file system's journal.
   node.files.syncEverything('directory');
