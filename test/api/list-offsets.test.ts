@@ -6,7 +6,7 @@ import type {
   ListOffsetsRequestListOffsetsPartitionDraft,
   ListOffsetsResponseListOffsetsPartitionResponse,
 } from '../../src/wire/generated/list-offsets.ts';
-import { BASE_TIMESTAMP_POSITION } from '../../src/wire/record-batch.ts';
+import { BASE_TIMESTAMP_POSITION, parseBatches } from '../../src/wire/record-batch.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { batchOf, idOf, SmallBroker } from '../support/small-broker.ts';
 
@@ -62,6 +62,13 @@ describe('ListOffsets', () => {
     expect(await one(0)).to.deep.include({ errorCode: ErrorCode.NONE, offset: 0n, timestamp: 0x4000_0000_0000_0000n });
     file.write([Buffer.from('7fffffffffffffff', 'hex')], BASE_TIMESTAMP_POSITION);
     expect(await one(0)).to.deep.include({ errorCode: ErrorCode.NONE, offset: 0n, timestamp: 0x7fff_ffff_ffff_ffffn });
+  });
+
+  it('returns CORRUPT_MESSAGE if the batch with the greatest timestamp has a negative base offset', async () => {
+    const path = '/data/orders-0/00000000000000000000.log';
+    const newest = parseBatches(broker.files.readFile(path)).find(({ maxTimestamp }) => maxTimestamp === 3000);
+    broker.files.open(path, 'write').write([Buffer.from([0x80])], newest?.position ?? 0);
+    expect(await one(-3)).to.deep.include({ errorCode: ErrorCode.CORRUPT_MESSAGE, offset: -1n });
   });
 
   for (const [what, timestamp, offset, foundAt, leaderEpoch] of cases) {

@@ -182,6 +182,13 @@ describe('stored batches under a running broker', function () {
         });
       }
     });
+
+    it(`fail only their partition if a base offset becomes negative in ${topic}`, async () => {
+      const drawn = drawFlip(disk, topic, 0, new SeededRandom(SEED));
+      const batches = parseBatches(disk.readFile(drawn.path));
+      for (const { baseOffset, position } of THOROUGH ? batches : batches.slice(-1))
+        await checkFlip(topic, { path: drawn.path, offset: baseOffset, fieldPosition: 0, position, bit: 7 });
+    });
   }
 
   it('give a group its offsets despite a wrong checksum, as in Apache Kafka 4.4, and log the damage', async () => {

@@ -22,7 +22,12 @@ import {
 import type { RecordBatchWorkerThread } from '../appending/batch-thread.ts';
 import { findFirstMatchingRecord, type RecordSearchCriteria } from '../appending/batch-work.ts';
 import { prefetchBatchHeaders, prefetchOffsetIndex } from './cached-lookup.ts';
-import { CHECKSUM_REASON, CorruptBatch, TORN_REASON } from '../segments/corrupt-batch.ts';
+import {
+  CHECKSUM_REASON,
+  CorruptBatch,
+  OUT_OF_ORDER_REASON,
+  TORN_REASON,
+} from '../segments/corrupt-batch.ts';
 import type { LogOptions, LogReadOptions } from '../log-contract.ts';
 import type { LogWriter } from '../appending/log-writer.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -559,6 +564,9 @@ export class LogReader {
       for (const batch of batches) {
         endPosition = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
+        if (batch.lastOffset < segment.baseOffset) {
+          throw new CorruptBatch(segment.path, position + batch.position, OUT_OF_ORDER_REASON);
+        }
 
         const criteria = {
           minTimestamp: timestamp,
