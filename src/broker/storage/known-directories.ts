@@ -11,7 +11,12 @@ import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { listPartitionFolders } from '../../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
-import { DIRECTORY_LOST, directoryOf, isRealDirectoryId } from '../../wire/directory-id.ts';
+import {
+  DIRECTORY_LOST,
+  DIRECTORY_UNASSIGNED,
+  directoryOf,
+  isRealDirectoryId,
+} from '../../wire/directory-id.ts';
 import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../wire/topic-name.ts';
 import type { Files } from '../../world/files.ts';
 
@@ -95,11 +100,17 @@ export function findReplicasOnEmptiedDisks(
   const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
 
+  // A broker with several directories records its choice only after the replica has begun to serve.
+  const lostIds =
+    unusedIds.length === directories.length ? [...unusedIds, DIRECTORY_UNASSIGNED] : unusedIds;
+
   return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
     [...partitions.values()]
       .filter(
         (partition) =>
-          partition.replicas.length > 1 && unusedIds.includes(directoryOf(partition, nodeId)),
+          partition.replicas.length > 1 &&
+          partition.replicas.includes(nodeId) &&
+          lostIds.includes(directoryOf(partition, nodeId)),
       )
       .map(({ index }) => ({ topicId, partitionIndex: index, directoryId: DIRECTORY_LOST })),
   );
