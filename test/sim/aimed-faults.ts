@@ -13,6 +13,7 @@ import type { SimulatedNode } from './simulated-node.ts';
 import type { SimulatedWorld } from './world.ts';
 
 export const AIMED_EVENTS = [
+  'moved behind slow syncs',
   'power cut behind rolls',
   'source failed while a move began',
   'truncated during a move',
@@ -21,6 +22,7 @@ export const AIMED_EVENTS = [
 
 const TOPIC = 'rolling';
 const HANG_MS = 3000;
+const SLOW_SYNC_MS = 100;
 /** Few seeds allow this fault, and a power cut often loses nothing. */
 const CUTS_BEHIND_COPY = 4;
 
@@ -33,15 +35,18 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
     ...(canLoseRecords() ? [cutPowerBehindRolls, cutPowerBehindRolls] : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
     ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
+    ...(canMove ? [moveBehindSlowSyncs] : []),
     ...(world.isSingle ? [] : [truncateDuringSearches]),
   ];
   if (aims.length === 0) return;
 
+  const aim = random.pick(aims);
+  const configs = { 'segment.ms': '1', ...(aim === moveBehindSlowSyncs && { 'flush.messages': '1' }) };
   const client = new ReplicaMover(world, 'aimer');
-  const targets = targetsOf([await createTopic(client, TOPIC, 1, { 'segment.ms': '1' })]);
+  const targets = targetsOf([await createTopic(client, TOPIC, 1, configs)]);
   await producePlainly(new Client(world, 'before'), targets, -1, 2);
   const write = (name: string): Promise<void> => producePlainly(new Client(world, name), targets, -1, 8);
-  await random.pick(aims)(client, node, () => write('during'));
+  await aim(client, node, () => write('during'));
   await recover(world);
 
   for (let round = 0; round < CUTS_BEHIND_COPY && canMove && canLoseRecords(); round++) {
@@ -67,6 +72,17 @@ function cutPowerBehindCopy(mover: ReplicaMover, node: SimulatedNode, write: () 
     await moveIfPossible(mover, node);
     await mover.pause(300);
   });
+}
+
+/** The move has copied all synced records, and cannot read the others at once unless they are in memory. */
+async function moveBehindSlowSyncs(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
+  const { diskDelayMs } = node;
+  node.sicken(HANG_MS);
+  node.diskDelayMs = (operation, path) => (operation === 'sync' && path.includes(`/${TOPIC}-0/`) ? SLOW_SYNC_MS : 0);
+
+  await Promise.all([write(), mover.pause(SLOW_SYNC_MS).then(() => moveIfPossible(mover, node))]);
+  node.diskDelayMs = diskDelayMs;
+  mover.world.count('moved behind slow syncs');
 }
 
 async function moveIfPossible(mover: ReplicaMover, node: SimulatedNode): Promise<void> {
