@@ -29,7 +29,7 @@ export interface Plan {
   /** The internal sizes that differ from their defaults. */
   readonly sizes?: Partial<InternalSizes>;
   readonly disk?: DiskTraits;
-  /** The log directories of each broker besides `/data`. All are on one disk, and a disk error takes one offline. */
+  /** The log directories of each broker besides `/data`. All lose power together. A disk error or a new disk hits one. */
   readonly moreLogDirectories?: readonly string[];
 }
 

@@ -352,6 +352,12 @@ export class FakeFiles implements Files {
     if (node !== undefined) this.syncEverything(undefined, node);
   }
 
+  /** A folder of the root is gone for good. No hook sees it. */
+  unmount(path: string): void {
+    this.link(path, undefined, 'remove');
+    Object.assign(this.root, { synced: new Map(this.root.entries), changes: [] });
+  }
+
   space(): { totalBytes: number; usableBytes: number } {
     return { totalBytes: 2 ** 40, usableBytes: 2 ** 39 };
   }

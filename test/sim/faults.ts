@@ -180,7 +180,9 @@ function die({ world, node, forMs }: Strike, kind: Death): boolean {
 
 function replaceDisk({ world, random, node }: Strike): boolean {
   if (node.state !== 'down' || !world.tolerance.allows(node, 'lost disk')) return false;
-  node.replaceDisk(random.oneIn(3));
+  const [, ...withoutMetadata] = node.logDirectories;
+  if (withoutMetadata.length > 0 && random.oneIn(2)) node.replaceDirectory(random.pick(withoutMetadata));
+  else node.replaceDisk(random.oneIn(3));
   return true;
 }
 

@@ -1,9 +1,13 @@
 /** A broker is killed, and gets a new partition while it is down. It has lost nothing, whatever it had under this name. */
 import { expect } from 'chai';
+import { DIRECTORY_UNASSIGNED, directoryOf } from '../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { createTopic, deleteTopic } from './admin.ts';
 import { Client } from './client.ts';
-import { finish } from './operator.ts';
+import { targetsOf } from './cluster-model.ts';
+import { fetchToEnd } from './fetcher.ts';
+import { finish, recover } from './operator.ts';
+import { producePlainly } from './producer.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { SimulatedWorld } from './world.ts';
 
@@ -80,4 +84,45 @@ describe('A partition that is created while its leader is dead gets this leader 
       await world.until(() => node.files.list('/data').every(({ name }) => !name.startsWith('orders')));
       node.die('kill');
     }));
+});
+
+/** Until the broker's next start, no AssignReplicasToDirs request reaches the controller. */
+function withholdAssignments({ broker }: SimulatedNode): void {
+  const controller = broker!.services.controller;
+  const submit = controller.submit.bind(controller);
+  controller.submit = (operation, request) =>
+    operation === 'assignReplicasToDirs' ? new Promise(() => {}) : submit(operation, request);
+}
+
+describe('A leader that has not recorded the directory of a new replica, when all brokers die', () => {
+  const losses: Record<string, (node: SimulatedNode, path: string) => void> = {
+    'this directory': (node, path) => node.replaceDirectory(path),
+    'all its disks': (node) => node.replaceDisk(false),
+  };
+
+  for (const [lost, lose] of Object.entries(losses))
+    it(`is not elected after the loss of ${lost}`, async () => {
+      const plan = { seed: SEED, layout: 'one controller', settings: {}, faults: [], moreLogDirectories: ['/second'] } as const;
+      const world = new SimulatedWorld(plan);
+
+      await world.run(async () => {
+        await world.until(() => world.isWhole);
+        const client = new Client(world, 'client');
+        // The next replica goes to the directory with fewer logs.
+        await createTopic(client, 'first', 1, {});
+        for (const broker of world.brokers) withholdAssignments(broker);
+        const targets = targetsOf([await createTopic(client, 'orders', 1, {})]);
+        await producePlainly(client, targets, -1, 1);
+
+        const { node } = world.replicas().find(({ partition }) => partition.topic === 'orders' && partition.isLeader)!;
+        expect(node.files.stat('/second/orders-0')).not.to.equal(undefined);
+        expect(directoryOf(world.image!.partition('orders', 0)!, node.id)).to.equal(DIRECTORY_UNASSIGNED);
+        for (const broker of world.brokers) broker.die('kill');
+        lose(node, '/second');
+
+        await recover(world);
+        await fetchToEnd(client, targets);
+        await finish(world);
+      });
+    });
 });

@@ -263,6 +263,13 @@ export class SimulatedNode {
     this.hooks.onHarm(this, 'lost disk');
   }
 
+  /** The node must be down, and keeps its other directories. */
+  replaceDirectory(path: string): void {
+    this.note(`gets an empty disk at ${path}`);
+    this.files.unmount(path);
+    this.hooks.onHarm(this, 'lost disk');
+  }
+
   /** Makes the current operation of the disk fail. */
   failDisk(operation: string, path: string, code: 'EIO' | 'ENOSPC'): never {
     if (!this.isFailing) this.note(`gets ${code}: ${operation} ${path}`);

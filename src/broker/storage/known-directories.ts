@@ -10,6 +10,7 @@ import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { listPartitionFolders } from '../../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
+import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import {
   DIRECTORY_LOST,
@@ -18,7 +19,7 @@ import {
   isRealDirectoryId,
 } from '../../wire/directory-id.ts';
 import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../wire/topic-name.ts';
-import type { Files } from '../../world/files.ts';
+import { type Files, StorageFailure } from '../../world/files.ts';
 
 const MAX_LISTED_PARTITIONS = 3;
 
@@ -93,25 +94,57 @@ export function findReplicasOnEmptiedDisks(
   if (isOnlyVoter && image.brokers.size < 2) return [];
 
   // In a temporary directory, unused partitions have no folders.
-  const isUnused = ({ path, failure, isTemporary }: LogDirectory): boolean =>
-    failure === undefined &&
-    ((isOnlyVoter && !isTemporary) || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
-    listPartitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
+  const isUnused = (directory: LogDirectory): boolean =>
+    directory.failure === undefined &&
+    ((isOnlyVoter && !directory.isTemporary) || lacksCheckpoint(files, directory)) &&
+    listPartitionFolders(files, directory.path).every(
+      ({ topic }) => topic === CLUSTER_METADATA_TOPIC,
+    );
   const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
 
-  // A broker with several directories records its choice only after the replica has begun to serve.
-  const lostIds =
-    unusedIds.length === directories.length ? [...unusedIds, DIRECTORY_UNASSIGNED] : unusedIds;
+  // The only voter's directory may be unused because the node has few partitions.
+  const hasNewDisk =
+    unusedIds.length === directories.length ||
+    directories.some((directory) => isUnused(directory) && lacksCheckpoint(files, directory));
+  const keptNames = hasNewDisk ? tryRead(() => listLogNames(files, directories)) : undefined;
 
-  return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
+  // A broker with several directories records its choice only after the replica has begun to serve.
+  const isLost = (topic: string, partition: PartitionImage): boolean => {
+    const directoryId = directoryOf(partition, nodeId);
+    if (directoryId !== DIRECTORY_UNASSIGNED) return unusedIds.includes(directoryId);
+    return keptNames?.has(formatPartitionName(topic, partition.index)) === false;
+  };
+
+  return [...image.topicsById].flatMap(([topicId, { name, partitions }]) =>
     [...partitions.values()]
-      .filter(
-        (partition) =>
-          partition.replicas.length > 1 &&
-          partition.replicas.includes(nodeId) &&
-          lostIds.includes(directoryOf(partition, nodeId)),
-      )
+      .filter(({ replicas }) => replicas.length > 1 && replicas.includes(nodeId))
+      .filter((partition) => isLost(name, partition))
       .map(({ index }) => ({ topicId, partitionIndex: index, directoryId: DIRECTORY_LOST })),
   );
+}
+
+const lacksCheckpoint = (files: Files, { path }: LogDirectory): boolean =>
+  files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined;
+
+/** Undefined if a directory is offline, since it may have any log. */
+function listLogNames(
+  files: Files,
+  directories: readonly LogDirectory[],
+): ReadonlySet<string> | undefined {
+  if (directories.some(({ failure }) => failure !== undefined)) return undefined;
+
+  const folders = directories.flatMap(({ path }) => listPartitionFolders(files, path));
+  const logs = folders.filter(({ state }) => state === 'live');
+  return new Set(logs.map(({ topic, partition }) => formatPartitionName(topic, partition)));
+}
+
+/** A failing disk goes offline when its logs are opened. */
+export function tryRead<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof StorageFailure) return undefined;
+    throw error;
+  }
 }

@@ -23,8 +23,8 @@ import {
   isDirectoryOnline,
 } from '../../wire/directory-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { type Files, StorageFailure } from '../../world/files.ts';
-import { formatPartitionNames } from './known-directories.ts';
+import type { Files } from '../../world/files.ts';
+import { formatPartitionNames, tryRead } from './known-directories.ts';
 
 interface NodeMetadata {
   readonly image: MetadataImage;
@@ -152,16 +152,6 @@ function isLogLost(
 
 const lacksSegments = (files: Files, folder: string): boolean =>
   tryRead(() => files.list(folder))?.some(({ name }) => name.includes(LOG_SUFFIX)) === false;
-
-/** A failing disk goes offline when its logs are opened. */
-function tryRead<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StorageFailure) return undefined;
-    throw error;
-  }
-}
 
 /**
  * The assignments that report lost logs as back. The last leader had nobody to copy records from,

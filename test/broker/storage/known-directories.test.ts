@@ -17,7 +17,9 @@ describe('A replica whose directory was not recorded yet', () => {
   function findLost(replicas: readonly number[]) {
     const directories = PATHS.map((path) => ({ path, directoryId: `id of ${path}` }) as LogDirectory);
     const partition = { index: 0, replicas, directories: replicas.map(() => DIRECTORY_UNASSIGNED) };
-    const image = { topicsById: new Map([['orders', { partitions: new Map([[0, partition]]) }]]) } as unknown as MetadataImage;
+    const image = {
+      topicsById: new Map([['orders', { name: 'orders', partitions: new Map([[0, partition]]) }]]),
+    } as unknown as MetadataImage;
     return findReplicasOnEmptiedDisks(files, directories, { image, nodeId: 1, isOnlyVoter: false });
   }
 
@@ -25,7 +27,17 @@ describe('A replica whose directory was not recorded yet', () => {
     expect(findLost([1, 2])).to.deep.equal([{ topicId: 'orders', partitionIndex: 0, directoryId: DIRECTORY_LOST }]);
   });
 
-  it('is not lost if the broker has kept a directory', () => {
+  it('is lost if one disk is empty, and the other lacks its log', () => {
+    files.makeDirectory('/second/payments-0');
+    expect(findLost([1, 2])).to.have.length(1);
+  });
+
+  it('is not lost if no disk is new, since it may have been created while the broker was down', () => {
+    for (const path of PATHS) files.writeFile(`${path}/recovery-point-offset-checkpoint`, '0\n0\n');
+    expect(findLost([1, 2])).to.deep.equal([]);
+  });
+
+  it('is not lost if the broker has kept its log', () => {
     files.makeDirectory('/second/orders-0');
     expect(findLost([1, 2])).to.deep.equal([]);
   });
