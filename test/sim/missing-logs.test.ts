@@ -88,7 +88,9 @@ describe('A partition that is created while its leader is dead gets this leader 
 
 /** Until the broker's next start, no AssignReplicasToDirs request reaches the controller. */
 function withholdAssignments({ broker }: SimulatedNode): void {
-  const controller = broker!.services.controller;
+  if (broker === undefined) throw new Error('the broker is down');
+
+  const { controller } = broker.services;
   const submit = controller.submit.bind(controller);
   controller.submit = (operation, request) =>
     operation === 'assignReplicasToDirs' ? new Promise(() => {}) : submit(operation, request);
@@ -114,9 +116,12 @@ describe('A leader that has not recorded the directory of a new replica, when al
         const targets = targetsOf([await createTopic(client, 'orders', 1, {})]);
         await producePlainly(client, targets, -1, 1);
 
-        const { node } = world.replicas().find(({ partition }) => partition.topic === 'orders' && partition.isLeader)!;
+        const partition = world.image?.partition('orders', 0);
+        const node = world.brokers.find(({ id }) => id === partition?.leader);
+        if (partition === undefined || node === undefined) throw new Error('orders-0 has no leader');
         expect(node.files.stat('/second/orders-0')).not.to.equal(undefined);
-        expect(directoryOf(world.image!.partition('orders', 0)!, node.id)).to.equal(DIRECTORY_UNASSIGNED);
+        expect(directoryOf(partition, node.id)).to.equal(DIRECTORY_UNASSIGNED);
+
         for (const broker of world.brokers) broker.die('kill');
         lose(node, '/second');
 
