@@ -21,8 +21,9 @@ export const AIMED_EVENTS = [
 ];
 
 const TOPIC = 'rolling';
+const SYNCED_TOPIC = 'syncing';
 const HANG_MS = 3000;
-const SLOW_SYNC_MS = 100;
+const SLOW_SYNC_MS = 400;
 /** Few seeds allow this fault, and a power cut often loses nothing. */
 const CUTS_BEHIND_COPY = 4;
 
@@ -35,18 +36,15 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
     ...(canLoseRecords() ? [cutPowerBehindRolls, cutPowerBehindRolls] : []),
     ...(canMove && world.tolerance.allows(node, 'kill') ? [failSourceOfMove] : []),
     ...(canMove && !world.isSingle ? [truncateDuringMove] : []),
-    ...(canMove ? [moveBehindSlowSyncs] : []),
     ...(world.isSingle ? [] : [truncateDuringSearches]),
   ];
   if (aims.length === 0) return;
 
-  const aim = random.pick(aims);
-  const configs = { 'segment.ms': '1', ...(aim === moveBehindSlowSyncs && { 'flush.messages': '1' }) };
   const client = new ReplicaMover(world, 'aimer');
-  const targets = targetsOf([await createTopic(client, TOPIC, 1, configs)]);
+  const targets = targetsOf([await createTopic(client, TOPIC, 1, { 'segment.ms': '1' })]);
   await producePlainly(new Client(world, 'before'), targets, -1, 2);
   const write = (name: string): Promise<void> => producePlainly(new Client(world, name), targets, -1, 8);
-  await aim(client, node, () => write('during'));
+  await random.pick(aims)(client, node, () => write('during'));
   await recover(world);
 
   for (let round = 0; round < CUTS_BEHIND_COPY && canMove && canLoseRecords(); round++) {
@@ -54,6 +52,7 @@ export async function aimAtOneReplica(world: SimulatedWorld, random: SeededRando
     await recover(world);
   }
 
+  if (canMove) await moveBehindSlowSyncs(client, node);
   await client.checkMoves();
   await fetchToEnd(client, targets);
 }
@@ -75,18 +74,25 @@ function cutPowerBehindCopy(mover: ReplicaMover, node: SimulatedNode, write: () 
 }
 
 /** The move has copied all synced records, and cannot read the others at once unless they are in memory. */
-async function moveBehindSlowSyncs(mover: ReplicaMover, node: SimulatedNode, write: () => Promise<void>): Promise<void> {
-  const { diskDelayMs } = node;
-  node.sicken(HANG_MS);
-  node.diskDelayMs = (operation, path) => (operation === 'sync' && path.includes(`/${TOPIC}-0/`) ? SLOW_SYNC_MS : 0);
+async function moveBehindSlowSyncs(mover: ReplicaMover, node: SimulatedNode): Promise<void> {
+  const { world } = mover;
+  const targets = targetsOf([await createTopic(mover, SYNCED_TOPIC, 1, { 'flush.messages': '1' })]);
+  await producePlainly(new Client(world, 'synced'), targets, -1, 1);
 
-  await Promise.all([write(), mover.pause(SLOW_SYNC_MS).then(() => moveIfPossible(mover, node))]);
+  const { diskDelayMs } = node;
+  node.sicken(2 * SLOW_SYNC_MS);
+  node.diskDelayMs = (operation, path) => (operation === 'sync' && path.includes(`/${SYNCED_TOPIC}-0/`) ? SLOW_SYNC_MS : 0);
+  const moving = mover.pause(SLOW_SYNC_MS / 4).then(() => moveIfPossible(mover, node, SYNCED_TOPIC));
+  await Promise.all([producePlainly(new Client(world, 'syncing'), targets, -1, 1), moving]);
   node.diskDelayMs = diskDelayMs;
-  mover.world.count('moved behind slow syncs');
+
+  world.count('moved behind slow syncs');
+  await recover(world);
+  await fetchToEnd(mover, targets);
 }
 
-async function moveIfPossible(mover: ReplicaMover, node: SimulatedNode): Promise<void> {
-  const partition = node.broker?.services.partitions.find(TOPIC, 0);
+async function moveIfPossible(mover: ReplicaMover, node: SimulatedNode, topic = TOPIC): Promise<void> {
+  const partition = node.broker?.services.partitions.find(topic, 0);
   if (partition === undefined || node.logDirectories.length === 1) return;
   await mover.move({ node, partition }, pickOtherDirectory(node, partition, mover.random));
 }
