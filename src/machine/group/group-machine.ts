@@ -294,7 +294,7 @@ export class GroupMachine
         case 'deadlines':
           return this.#restoreDeadlines(context, followUp.groupId);
         case 'assigned':
-          return onComputedAssignmentNotStored(context, followUp.groupId, followUp.epoch);
+          return onComputedAssignmentNotStored(context, followUp, error);
         default:
           return rollBackFollowUp(context, followUp);
       }

@@ -37,8 +37,8 @@ export interface MemberTargetAssignment {
 }
 
 /**
- * If an assignment could not be stored, it is computed again after this time, or earlier if the
- * group changes.
+ * If an assignment is too large for a batch, it is computed again after this time, or earlier if
+ * the group changes.
  */
 const ASSIGNMENT_RETRY_DELAY_MS = 10_000;
 
@@ -243,9 +243,13 @@ export function handleAssignmentComputed(
 
 export function onComputedAssignmentNotStored(
   { volatile, now }: GroupStepContext,
-  groupId: string,
-  epoch: number,
+  { groupId, epoch }: { readonly groupId: string; readonly epoch: number },
+  error: ErrorCode,
 ): void {
+  // Only a batch that is too large gets this error. After any other, such as a lack of replicas,
+  // the next heartbeat requests the assignment again.
+  if (error !== ErrorCode.UNKNOWN_SERVER_ERROR) return;
+
   volatile.pendingAssignments.set(groupId, {
     epoch,
     group: undefined,

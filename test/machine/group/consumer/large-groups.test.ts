@@ -92,6 +92,19 @@ describe('A large consumer group', () => {
     expect(sizes(reader)).to.deep.equal([12]);
   });
 
+  it('requests its assignment again at once if the log has refused it for lack of replicas', () => {
+    const reader = joined('a');
+    const first = asked();
+    groups.refusing = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    answer(first);
+    groups.refusing = undefined;
+
+    reader.turn();
+    answer(asked());
+    turns(reader);
+    expect(sizes(reader)).to.deep.equal([12]);
+  });
+
   it('returns an error while its assignment is too large for the log, and tries again later', () => {
     const reader = joined('a');
     const first = asked();
