@@ -45,7 +45,8 @@ async function readFirstOffset(nodes: Nodes, topic: string, to: number): Promise
 async function copyCompactedLog(nodes: Nodes): Promise<readonly string[]> {
   const topic = 'compacted';
   const otherKeyCount = 40;
-  await create(nodes, topic, [1], { 'cleanup.policy': 'compact', 'segment.bytes': '1048576' });
+  // With the default ratio, a cleaning in the middle of the writes would be the last one.
+  await create(nodes, topic, [1], { 'cleanup.policy': 'compact', 'segment.bytes': '1048576', 'min.cleanable.dirty.ratio': '0' });
   await produce(nodes, topic, batchOf(10, 'replaced'));
   for (let index = 0; index < otherKeyCount; index++) await produce(nodes, topic, batchOf(100_000, `key-${index}`));
   await produce(nodes, topic, batchOf(10, 'replaced'));
