@@ -12,6 +12,7 @@ import { type BrokerName, THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { allOf, Nodes } from '../nodes.ts';
+import { FORGOTTEN_REBALANCE } from './forgotten-rebalance.ts';
 import { LAGGING_REPLICAS } from './lagging-replicas.ts';
 import type { Known, RequestStep, Step, ToolStep } from './step.ts';
 import { STEPS } from './steps.ts';
@@ -32,9 +33,14 @@ const SUITES = {
     ],
   },
   lagging: {
-    steps: LAGGING_REPLICAS,
-    // Long timeouts, so that a paused broker stays in the ISR.
-    settings: ['broker.session.timeout.ms=120000', 'replica.lag.time.max.ms=120000', 'log.cleaner.backoff.ms=500'],
+    steps: [FORGOTTEN_REBALANCE, ...LAGGING_REPLICAS],
+    settings: [
+      'offsets.topic.num.partitions=1',
+      // Long timeouts, so that a paused broker stays in the ISR.
+      'broker.session.timeout.ms=120000',
+      'replica.lag.time.max.ms=120000',
+      'log.cleaner.backoff.ms=500',
+    ],
   },
 } satisfies Record<string, { steps: readonly Step[]; settings: readonly string[] }>;
 

@@ -135,19 +135,31 @@ function createClassicHeartbeat(member: Membership): Heartbeat {
   const { client } = member;
   const { groupId } = member.group;
   member.memberId = '';
+  let isSameCoordinator = (): boolean => true;
 
   return async () => {
     const { memberId, epoch } = member;
-    if (epoch === JOIN_GROUP_MEMBER_EPOCH) return joinAndSync(member);
+    if (epoch === JOIN_GROUP_MEMBER_EPOCH) {
+      isSameCoordinator = guardCoordinator(member);
+      return joinAndSync(member);
+    }
 
     const answer =
       epoch === LEAVE_GROUP_MEMBER_EPOCH
         ? await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] })
         : await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
     // As in Apache Kafka, a coordinator that is loading confirms any heartbeat, even that of a member that it has removed.
-    const isUnproven = answer?.errorCode === ErrorCode.NONE && !member.group.hasLease(client);
-    return isUnproven ? ErrorCode.REBALANCE_IN_PROGRESS : answer?.errorCode;
+    const isUnproven = !member.group.hasLease(client);
+    const mustRejoin = isUnproven || (!isSameCoordinator() && member.group.mayHaveForgottenRebalance);
+    return answer?.errorCode === ErrorCode.NONE && mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : answer?.errorCode;
   };
+}
+
+/** A single broker keeps its roles, but loads the group again after a restart. */
+function guardCoordinator({ client, group }: Membership): () => boolean {
+  const { isSingle, brokers } = client.world;
+  const broker = brokers[0]?.broker;
+  return isSingle ? () => brokers[0]?.broker === broker : client.roleGuard({ group: group.groupId });
 }
 
 async function joinAndSync(member: Membership): Promise<number | undefined> {
