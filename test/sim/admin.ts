@@ -61,6 +61,10 @@ async function idOf(client: Client, name: string): Promise<string | undefined> {
   return found?.errorCode === ErrorCode.NONE && !client.world.model.deletedIds.has(found.topicId) ? found.topicId : undefined;
 }
 
+/** Until it resigns, such a controller refuses requests by its old metadata. A refusal writes no record that could fail. */
+const hasDeposedController = ({ controllers }: Client['world']): boolean =>
+  controllers.filter(({ broker }) => broker?.services.controller.isActive).length > 1;
+
 /** Retries until the topic is deleted. A late request by name could delete its successor, so only a single broker gets those. */
 export async function deleteTopic(client: Client, { name, id }: TopicModel): Promise<void> {
   const { model, isSingle } = client.world;
@@ -68,8 +72,13 @@ export async function deleteTopic(client: Client, { name, id }: TopicModel): Pro
   for (let isFirst = true; ; isFirst = false) {
     const apiVersion = isSingle && isFirst ? client.version('deleteTopics', 1, 6) : 6;
     const topics = apiVersion >= 6 ? { topics: [{ name: null, topicId: id }] } : { topicNames: [name] };
+    const mayBeStale = hasDeposedController(client.world);
     const found = (await client.askAny('deleteTopics', apiVersion, { timeoutMs: TIMEOUT_MS, ...topics }))?.responses[0];
     const isGone = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_ID && !(isFirst && isSingle);
+    if (isGone && mayBeStale) {
+      await client.pause(100);
+      continue;
+    }
     if (isGone || isMade(client, `deleting ${name}`, found)) return void model.deletedIds.add(id);
     await client.pause(100);
   }
