@@ -82,14 +82,6 @@ export class GroupOwners {
     this.mayHaveUpgraded = true;
   }
 
-  /**
-   * A downgrade stores a stable group, and begins its rebalance only in memory. The next coordinator knows nothing of it, as in
-   * Apache Kafka. `compat/run cluster lagging` shows that.
-   */
-  get mayHaveForgottenRebalance(): boolean {
-    return this.mayHaveUpgraded && this.listUnowned().length > 0;
-  }
-
   listUnowned(): readonly string[] {
     return this.targets.filter((target) => this.ownerOf(target) === undefined).map((target) => this.nameOf(target));
   }

@@ -20,6 +20,8 @@ export interface Membership {
   /** The generation of a classic member. Each protocol joins and leaves with the epochs of the consumer protocol. */
   epoch: number;
   assigned: readonly Target[];
+  /** The last JoinGroup of a classic member found an upgraded group. */
+  hasJoinedConsumerGroup?: boolean;
 }
 
 /** Updates the membership. Resolves with the error code, or with undefined if the request has to be repeated. */
@@ -148,11 +150,25 @@ function createClassicHeartbeat(member: Membership): Heartbeat {
       epoch === LEAVE_GROUP_MEMBER_EPOCH
         ? await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] })
         : await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
+    if (answer?.errorCode !== ErrorCode.NONE) return answer?.errorCode;
+
     // As in Apache Kafka, a coordinator that is loading confirms any heartbeat, even that of a member that it has removed.
-    const isUnproven = !member.group.hasLease(client);
-    const mustRejoin = isUnproven || (!isSameCoordinator() && member.group.mayHaveForgottenRebalance);
-    return answer?.errorCode === ErrorCode.NONE && mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : answer?.errorCode;
+    const mustRejoin = !member.group.hasLease(client) || (!isSameCoordinator() && (await hasMissedDowngrade(member)));
+    return mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   };
+}
+
+/**
+ * A downgrade stores a stable group, and begins its rebalance only in memory. The next coordinator knows nothing of it, as in
+ * Apache Kafka. `compat/run cluster lagging` shows that.
+ */
+async function hasMissedDowngrade({ client, group, hasJoinedConsumerGroup }: Membership): Promise<boolean> {
+  if (!hasJoinedConsumerGroup || group.listUnowned().length === 0) return false;
+
+  const { groupId } = group;
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+  const described = await client.ask({ group: groupId }, 'consumerGroupDescribe', 0, request);
+  return described?.groups[0]?.errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
 }
 
 /** A single broker keeps its roles, but loads the group again after a restart. */
@@ -180,6 +196,8 @@ async function joinAndSync(member: Membership): Promise<number | undefined> {
   if (joined?.errorCode !== ErrorCode.NONE) return joined?.errorCode;
 
   const { generationId, members } = joined;
+  // A consumer group has no leader, because its coordinator assigns the partitions.
+  member.hasJoinedConsumerGroup = joined.leader === '';
   const assignments = members.map(({ memberId }, memberIndex) => {
     const targets = group.targets.filter((_, index) => index % members.length === memberIndex);
     return { memberId, assignment: encodeAssignment(groupByTopic(targets), 0) };
