@@ -17,6 +17,7 @@ const OVERRIDES = [
   .map((setting) => `--override ${setting}`)
   .join(' ');
 const WITHOUT_LOGIN = `--host 127.0.0.1 ${OVERRIDES} --override allow.everyone.if.no.acl.found=true`;
+const LIST_REGISTERED_BROKERS = 'blumfeld kafka-cluster list-endpoints --include-fenced-brokers --bootstrap-server broker-1:9092';
 const WITH_LOGIN = `--host 127.0.0.1 ${OVERRIDES} --tls auto --user alice:secret --user bob:secret --override super.users=User:alice`;
 
 export async function follow(
@@ -100,7 +101,7 @@ export const moveToQuorum: Procedure = async (checks, shell) => {
   await addReplicas(records);
   await records.check('three controllers and three brokers of Apache Kafka', 3);
 
-  await returnToSingleBroker(shell, records, 'data');
+  await returnToSingleBroker(checks, shell, records, 'data');
 };
 
 export const moveCluster: Procedure = async (checks, shell) => {
@@ -122,7 +123,7 @@ export const moveCluster: Procedure = async (checks, shell) => {
   });
   await movedRecords.check('its brokers with three new controllers', 3);
 
-  await returnToSingleBroker(shell, movedRecords, 'cluster/broker-1');
+  await returnToSingleBroker(checks, shell, movedRecords, 'cluster/broker-1');
 };
 
 const readQuorumBlocks = () => readBlocks('From a single broker to a quorum', 5);
@@ -193,12 +194,16 @@ async function addReplicas(records: OldRecords): Promise<void> {
   await records.runClient(requireTwo.replace(/.*__share_group_state.*/, ''));
 }
 
-async function returnToSingleBroker(shell: ManualShell, records: OldRecords, dataDir: string): Promise<void> {
-  const [exportAndStart = '', requireOne = ''] = readBlocks('Back to a single broker', 2);
+async function returnToSingleBroker(checks: Checks, shell: ManualShell, records: OldRecords, dataDir: string): Promise<void> {
+  const [exportAndStart = '', requireOne = '', unregister = ''] = readBlocks('Back to a single broker', 3);
   await shell.stopAll();
   await shell.run(exportAndStart.replaceAll(/ data(?=[/\n])/g, ` ${dataDir}`));
   await records.waitForBrokers(1);
 
   await records.runClient(requireOne);
+  for (const id of [2, 3]) await records.runClient(unregister.replace('--id 2', `--id ${id}`));
+  const endpoints = await records.runClient(LIST_REGISTERED_BROKERS);
+  const registeredIds = endpoints.match(/^\d+/gm)?.join();
+  checks.check('only the remaining broker is registered', registeredIds === '1' ? undefined : endpoints);
   await records.check('a single broker of Blumfeld again');
 }
