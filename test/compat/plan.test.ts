@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { changedFiles, neededBy, readPlan, selectForChange, type Suite } from '../../compat/plan.ts';
+import { changedFiles, neededBy, readPatterns, readPlan, selectForChange, type Suite } from '../../compat/plan.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { listProjectFiles } from '../support/project-files.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
@@ -48,6 +48,22 @@ describe('the plan of the suites', () => {
     const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     const suites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
     expect(files.filter((name) => neededBy(suites, [`src/${name}`]).length === 0)).to.deep.equal([]);
+  });
+
+  it('gives a page of the manual a suite of each folder whose code reads it', () => {
+    const reportPatterns = readPatterns('paths', 'reports');
+    const listReadPages = (file: string): string[] => {
+      const code = readFileSync(file, 'utf8').replaceAll(/^\s*(?:\/?\*|\/\/|#).*/gm, '');
+      const pages = code.match(/(?:docs\/[\w/-]+|clients\/\w+\/README)\.md/g) ?? [];
+      return pages.filter((page) => !reportPatterns.some((pattern) => pattern.test(page)));
+    };
+
+    const files = listProjectFiles().filter((file) => /^compat\/.+\/(?:suites|.+\.ts)$/.test(file));
+    const unwatchedPages = files.flatMap((file) => {
+      const suites = plan.filter(({ folder }) => file.startsWith(`compat/${folder}/`));
+      return listReadPages(file).flatMap((page) => (neededBy(suites, [page]).length === 0 ? `${file} reads ${page}` : []));
+    });
+    expect(unwatchedPages).to.deep.equal([]);
   });
 
   it('selects suites by their paths and by the code in their folder', () => {
