@@ -347,27 +347,85 @@ describe('explain', function () {
     expect(await first({ group: 'billing' })).not.to.include('cannot decode');
   });
 
-  it('finds a record that the consumer reads repeatedly, over another connection each time', async () => {
-    await start();
-    await send('poison');
-    const plain = await joined('orders');
-    const { groups } = await plain.call(
-      'consumerGroupDescribe',
-      { groupIds: ['billing'], includeAuthorizedOperations: false },
-      0,
-      'till',
-    );
-    const beat = { groupId: 'billing', memberId: MEMBER, memberEpoch: groups[0]?.members[0]?.memberEpoch ?? 0 };
-    const partition = { partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 };
-    const fetching = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions: [partition] }] };
-    fetchTurns.add(async () => {
-      const again = new PlainClient(address(broker.bootstrapServers));
-      await again.call('fetch', fetching, 12, 'till');
-      again.close();
-      await plain.call('consumerGroupHeartbeat', beat, 1, 'till');
+  describe('while a record is fetched repeatedly', () => {
+    const REPEATED = /^A consumer reads the same records of orders-0 again and again/;
+    const NOT_COMMITTED = /^The group has [^|]*not committed/;
+    const topicsAt = (fetchOffset: number, partition = 0) => [
+      { topic: 'orders', partitions: [{ partition, fetchOffset, partitionMaxBytes: 1000 }] },
+    ];
+    const fetch = (connection: PlainClient, fields: object) =>
+      connection.call('fetch', { maxWaitMs: 0, minBytes: 1, topics: [], ...fields }, 12, 'till');
+    const connect = () => new PlainClient(address(broker.bootstrapServers));
+    let member: PlainClient;
+
+    beforeEach(async () => {
+      await start({ topics: { orders: 2 } });
+      await send('poison');
+      member = await joined('orders');
     });
-    expect(await first({ group: 'billing' })).to.match(/^A consumer reads the same records of orders-0 again and again/);
-    plain.close();
+    afterEach(() => member.close());
+
+    it('finds it over another connection each time', async () => {
+      fetchTurns.add(async () => {
+        const connection = connect();
+        await fetch(connection, { topics: topicsAt(0) });
+        connection.close();
+      });
+      expect(await first({ group: 'billing' })).to.match(REPEATED);
+    });
+
+    it('finds it if each connection closes only after the fetch of the next one', async () => {
+      let connection = connect();
+      fetchTurns.add(async () => {
+        const previousConnection = connection;
+        connection = connect();
+        await fetch(connection, { topics: topicsAt(0) });
+        previousConnection.close();
+      });
+      expect(await first({ group: 'billing' })).to.match(REPEATED);
+      connection.close();
+    });
+
+    it('finds it in a fetch session, whose requests leave out an unchanged offset', async () => {
+      const { sessionId } = await fetch(member, { sessionEpoch: 0, topics: topicsAt(0) });
+      let sessionEpoch = 0;
+      fetchTurns.add(async () => void (await fetch(member, { sessionId, sessionEpoch: ++sessionEpoch })));
+      expect(await first({ group: 'billing' })).to.match(REPEATED);
+    });
+
+    it('allows for a session whose responses are filled by another partition', async () => {
+      const { sessionId } = await fetch(member, { sessionEpoch: 0, topics: topicsAt(0) });
+      let sessionEpoch = 0;
+      fetchTurns.add(async () => {
+        const topics = topicsAt(sessionEpoch, 1);
+        await broker.produce('orders', 'other', { partition: 1 });
+        await fetch(member, { sessionId, sessionEpoch: ++sessionEpoch, topics });
+      });
+      expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
+    });
+
+    it('does not blame the consumer for others with its client id, whose connections stay open', async () => {
+      const connections: PlainClient[] = [];
+      fetchTurns.add(async () => {
+        const connection = connect();
+        connections.push(connection);
+        await fetch(connection, { topics: topicsAt(0) });
+      });
+      expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
+      for (const connection of connections) connection.close();
+    });
+
+    it('does not blame the consumer for another one with its client id, which takes turns with it and then ends', async () => {
+      fetchTurns.add(async () => {
+        const other = connect();
+        await fetch(other, { topics: topicsAt(0) });
+        await fetch(member, { topics: topicsAt(1) });
+        await fetch(other, { topics: topicsAt(0) });
+        await fetch(member, { topics: topicsAt(1) });
+        other.close();
+      });
+      expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
+    });
   });
 
   it('finds a paused consumer', async () => {

@@ -11,6 +11,7 @@ import {
   type TopicPartition,
 } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { INITIAL_SESSION_EPOCH } from '../../wire/special-values.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -23,11 +24,17 @@ import { getConnectionActivity } from '../client-notes.ts';
 
 interface FetchRequest {
   readonly sessionId: number;
+  readonly sessionEpoch: number;
+  readonly forgottenTopicsData: readonly unknown[];
   readonly topics: readonly {
     readonly topic: string;
     readonly topicId: string;
     readonly partitions: readonly { readonly partition: number; readonly fetchOffset: bigint }[];
   }[];
+}
+
+interface ConnectionPosition extends MemberFetchPosition {
+  readonly connectionId: number;
 }
 
 /** Apache Kafka's consumers fetch at least every 500 ms, and send heartbeats every 3 s. */
@@ -49,10 +56,8 @@ export async function sampleGroupMemberActivity(
   sleep: (ms: number) => Promise<void>,
   minDurationMs: number,
 ): Promise<MemberActivity> {
-  const positionsByPartition = new Map<
-    string,
-    MemberFetchPosition & { readonly connectionId: number }
-  >();
+  const positionsByPartition = new Map<string, ConnectionPosition>();
+  const formerConnectionIdsByPartition = new Map<string, Set<number>>();
   const ambiguousPartitions = new Set<string>();
   const heartbeatingMemberIds = new Set<string>();
   const fetchingConnectionIds = new Set<number>();
@@ -97,8 +102,6 @@ export async function sampleGroupMemberActivity(
 
   const listUnfetchedPartitions = (): readonly string[] =>
     leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
-  const isOpen = (connectionId: number): boolean =>
-    [...listConnections()].some(({ id }) => id === connectionId);
   const isConnected = (member: GroupMemberDescription): boolean =>
     [...listConnections()].some(
       ({ clientId, remoteHost }) =>
@@ -114,6 +117,11 @@ export async function sampleGroupMemberActivity(
   } finally {
     removeInterceptor();
   }
+
+  // Some consumers close their connection to cancel a fetch, and continue with another one, whose
+  // fetch may arrive first. Only a connection that stays open belongs to a second consumer.
+  if (listPartitionsWithOpenFormerConnection().length > 0) await sleep(POLL_INTERVAL_MS);
+  for (const key of listPartitionsWithOpenFormerConnection()) ambiguousPartitions.add(key);
 
   const unfetchedPartitions = new Set(listUnfetchedPartitions());
   const connectedMemberIds = new Set([
@@ -169,49 +177,60 @@ export async function sampleGroupMemberActivity(
   };
 
   function trackFetch(clientId: string, connectionId: number, request: Struct): void {
-    const { sessionId, topics } = request as unknown as FetchRequest;
-    const resolveTopicName = (topic: string, topicId: string): string =>
-      topic || (topicNamesById.get(topicId) ?? '');
+    const { sessionId, sessionEpoch, topics, forgottenTopicsData } =
+      request as unknown as FetchRequest;
+    const toKey = (topic: string, topicId: string, partition: number): string =>
+      toPartitionKey({ topic: topic || (topicNamesById.get(topicId) ?? ''), partition });
 
+    // If a request changes any offset, the last response may have had no room for the others.
+    const repeatsLastRequest =
+      sessionEpoch > INITIAL_SESSION_EPOCH && topics.length + forgottenTopicsData.length === 0;
     const sessionPartitions = services.fetchSessions.partitionsOf(sessionId);
     for (const { topic = '', topicId, index, fetchOffset } of sessionPartitions) {
-      const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition: index });
-      if (!positionsByPartition.has(key)) {
-        positionsByPartition.set(key, {
-          clientId,
-          fetchOffset,
-          refetchesSameRecords: false,
-          connectionId,
-        });
+      const key = toKey(topic, topicId, index);
+      if (repeatsLastRequest || !positionsByPartition.has(key)) {
+        trackPosition(key, { clientId, connectionId, fetchOffset });
       }
     }
 
     for (const { topic, topicId, partitions } of topics) {
       for (const { partition, fetchOffset } of partitions) {
-        const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition });
-        const previousPosition = positionsByPartition.get(key);
-
-        // Some consumers close their connection to cancel a fetch, and continue with another one.
-        const hasOtherReader =
-          previousPosition !== undefined &&
-          previousPosition.connectionId !== connectionId &&
-          isOpen(previousPosition.connectionId);
-        if (hasOtherReader) ambiguousPartitions.add(key);
-
-        const offset = Number(fetchOffset);
-        // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
-        const hasRecords = offset < (stableOffsets.get(key) ?? 0);
-        const isRepeated =
-          previousPosition?.refetchesSameRecords === true ||
-          (previousPosition !== undefined && offset <= previousPosition.fetchOffset && hasRecords);
-        positionsByPartition.set(key, {
-          clientId,
-          fetchOffset: offset,
-          refetchesSameRecords: isRepeated,
-          connectionId,
-        });
+        const position = { clientId, connectionId, fetchOffset: Number(fetchOffset) };
+        trackPosition(toKey(topic, topicId, partition), position);
       }
     }
+  }
+
+  function trackPosition(
+    key: string,
+    position: Omit<ConnectionPosition, 'refetchesSameRecords'>,
+  ): void {
+    const { connectionId, fetchOffset } = position;
+    const previousPosition = positionsByPartition.get(key);
+
+    if (previousPosition !== undefined && previousPosition.connectionId !== connectionId) {
+      const formerConnectionIds = formerConnectionIdsByPartition.get(key) ?? new Set();
+      if (formerConnectionIds.has(connectionId)) ambiguousPartitions.add(key);
+      formerConnectionIds.add(previousPosition.connectionId);
+      formerConnectionIdsByPartition.set(key, formerConnectionIds);
+    }
+
+    // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
+    const hasRecords = fetchOffset < (stableOffsets.get(key) ?? 0);
+    const refetchesSameRecords =
+      previousPosition !== undefined &&
+      (previousPosition.refetchesSameRecords ||
+        (fetchOffset <= previousPosition.fetchOffset && hasRecords));
+    positionsByPartition.set(key, { ...position, refetchesSameRecords });
+  }
+
+  function listPartitionsWithOpenFormerConnection(): readonly string[] {
+    const openIds = new Set([...listConnections()].map(({ id }) => id));
+    return [...formerConnectionIdsByPartition]
+      .filter(
+        ([key, ids]) => !ambiguousPartitions.has(key) && [...ids].some((id) => openIds.has(id)),
+      )
+      .map(([key]) => key);
   }
 }
 
