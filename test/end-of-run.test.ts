@@ -2,9 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
+import { urlOfModule } from './support/locations.ts';
 
-const END_OF_RUN = new URL('./support/end-of-run.js', import.meta.url).href;
-const OWN_CHILDREN = new URL('./support/own-children.js', import.meta.url).href;
+const END_OF_RUN = urlOfModule('test/support/end-of-run.ts');
+const OWN_CHILDREN = urlOfModule('test/support/own-children.ts');
 
 async function ended(
   program: string,

@@ -20,6 +20,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { cacheFolders, type Program, unpack } from '../packaging/binary/unpack.ts';
+import { urlOfModule } from './support/locations.ts';
 
 const files: Readonly<Record<string, string>> = { 'a/main.js': 'one', 'a/main.cache': 'compiled', 'b/addon.node': 'native' };
 const program: Program = {
@@ -87,7 +88,7 @@ describe('the unpacked files of an executable', () => {
   it('appear atomically, even if several processes start for the first time', async () => {
     const bytes = 30_000_000;
     const script = `
-      import { unpack } from ${JSON.stringify(new URL('../packaging/binary/unpack.js', import.meta.url).href)};
+      import { unpack } from ${JSON.stringify(urlOfModule('packaging/binary/unpack.ts'))};
       const program = { name: 'build', paths: ['a', 'b'], contentOf: () => Buffer.alloc(${bytes}, 'content') };
       unpack(program, [process.argv[1]], process.getuid?.());`;
     const starts = [1, 2, 3].map(() => spawn(process.execPath, ['--input-type=module', '-e', script, folder]));

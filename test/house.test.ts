@@ -55,6 +55,7 @@ function importsOf(path: string, text: string): Import[] {
   for (const match of text.matchAll(/^\s*import\s+'([^']+)'/gm)) add(match[1] ?? '', false);
   for (const match of text.matchAll(/\bimport\(\s*'([^']+)'\s*\)/g)) add(match[1] ?? '', false);
   for (const match of text.matchAll(/new URL\(\s*'(\.[^']+\.(?:ts|js))'/g)) add((match[1] ?? '').replace(/\.js$/, '.ts'), false);
+  for (const match of text.matchAll(/\b(?:url|path)OfModule\('([^']+\.ts)'\)/g)) add(match[1] ?? '', false);
   return found;
 }
 
@@ -459,6 +460,11 @@ describe('the code', () => {
     const wideLines = (path: string): string => readFileSync(path, 'utf8').replaceAll(/^.{0,130}$/gm, '');
     expect(linesWith(codeFiles, /^\s*(?:\/\/|\/?\*)/, wideLines)).to.deep.equal([]);
     expect(linesWith(scripts, /^\s*#/, wideLines)).to.deep.equal([]);
+  });
+
+  it('has tests that find their files from `build` and from their sources alike', () => {
+    const tests = codeFiles.filter((path) => path.startsWith('test/') && path !== 'test/support/locations.ts');
+    expect(linesWith(tests, /new URL\(.*import\.meta\.url/), 'use test/support/locations.ts').to.deep.equal([]);
   });
 
   it('has tests in the folder of the room that they test', () => {

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { pathOfModule } from './support/locations.ts';
 
-const REPORTER = fileURLToPath(new URL('./support/reporter.js', import.meta.url));
-const END_OF_RUN = fileURLToPath(new URL('./support/end-of-run.js', import.meta.url));
+const REPORTER = pathOfModule('test/support/reporter.ts');
+const END_OF_RUN = pathOfModule('test/support/end-of-run.ts');
 
 const FILES = {
   'good.cjs': `describe('good', () => it('passes', () => console.log('noise of the good file')));

@@ -1,20 +1,14 @@
-import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { runCommand } from '../support/child-broker.ts';
 import type { Churned } from '../support/churn.ts';
+import { pathOfModule } from '../support/locations.ts';
 
 describe('a broker whose topics, groups, transactional ids, clients, users, ACLs, tokens and schemas come and go', function () {
   this.timeout(360_000);
 
   it('retains no more after four rounds than after two', async () => {
     // In so short a run, the optimizing compiler and the collector's threads cost more CPU time than they save.
-    const program = runCommand(
-      [],
-      {},
-      undefined,
-      ['--no-opt', '--single-threaded-gc'],
-      fileURLToPath(new URL('../support/churn.js', import.meta.url)),
-    );
+    const program = runCommand([], {}, undefined, ['--no-opt', '--single-threaded-gc'], pathOfModule('test/support/churn.ts'));
     const { code, stdout, stderr } = await program.ended;
     expect(code, stderr).to.equal(0);
     const { early, late, things } = JSON.parse(stdout) as Churned;

@@ -7,15 +7,15 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import type { TransactionStepName } from '../../src/host/transactions/transaction-steps.ts';
+import { pathOfModule } from '../support/locations.ts';
 import { FEW_PARTITIONS, OneTransaction } from '../support/one-transaction.ts';
 import { endsWithThis } from '../support/own-children.ts';
 import { NoAnswer, PlainClient } from '../support/plain-client.ts';
 
-const DYING = fileURLToPath(new URL('../support/dying-broker.js', import.meta.url));
+const DYING = pathOfModule('test/support/dying-broker.ts');
 
 /**
  * The steps at which the broker is killed, during a commit or an abort. `isDecided` is true if the decision must be stored by

@@ -7,9 +7,10 @@ import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, join } from '../support/kafkajs.ts';
+import { urlOfModule } from '../support/locations.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
 
-const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
+const urlOf = (path: string): string => JSON.stringify(urlOfModule(path));
 
 describe('waitFor', () => {
   let broker: Broker;
@@ -250,8 +251,8 @@ describe('waitFor', () => {
       this.timeout(60_000);
       // Only a new process has not loaded this code yet.
       const program = `
-        const { ${name} } = await import(${urlOf(`../../src/library/${file}.js`)});
-        const { address, PlainClient } = await import(${urlOf('../support/plain-client.js')});
+        const { ${name} } = await import(${urlOf(`src/library/${file}.ts`)});
+        const { address, PlainClient } = await import(${urlOf('test/support/plain-client.ts')});
         const started = await ${name}.start({ port: 0, topics: { orders: 1 } });
         const plain = new PlainClient(address(started.bootstrapServers.split(',')[0]));
         const ask = (name, clientId) => plain.call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 9, clientId);

@@ -7,6 +7,7 @@ import { Cluster } from '../../src/library/cluster.ts';
 import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { controlOf } from '../support/control.ts';
 import { byValue, client, eventually, join } from '../support/kafkajs.ts';
+import { urlOfModule } from '../support/locations.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
 describe('a restart', function () {
@@ -92,8 +93,8 @@ describe('a restart', function () {
 
   it('does not keep a process running after the broker or the cluster is stopped', async () => {
     const program = `
-      import { Broker } from '${new URL('../../src/library/broker.js', import.meta.url).href}';
-      import { Cluster } from '${new URL('../../src/library/cluster.js', import.meta.url).href}';
+      import { Broker } from '${urlOfModule('src/library/broker.ts')}';
+      import { Cluster } from '${urlOfModule('src/library/cluster.ts')}';
       const broker = await Broker.start({ port: 0 });
       broker.restart({ pauseMs: 300_000 });
       const cluster = await Cluster.start({ brokers: 1, control: true });

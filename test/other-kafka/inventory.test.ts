@@ -15,12 +15,13 @@ import { wipeCluster, listNonInternalTopics } from '../../src/other-kafka/emptyi
 import { fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from '../../src/other-kafka/notes.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { eventually } from '../support/kafkajs.ts';
+import { urlOfModule } from '../support/locations.ts';
 import { adminOf, errorOf, fixtureOn, startServer } from '../support/other-kafka.ts';
 import { endsWithThis } from '../support/own-children.ts';
 
 /** Starts a fixture, and calls one of its functions for each message. */
 const RUN = `
-const { Broker } = await import(${JSON.stringify(new URL('../../src/library/broker.js', import.meta.url))});
+const { Broker } = await import(${JSON.stringify(urlOfModule('src/library/broker.ts'))});
 const broker = await Broker.start({ port: 0, topics: { orders: 1 }, settings: { 'log.retention.hours': 1 } });
 process.on('message', async () => process.send((await broker.messages('orders')).length));
 process.send('started');`;

@@ -4,13 +4,14 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { loadZstd } from '../../src/wire/compression/zstd.ts';
+import { MODULE_EXTENSION, urlOfModule } from '../support/locations.ts';
 
-const SOURCES = new URL('../../src/', import.meta.url);
+const SOURCES = new URL(urlOfModule('src/'));
 /** No simulation uses these, and some of them do something when they are loaded. */
 const UNUSED = /^(cli|console|control|prove|registry|inspect|metrics)\/|\/(registry|auto)\/|\/node-(?!snapshots)/;
 
 const names = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
-for (const name of names.filter((one) => one.endsWith('.js') && !UNUSED.test(one)).sort()) {
+for (const name of names.filter((one) => one.endsWith(MODULE_EXTENSION) && !UNUSED.test(one)).sort()) {
   const file = new URL(name, SOURCES);
   for (const [, path = ''] of readFileSync(file, 'utf8').matchAll(/\bimport\(["'](\.[^"']+)["']\)/g)) {
     const { href } = new URL(path, file);

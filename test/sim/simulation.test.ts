@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { OPTIONAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
+import { urlOfModule } from '../support/locations.ts';
 import { someOf, THOROUGH } from '../support/property.ts';
 import { CLIENT_FAULTS, CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { WITH_BROKERS } from './layouts.ts';
@@ -78,7 +79,7 @@ describe('a simulated world', function () {
     const seeds = someOf(Object.keys(WORKLOADS), 3).map(
       (name) => [...hashes.keys()].findLast((seed) => workloadOf(seed) === name) ?? 0,
     );
-    const module = JSON.stringify(new URL('simulation.js', import.meta.url).href);
+    const module = JSON.stringify(urlOfModule('test/sim/simulation.ts'));
     for (const seed of seeds) {
       const program = `console.log((await (await import(${module})).simulate(${seed})).trace.hash)`;
       const hash = execFileSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' });

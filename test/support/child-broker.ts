@@ -2,12 +2,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { pathOfBundle, pathOfModule } from './locations.ts';
 import { endsWithThis } from './own-children.ts';
 
 /** The bundled command that the npm package contains. */
-const BUNDLED = fileURLToPath(new URL('../../bin/main.cjs', import.meta.url));
-export const MAIN = existsSync(BUNDLED) ? BUNDLED : fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
+const BUNDLED = pathOfBundle('main.cjs');
+export const MAIN = existsSync(BUNDLED) ? BUNDLED : pathOfModule('src/cli/main.ts');
 
 /** The speed of the machine decides whether a broker logs these warnings, so tests do not see them. */
 export const withoutSlowness = (log: string): string =>

@@ -1,10 +1,10 @@
 /** Runs one of the client commands against a broker, and writes bytes to its standard input. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
+import { pathOfBundle } from './locations.ts';
 import { endsWithThis } from './own-children.ts';
 
-const MAIN = fileURLToPath(new URL('../../bin/main.cjs', import.meta.url));
+const MAIN = pathOfBundle('main.cjs');
 
 export interface Done {
   readonly code: number | null;

@@ -1,7 +1,9 @@
 /** The records that real frameworks have written in `compat/run formats dead-letters`. The file has their bytes in Latin-1. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Message } from '../../src/console/messages/message.ts';
 import type { Control } from './control.ts';
+import { CHECKOUT } from './locations.ts';
 
 type FailedRecord = Pick<Message, 'timestamp' | 'key' | 'value' | 'headers'>;
 
@@ -11,7 +13,7 @@ interface FixtureLine extends Omit<FailedRecord, 'headers'> {
 }
 
 export function readFailedRecords(topic: string): readonly FailedRecord[] {
-  return readFileSync(new URL('../../../test/fixtures/dead-letters.jsonl', import.meta.url), 'utf8')
+  return readFileSync(join(CHECKOUT, 'test/fixtures/dead-letters.jsonl'), 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as FixtureLine)

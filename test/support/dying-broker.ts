@@ -3,12 +3,13 @@
  * `node dying-broker.js DIRECTORY STEP SETTINGS`, with the settings as JSON
  */
 import type { Broker } from '../../src/library/broker.ts';
+import { urlOfBundle } from './locations.ts';
 
 const [dataDir, deadly, settings] = process.argv.slice(2);
 if (dataDir === undefined || deadly === undefined || settings === undefined)
   throw new Error('name the directory, the step and the settings');
 // The bundled library starts in a third of the time.
-const library = (await import(new URL('../../bin/broker.js', import.meta.url).href)) as { readonly Broker: typeof Broker };
+const library = (await import(urlOfBundle('broker.js'))) as { readonly Broker: typeof Broker };
 const broker = await library.Broker.start({
   port: 0,
   dataDir,

@@ -2,8 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import type * as RecycledMemory from '../../src/wire/recycled-memory.ts';
 import { needsLinux } from '../support/linux.ts';
+import { urlOfModule } from '../support/locations.ts';
 
-const room = new URL('../../src/wire/recycled-memory.js', import.meta.url).href;
+const room = urlOfModule('src/wire/recycled-memory.ts');
 let instances = 0;
 /** A separate instance of the module, since earlier tests in this process have left memory in the others. */
 const freshModule = async () => (await import(`${room}?${instances++}`)) as typeof RecycledMemory;

@@ -1,7 +1,7 @@
 /** The transition table of SPEC.md matches the code, and sets of partitions can be compared and combined. */
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import {
   VALID_PREVIOUS_STATES,
   type Transaction,
@@ -12,8 +12,9 @@ import {
   mergeTopicPartitions,
   subtractTopicPartitions,
 } from '../../../src/machine/transaction/transaction.ts';
+import { CHECKOUT } from '../../support/locations.ts';
 
-const SPEC = fileURLToPath(new URL('../../../../src/machine/transaction/SPEC.md', import.meta.url));
+const SPEC = join(CHECKOUT, 'src/machine/transaction/SPEC.md');
 const STATES = Object.keys(VALID_PREVIOUS_STATES) as TransactionState[];
 
 /** Every transition between stored states in the table, as `from to`. */

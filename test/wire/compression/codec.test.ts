@@ -11,6 +11,7 @@ import {
 } from '../../../src/wire/compression/codec.ts';
 import { xxhash32 } from '../../../src/wire/compression/xxhash32.ts';
 import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
+import { urlOfModule } from '../../support/locations.ts';
 import { checked } from '../../support/property.ts';
 import { needsLinux } from '../../support/linux.ts';
 
@@ -115,7 +116,7 @@ describe('lz4 blocks', () => {
 });
 
 describe('codecs in WebAssembly', () => {
-  const room = new URL('../../../src/wire/compression/codec.js', import.meta.url).href;
+  const room = urlOfModule('src/wire/compression/codec.ts');
   const program = `import('${room}').then(({ compress, decompress }) => console.log(String(decompress(3, compress(3, Buffer.from('abc')), 3))))`;
   const limited = (flags: string): string => {
     const command = `ulimit -v 8000000; exec "$0" ${flags} -e "$1"`;

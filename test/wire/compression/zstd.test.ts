@@ -1,13 +1,14 @@
 import { expect } from 'chai';
 import type * as Zstd from '../../../src/wire/compression/zstd.ts';
 import { decompressZstd, MAX_BLOCK_BYTES } from '../../../src/wire/compression/zstd-frames.ts';
+import { urlOfModule } from '../../support/locations.ts';
 
 let instances = 0;
 
 /** Returns an instance of the module that has loaded no compressor yet. */
 async function freshModule(): Promise<typeof Zstd> {
-  const url = new URL(`../../../src/wire/compression/zstd.js?${instances++}`, import.meta.url);
-  return (await import(url.href)) as typeof Zstd;
+  const url = `${urlOfModule('src/wire/compression/zstd.ts')}?${instances++}`;
+  return (await import(url)) as typeof Zstd;
 }
 
 describe('zstd right after the start', () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { OpenFile } from '../../../src/world/files.ts';
 import { type NodeFile, NodeFiles } from '../../../src/world/node/node-files.ts';
+import { urlOfModule } from '../../support/locations.ts';
 import { asOnWindows } from '../../support/windows-disk.ts';
 
 function textOf(file: OpenFile): string {
@@ -64,7 +65,7 @@ describe('a file that has given up its descriptor', function () {
     if (process.platform === 'win32') this.skip();
     const program = `
       import { openSync } from 'node:fs';
-      import { NodeFiles } from '${new URL('../../../src/world/node/node-files.js', import.meta.url).href}';
+      import { NodeFiles } from '${urlOfModule('src/world/node/node-files.ts')}';
       const files = new NodeFiles();
       const path = process.argv[1];
       const open = () => Array.from({ length: 100 }, () => files.open(path, 'read'));

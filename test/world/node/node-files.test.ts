@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StorageFailure } from '../../../src/world/files.ts';
 import { NodeFiles } from '../../../src/world/node/node-files.ts';
+import { urlOfModule } from '../../support/locations.ts';
 
 describe('NodeFiles', () => {
   const files = new NodeFiles();
@@ -121,7 +122,7 @@ describe('NodeFiles', () => {
     );
     expect(codes).to.deep.equal(['EEXIST', 'ENOTDIR', 'EEXIST']);
     // This runs in a child process, because an endless loop in this process would never end the test.
-    const module = new URL('../../../src/world/node/node-files.js', import.meta.url).href;
+    const module = urlOfModule('src/world/node/node-files.ts');
     const script = `import(${JSON.stringify(module)}).then(({ NodeFiles }) => new NodeFiles().makeDirectory('/proc/x/y'))`;
     const { signal, stderr } = spawnSync(process.execPath, ['-e', script], { timeout: 50_000, killSignal: 'SIGKILL' });
     expect(signal).to.equal(null);

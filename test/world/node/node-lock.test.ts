@@ -10,6 +10,7 @@ import { NodeFiles } from '../../../src/world/node/node-files.ts';
 import { DEFAULT_LOCK_FUNCTIONS, tryLockFile, type LockFunctions } from '../../../src/world/node/node-lock.ts';
 import { describeCurrentProcess } from '../../../src/world/node/node-claimant.ts';
 import { needsLinux } from '../../support/linux.ts';
+import { urlOfModule } from '../../support/locations.ts';
 
 /** Locks a file as Java does. The program prints `held` or `taken`, then waits for the end of its input. */
 const AS_JAVA = `
@@ -100,7 +101,7 @@ describe('The lock of a data directory', () => {
     const container = ['--pid', '--net', '--mount-proc', '--fork', '--kill-child'];
     needsLinux(this, 'containers are namespaces');
     if (spawnSync('unshare', [...container, 'true']).status !== 0) return this.skip();
-    const module = new URL('../../../src/world/node/node-lock.js', import.meta.url).href;
+    const module = urlOfModule('src/world/node/node-lock.ts');
     const script = `
       import(${JSON.stringify(module)})
         .then(({ tryLockFile }) => tryLockFile(process.argv[1]))
