@@ -29,9 +29,11 @@ describe('the rates in a browser', function () {
   ] as const)
     it(`of ${path} do not take the records of a minute elsewhere for those of a moment`, async () => {
       const { page } = await visit(browser, `${broker.controlUrl}${path}`);
-      await page.getByRole('row', { name: 'orders' }).waitFor();
+      // The legend of a chart has rows, too.
+      const row = page.getByRole('grid').getByRole('row', { name: 'orders' });
+      await row.waitFor();
       await page.locator('a[href="/brokers"]').first().click();
-      await page.getByRole('row', { name: 'orders' }).waitFor({ state: 'detached' });
+      await row.waitFor({ state: 'detached' });
       for (let index = 0; index < 30; index++) await ask('POST', 'topics/orders/messages', { value: 'meanwhile' });
       await page.clock.setSystemTime(Date.now() + 60_000);
       await page.goBack();
