@@ -24,6 +24,13 @@ const FAULTS: Readonly<Record<string, () => void>> = {
       return isDropped ? Promise.resolve(ErrorCode.NONE) : write.call(this, topic, index, end);
     };
   },
+  /** Like `drops-markers`, but for all markers that end a transaction's offset commits. */
+  'drops-offset-markers'() {
+    const { write } = TransactionMarkers.prototype;
+    TransactionMarkers.prototype.write = function (topic, index, end) {
+      return topic === '__consumer_offsets' ? Promise.resolve(ErrorCode.NONE) : write.call(this, topic, index, end);
+    };
+  },
   /** The leader acknowledges records before its followers have replicated them. */
   'acknowledges-early'() {
     Partition.prototype.onCommitted = Partition.prototype.onWritten;

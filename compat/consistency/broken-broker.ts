@@ -250,5 +250,6 @@ export const BROKEN_BROKERS: readonly BrokenBroker[] = [
     shows: ['hanging-transaction', 'aborted-read', 'torn-transaction', 'lost-write'],
     fault: 'drops-markers',
   },
+  { promise: 'writes no markers for offset commits', shows: ['hanging-transaction'], fault: 'drops-offset-markers' },
   { promise: 'appends again what is sent again', shows: ['duplicate'], fault: 'forgets-sequences' },
 ];

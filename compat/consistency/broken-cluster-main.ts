@@ -12,6 +12,7 @@ import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { anomaliesOf } from './checker.ts';
 import { ClusterFaults } from './cluster-faults.ts';
 import { clusterRound, USUAL_SESSION_MS } from './cluster-round.ts';
+import { GaveUp } from './connection.ts';
 import { enterNamespace } from './network.ts';
 import { NetworkedNodes } from './networked-nodes.ts';
 
@@ -33,22 +34,34 @@ const FAULTS: Readonly<Record<string, string>> = {
 /** With these faults, a leader is replaced while it has records that no other replica has. */
 const REPLACED = ['part leader from all', 'pause leader'];
 
-/** Runs rounds until one of them shows an anomaly. Returns the anomalies in this round, or undefined if all rounds are valid. */
+/** Runs rounds until one of them shows an anomaly. Returns the anomalies in this round, or undefined if no round shows any. */
 async function found(fault: string): Promise<string | undefined> {
+  const faults = new ClusterFaults((name) => REPLACED.includes(name));
+  for (let round = 1; round <= MOST_ROUNDS; round++) {
+    try {
+      const kinds = await countAnomalies(fault, round, faults);
+      if (kinds.size > 0) return `${[...kinds].map(([name, count]) => `${count} ${name}`).join(', ')} in round ${round}`;
+    } catch (error) {
+      // A broken cluster may stop for good. The checker then gets no history, so the round proves nothing about it.
+      if (!(error instanceof GaveUp)) throw error;
+      process.stdout.write(`# round ${round} does not count, because the cluster did not recover: ${error.message}\n`);
+    }
+  }
+  return undefined;
+}
+
+/** Runs a round on a new cluster. Returns how often each anomaly occurred. */
+async function countAnomalies(fault: string, round: number, faults: ClusterFaults): Promise<Map<string, number>> {
   const folder = temporaryFolder('broken-cluster');
   const nodes = await NetworkedNodes.start(folder, { fault, sessionMs: Number(values['session-ms']) });
-  const faults = new ClusterFaults((name) => REPLACED.includes(name));
   try {
-    for (let round = 1; round <= MOST_ROUNDS; round++) {
-      const options = { nodes, round, seed: seed + round, seconds: Number(values.seconds), restMs: 1000, faults };
-      const one = await clusterRound(options);
-      const kinds = new Map<string, number>();
-      for (const { name } of anomaliesOf(one.history)) kinds.set(name, (kinds.get(name) ?? 0) + 1);
-      if (one.differences.length > 0) kinds.set('different replicas', one.differences.length);
-      if (kinds.size > 0) return `${[...kinds].map(([name, count]) => `${count} ${name}`).join(', ')} in round ${round}`;
-      await nodes.startAll();
-    }
-    return undefined;
+    const options = { nodes, round, seed: seed + round, seconds: Number(values.seconds), restMs: 1000, faults };
+    const { history, differences } = await clusterRound(options);
+
+    const kinds = new Map<string, number>();
+    for (const { name } of anomaliesOf(history)) kinds.set(name, (kinds.get(name) ?? 0) + 1);
+    if (differences.length > 0) kinds.set('different replicas', differences.length);
+    return kinds;
   } finally {
     await nodes.end();
     removeFolder(folder);

@@ -30,7 +30,7 @@ export const ANOMALIES = {
   'write-cycle': 'transactions of one transactional id each wrote before the other (G0)',
   'read-cycle': 'transactions each read from the other, or from the past of their own future (G1c)',
   internal: 'a transaction read its own records before it was committed, or its own reads or writes are out of order',
-  'hanging-transaction': 'every transaction was ended, and readers of committed records still wait in a log',
+  'hanging-transaction': 'every transaction was ended, and readers of committed records or offsets still wait',
   'processed-twice': 'two transactions moved the offset of a group past the same records',
   'skipped-offsets': 'the offset of a group was moved past records that no committed transaction processed',
   'lost-offset': 'the committed offset of a group is not where the last transaction moved it',
@@ -339,7 +339,9 @@ function groupOffsets({ history, effective }: Observations): Anomaly[] {
       if (from > end) found.push({ name: 'skipped-offsets', evidence });
       [end, last] = [Math.max(end, to), by];
     }
-    if (Math.max(0, offset) !== end)
+    if (offset === undefined)
+      found.push({ name: 'hanging-transaction', evidence: `${group} at ${log}: its offset is not stable` });
+    else if (Math.max(0, offset) !== end)
       found.push({ name: 'lost-offset', evidence: `${group} at ${log}: committed is ${offset}, ${last} had come to ${end}` });
     return found;
   });

@@ -38,9 +38,18 @@ const UNCERTAIN = new Set<number>([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
 
+const nameOfError = (code: number): string => Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? String(code);
+
 /** Thrown if the deadline has passed without a successful response or a permanent error. */
 export class GaveUp extends Error {
   override readonly name = 'GaveUp';
+  /** The error of the last attempt, or undefined if that attempt got no response. */
+  readonly code: number | undefined;
+
+  constructor(what: string, code: number | undefined) {
+    super(`${what}: ${code === undefined ? 'no response' : nameOfError(code)}`);
+    this.code = code;
+  }
 }
 
 /** Thrown for a permanent error. */
@@ -51,7 +60,7 @@ export class Refused extends Error {
   readonly uncertain: boolean;
 
   constructor(what: string, code: number, uncertain: boolean) {
-    super(`${what}: ${Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? code}`);
+    super(`${what}: ${nameOfError(code)}`);
     this.code = code;
     this.uncertain = uncertain;
   }
@@ -130,9 +139,10 @@ export class Connection {
     const deadline = Date.now() + untilMs;
     let uncertain = false;
     for (let wait = 5; ; wait = Math.min(100, wait * 2)) {
+      let code: number | undefined;
       try {
         const response = await this.call(name, draft, version);
-        const code = errorOf(response);
+        code = errorOf(response);
         if (code === 0) return response;
         if (!PASSING.has(code) && !UNCERTAIN.has(code)) throw new Refused(name, code, uncertain);
         if (UNCERTAIN.has(code)) uncertain = true;
@@ -141,7 +151,7 @@ export class Connection {
         if (!(error instanceof NoAnswer)) throw error;
         uncertain = true;
       }
-      if (Date.now() > deadline) throw new GaveUp(name);
+      if (Date.now() > deadline) throw new GaveUp(name, code);
       await pause(wait);
     }
   }

@@ -86,7 +86,8 @@ export interface Survey {
 export interface CommittedOffset {
   readonly group: string;
   readonly log: string;
-  readonly offset: number;
+  /** Undefined if a transaction with an offset of this group never ended. */
+  readonly offset: number | undefined;
 }
 
 export interface History {

@@ -4,7 +4,7 @@
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import { NEWEST_STYLE, copy, read, write, type Setting } from './clients.ts';
-import type { Connection } from './connection.ts';
+import { type Connection, GaveUp } from './connection.ts';
 import type { Attempt, CommittedOffset, Entry, History, Survey } from './history.ts';
 import { committedOffset, fetchCommitted } from './reader.ts';
 import { logOf, TransactionalProducer, type Partition } from './transactional-producer.ts';
@@ -100,7 +100,7 @@ export async function runRound(options: RoundOptions): Promise<Round> {
   const offsets: CommittedOffset[] = [];
   for (const [i, name] of COPIERS.entries()) {
     const from = events[i] ?? { topic: '', index: 0 };
-    offsets.push({ group: group(name), log: logOf(from), offset: await committedOffset(admin, group(name), from, HEAL_MS) });
+    offsets.push({ group: group(name), log: logOf(from), offset: await finalOffset(admin, group(name), from, options.surveyMs) });
   }
   admin.cut();
   return { history: { attempts, surveys, offsets }, faults };
@@ -151,6 +151,21 @@ export async function deleteTopics(admin: Connection, round: number, others: rea
 async function endWhatIsOpen(connection: Connection, transactionalId: string): Promise<void> {
   await new TransactionalProducer(connection, transactionalId, NEWEST_STYLE, 60_000, HEAL_MS).init();
   connection.cut();
+}
+
+/** Returns the group's committed offset, or undefined if a transaction still holds it after `patienceMs`. */
+async function finalOffset(
+  connection: Connection,
+  group: string,
+  from: Partition,
+  patienceMs: number,
+): Promise<number | undefined> {
+  try {
+    return await committedOffset(connection, group, from, patienceMs);
+  } catch (error) {
+    if (error instanceof GaveUp && error.code === ErrorCode.UNSTABLE_OFFSET_COMMIT) return undefined;
+    throw error;
+  }
 }
 
 /** Reads every log to its end. First waits until all markers are written. */

@@ -71,7 +71,7 @@ function history(
 const move = (from: number, to: number): Move => ({ kind: 'move', group: 'copier', log: LOG, from, to });
 
 /** The transactions of a copier. Each transaction commits an offset of the group and writes one record. */
-function copied(moves: readonly Move[], committed: number): History {
+function copied(moves: readonly Move[], committed: number | undefined): History {
   const attempts = moves.map((one, i) => transaction(`t${i}`, 'x', i * 20, [send(OTHER, i * 2, [`c${i}`], i * 20 + 1), one]));
   return history(attempts, { [OTHER]: moves.map((_, i) => entry(i * 2, `c${i}`)) }, [
     { group: 'copier', log: LOG, offset: committed },
@@ -161,6 +161,10 @@ describe('the consistency checker', () => {
       expect(namesIn(FAULTY[name])).to.deep.equal([name]);
     });
   }
+
+  it('reports a hanging transaction, and no lost offset, if the offset of a group does not become stable', () => {
+    expect(namesIn(copied([move(0, 5)], undefined))).to.deep.equal(['hanging-transaction']);
+  });
 
   it('accepts interleaved records of concurrent transactions', () => {
     const first = transaction('t1', 'x', 0, [send(LOG, 0, ['a'], 1), send(OTHER, 4, ['b'], 3)]);
