@@ -404,6 +404,25 @@ describe('explain', function () {
       expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
     });
 
+    it('does not count a partition that the session has forgotten as fetched again', async () => {
+      const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 }));
+      const { sessionId } = await fetch(member, { sessionEpoch: 0, topics: [{ topic: 'orders', partitions }] });
+      let sessionEpoch = 1;
+      await fetch(member, { sessionId, sessionEpoch, forgottenTopicsData: [{ topic: 'orders', partitions: [0] }] });
+      fetchTurns.add(async () => void (await fetch(member, { sessionId, sessionEpoch: ++sessionEpoch })));
+      expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
+    });
+
+    it('does not take the request that closes a session for a repetition', async () => {
+      let fetchOffset = 0;
+      fetchTurns.add(async () => {
+        await broker.produce('orders', 'next', { partition: 0 });
+        const { sessionId } = await fetch(member, { sessionEpoch: 0, topics: topicsAt(fetchOffset++) });
+        await fetch(member, { sessionId, sessionEpoch: -1 });
+      });
+      expect(await first({ group: 'billing' })).to.match(NOT_COMMITTED);
+    });
+
     it('does not blame the consumer for others with its client id, whose connections stay open', async () => {
       const connections: PlainClient[] = [];
       fetchTurns.add(async () => {
