@@ -74,7 +74,17 @@ const harm = new ClusterFaults((fault) => fault.includes(values.faults), Number(
 const hasFailed = ({ crashes }: NetworkedNodes): boolean =>
   [found, differences, damage, metadataDifferences, crashes, ...faults.values()].some((list) => list.length > 0);
 
-/** A quorum passes only if each kind of voter has led, and if the faults have replaced a leader. */
+/** Chance decides which voter leads, so a run may need more rounds than its time allows before `checkLeaders` can pass. */
+const MOST_EXTRA_ROUNDS = 6;
+
+function lacksLeaders(nodes: NetworkedNodes): boolean {
+  const leaderIds = new Set(leaders.values());
+  const leaderKinds = new Set([...leaderIds].map((id) => nodes.kindOf(id)));
+  const { controllerIds } = nodes;
+  return controllerIds.length > 1 && (leaderIds.size < 2 || controllerIds.some((id) => !leaderKinds.has(nodes.kindOf(id))));
+}
+
+/** A quorum passes only if each kind of voter has led, and if a leader has been replaced. */
 function checkLeaders(checks: Checks, nodes: NetworkedNodes): void {
   for (const kind of new Set(nodes.controllerIds.map((id) => nodes.kindOf(id)))) {
     const epochs = [...leaders.values()].filter((id) => nodes.kindOf(id) === kind).length;
@@ -87,12 +97,17 @@ function checkLeaders(checks: Checks, nodes: NetworkedNodes): void {
   checks.check(`${count} different voters have led`, count > 1 ? undefined : 'the run is too short to replace a leader');
 }
 
+const SHORTEST_ROUND_SECONDS = 3;
+
 async function run(nodes: NetworkedNodes): Promise<void> {
   const end = Date.now() + Number(values.seconds) * 1000;
   const leftOut = new LeftOutMarkers(nodes.brokerIds.map((id) => join(folder, String(id))));
-  for (let round = 1; Date.now() < end - 3000; round++) {
+  const roundSeconds = Number(values['round-seconds']);
+  let extraRounds = 0;
+  for (let round = 1; ; round++) {
     const startedAt = Date.now();
-    const seconds = Math.min(Number(values['round-seconds']), (end - startedAt) / 1000);
+    const secondsLeft = Math.max(SHORTEST_ROUND_SECONDS, (end - startedAt) / 1000);
+    const seconds = extraRounds > 0 ? roundSeconds : Math.min(roundSeconds, secondsLeft);
     const restMs = Number(values['rest-ms']);
     const one = await clusterRound({ nodes, round, seed: seed + round, seconds, restMs, programs: turn(round), faults: harm });
     console.log(`round ${round}: ${summary(one, (Date.now() - startedAt) / 1000)}, ${one.equal} batches and keys alike`);
@@ -114,7 +129,10 @@ async function run(nodes: NetworkedNodes): Promise<void> {
       console.log(`an anomaly; its history is kept in ${keep(`cluster-${seed}-${round}`, one.history)}`);
       return;
     }
-    if (Date.now() > end - 3000) return;
+    if (Date.now() > end - SHORTEST_ROUND_SECONDS * 1000) {
+      if (!lacksLeaders(nodes) || ++extraRounds > MOST_EXTRA_ROUNDS) return;
+      console.log('the time is over, but too few voters have led: another round follows');
+    }
     await nodes.startAll();
     await deleteTopics(
       new Connection(new ClusterRoute(nodes.brokers), 'admin', 10_000),
