@@ -239,10 +239,7 @@ function mergeMinCounts(
   return counts;
 }
 
-/**
- * The first run gets its second chunk right after a commit, when the application is warm. Timers
- * take whole seconds.
- */
+/** The first run gets its second chunk right after a commit, when the application is warm. */
 function measureCommitTiming(
   run: RunResult | undefined,
 ): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
@@ -260,8 +257,11 @@ function measureCommitTiming(
   const commitDelaysMs = measureDelays(commits);
   const [firstDelayMs = 0] = commitDelaysMs;
   const previousCommit = commits.findLast(({ timeMs }) => timeMs < chunk.timeMs);
-  const intervalMs = chunk.timeMs + firstDelayMs - (previousCommit?.timeMs ?? chunk.timeMs);
-  const commitsOnTimer = firstDelayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS;
+  const nextCommit = commits.find(({ timeMs }) => timeMs >= chunk.timeMs);
+  const commitIntervalMs =
+    firstDelayMs > 0 && nextCommit !== undefined
+      ? measureTimerIntervalMs(previousCommit?.timeMs ?? chunk.timeMs, nextCommit, run.requests)
+      : 0;
 
   // Without a commit, the last write shows when the work was done.
   const workMs =
@@ -269,10 +269,34 @@ function measureCommitTiming(
     measureDelays(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ??
     0;
 
-  return {
-    commitIntervalMs: commitsOnTimer ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
-    timePerRecordMs: workMs / chunk.count,
+  return { commitIntervalMs, timePerRecordMs: workMs / chunk.count };
+}
+
+/**
+ * Returns the interval of the timer that has sent `commit`, or 0 if it came too soon for a timer.
+ * Timers take whole seconds.
+ */
+function measureTimerIntervalMs(
+  previousProgressMs: number,
+  commit: RecordedRequest,
+  requests: readonly RecordedRequest[],
+): number {
+  const toIntervalMs = (sinceMs: number): number => {
+    const gapMs = commit.timeMs - sinceMs;
+    return gapMs > TIMED_COMMIT_THRESHOLD_MS
+      ? Math.round(gapMs / MS_PER_SECOND) * MS_PER_SECOND
+      : 0;
   };
+  const progressIntervalMs = toIntervalMs(previousProgressMs);
+
+  // On a busy machine, the input may miss a commit, which then repeats the former offsets.
+  const lastCommit = requests.findLast(
+    ({ api, connectionId, timeMs }) =>
+      api === commit.api && connectionId === commit.connectionId && timeMs < commit.timeMs,
+  );
+  const lastIntervalMs = toIntervalMs(Math.max(previousProgressMs, lastCommit?.timeMs ?? 0));
+  const fitsTimer = lastIntervalMs > 0 && progressIntervalMs % lastIntervalMs === 0;
+  return fitsTimer ? lastIntervalMs : progressIntervalMs;
 }
 
 const isAcksAllProduce = (request: RecordedRequest): boolean =>
