@@ -273,6 +273,16 @@ describe('a consumer that outlives a reset', () => {
       expect(await consumer.end()).to.equal(0);
     });
 
+    it('gets the end as of the reset, although OffsetFetch has overtaken a Fetch request in one turn of the broker', async () => {
+      await Promise.all([consumer.committed(), consumer.fetch(0)]);
+      expect(await consumer.end()).to.equal(0);
+    });
+
+    it('gets the end as of the reset, although OffsetFetch has overtaken a request for the end in one turn of the broker', async () => {
+      await Promise.all([consumer.committed(), consumer.end()]);
+      expect([await consumer.end(), await consumer.end()]).to.deep.equal([0, 5]);
+    });
+
     it('gets the end as of the reset, although the join has overtaken a request for the end', async () => {
       await consumer.end();
       await consumer.committed();

@@ -30,6 +30,7 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { OffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
+import { waitForEndOfTurn } from '../../world/slices.ts';
 import { decodeRequestBody, decodeResponseBody } from '../decoding.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { describeGroupOnCoordinator, fetchOffsetsFromCoordinator } from './cluster-groups.ts';
@@ -190,6 +191,10 @@ class FormerPositions {
     const groupIds = [request, ...request.groups].map(({ groupId }) => groupId);
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
+
+      // A turn reads the connections in any order. A request that the consumer sent before this one
+      // may follow it, and must not count as a later request.
+      await waitForEndOfTurn(this.#survivors.clock);
 
       const group = await describeGroupOnCoordinator(
         this.#survivors.runningBroker,
