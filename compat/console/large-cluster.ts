@@ -3,6 +3,8 @@
  * console uses, and how much CPU time of the broker a page costs while somebody watches it.
  * `node build/compat/console/large-cluster.js JARS`. Without JARS, the broker is Blumfeld.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import type { Browser } from 'playwright-core';
 import { alterGroupOffsets } from '../../src/admin/group-changes.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
@@ -10,6 +12,7 @@ import { createTopics } from '../../src/admin/topic-changes.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
 import { startConsole } from '../../test/support/console-command.ts';
+import { endsWithThis } from '../../test/support/own-children.ts';
 import { cpuSecondsOf, residentMbOf } from '../bench/brokers.ts';
 import { median } from '../bench/samples.ts';
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
@@ -23,12 +26,27 @@ const GROUPS = 500;
 const STARTS = 5;
 
 const MOST_READY_MS = 1000;
+/** On a slow machine, Node.js and Chromium alone use up much of MOST_READY_MS. */
+const MOST_READY_IN_STATIC_PAGES = 4;
 const MOST_LIST_MS = 2000;
 const MOST_MB = 120;
 const MOST_COST = 0.05;
 /** Long enough for several requests of a page. */
 const WINDOW = { pairs: 3, windowMs: 25_000 };
 const MAJORITY_OF_SEVEN = 4;
+
+const STATIC_SERVER = `
+  const server = require('node:http').createServer((_request, response) => {
+    response.setHeader('content-type', 'text/html');
+    response.end('<table><tr><td>topic-static</td></tr></table>');
+  });
+  server.listen(0, '127.0.0.1', () => console.log(server.address().port.toString()));
+`;
+
+interface PageServer {
+  readonly address: string;
+  readonly stop: () => Promise<unknown>;
+}
 
 const topicName = (i: number): string => `topic-${String(i).padStart(4, '0')}`;
 
@@ -44,11 +62,21 @@ async function fill(kafka: KafkaClient): Promise<void> {
   }
 }
 
+async function startStaticServer(): Promise<PageServer> {
+  const child = endsWithThis(spawn(process.execPath, ['--eval', STATIC_SERVER]));
+  const [port] = (await once(child.stdout, 'data')) as [Buffer];
+  const stop = (): Promise<unknown> => {
+    child.kill();
+    return once(child, 'close');
+  };
+  return { address: `http://127.0.0.1:${port.toString().trim()}/`, stop };
+}
+
 /** Measures the time from the command to the first topic in the page, in a browser that already has an empty tab. */
-async function readyMs(browser: Browser, servers: string): Promise<number> {
+async function readyMs(browser: Browser, startServer: () => Promise<PageServer>): Promise<number> {
   const { page } = await visit(browser, 'about:blank');
   const startedMs = performance.now();
-  const { address, stop } = await startConsole(servers);
+  const { address, stop } = await startServer();
   await page.goto(address);
   await page.getByRole('row', { name: 'topic-' }).first().waitFor();
   const ms = performance.now() - startedMs;
@@ -59,6 +87,23 @@ async function readyMs(browser: Browser, servers: string): Promise<number> {
 
 const below = (value: number, most: number, unit: string): string | undefined =>
   value <= most ? undefined : `${value.toFixed(1)} ${unit}, and not at most ${most} ${unit}`;
+
+async function checkFirstPage(browser: Browser, servers: string, checks: Checks): Promise<void> {
+  const consoleTimesMs: number[] = [];
+  const staticTimesMs: number[] = [];
+  for (let i = 0; i < STARTS; i++) {
+    consoleTimesMs.push(await readyMs(browser, () => startConsole(servers)));
+    staticTimesMs.push(await readyMs(browser, startStaticServer));
+  }
+
+  const format = (timesMs: readonly number[]): string => timesMs.map((ms) => `${ms.toFixed(0)} ms`).join(', ');
+  console.log(`  from the command to a useful page: ${format(consoleTimesMs)}`);
+  console.log(`  from the start of Node.js to a static page: ${format(staticTimesMs)}`);
+
+  const mostMs = Math.max(MOST_READY_MS, Math.round(MOST_READY_IN_STATIC_PAGES * (median(staticTimesMs) ?? 0)));
+  if (mostMs > MOST_READY_MS) console.log(`  this machine is slow, so the limit is ${mostMs} ms instead of ${MOST_READY_MS} ms`);
+  checks.check('a useful page soon', below(median(consoleTimesMs) ?? Number.NaN, mostMs, 'ms'));
+}
 
 /** Apache Kafka's own CPU time varies by more than the limit. If the first pairs disagree, the median of seven decides. */
 function isUndecided(parts: readonly number[]): boolean {
@@ -74,10 +119,7 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
   // Apache Kafka creates the topic of the groups only after the logs of all other topics.
   const kafka = createKafkaClient({ ...loadClientConfig({ servers, file: undefined }, {}), timeoutMs: 300_000 });
   await createTopics([{ name: 'topic-of-small-cluster', partitions: 1 }], kafka);
-  const starts: number[] = [];
-  for (let i = 0; i < STARTS; i++) starts.push(await readyMs(browser, servers));
-  console.log(`  from the command to a useful page: ${starts.map((ms) => `${ms.toFixed(0)} ms`).join(', ')}`);
-  checks.check('a useful page soon', below(median(starts) ?? Number.NaN, MOST_READY_MS, 'ms'));
+  await checkFirstPage(browser, servers, checks);
 
   await fill(kafka);
   kafka.close();
