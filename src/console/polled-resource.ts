@@ -15,10 +15,16 @@ export interface PolledResource<T> {
 }
 
 /**
- * The server may work at most this share of the time for a list. The header of a large cluster adds
- * about 1 %.
+ * The server may work at most these shares of the time. A list and the header above it poll
+ * separately, and the manual promises 5 % for both together.
  */
-const MAX_SERVER_LOAD_RATIO = 0.04;
+const MAX_LOAD_RATIOS = { content: 0.03, header: 0.02 };
+
+interface PollOptions {
+  /** How long the server may wait on purpose, which is no work. */
+  readonly idleMs?: number;
+  readonly shownIn?: keyof typeof MAX_LOAD_RATIOS;
+}
 
 const MAX_CACHE_ENTRIES = 40;
 /** The last response of each path, so that a page appears at once when the user returns to it. */
@@ -38,14 +44,11 @@ interface PollResult<T> {
   readonly error?: Error | undefined;
 }
 
-/**
- * Does nothing while `path` is undefined. `idleMs`: how long the server may wait on purpose, which
- * is no work.
- */
+/** Does nothing while `path` is undefined. */
 export function usePolledResource<T>(
   path: string | undefined,
   intervalMs = 2000,
-  idleMs = 0,
+  { idleMs = 0, shownIn = 'content' }: PollOptions = {},
 ): PolledResource<T> {
   const [lastResult, setLastResult] = useState<PollResult<T>>({ path: undefined });
   const pollNowRef = useRef<() => void>(() => {});
@@ -77,7 +80,7 @@ export function usePolledResource<T>(
       // dead node, and then the next poll is all the more urgent.
       const workMs = hasFailed ? 0 : performance.now() - startMs - idleMs;
       const sustainedWorkMs = Math.min(workMs, previousWorkMs);
-      const pauseMs = Math.max(intervalMs, sustainedWorkMs / MAX_SERVER_LOAD_RATIO);
+      const pauseMs = Math.max(intervalMs, sustainedWorkMs / MAX_LOAD_RATIOS[shownIn]);
       previousWorkMs = workMs;
       if (!abortController.signal.aborted) {
         timer = setTimeout(() => void fetchAndReschedule(), pauseMs);
@@ -94,7 +97,7 @@ export function usePolledResource<T>(
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', onVisibilityChange);
     };
-  }, [path, intervalMs, idleMs]);
+  }, [path, intervalMs, idleMs, shownIn]);
 
   const isCurrent = lastResult.path === path;
   const freshValue = isCurrent ? lastResult.value : undefined;

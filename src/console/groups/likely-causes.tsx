@@ -35,11 +35,9 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
     uncachedValue: explanation,
     error,
     refresh,
-  } = usePolledResource<Explanation>(
-    encodeApiPath`explain?group=${groupId}`,
-    POLL_INTERVAL_MS,
-    OBSERVATION_MS,
-  );
+  } = usePolledResource<Explanation>(encodeApiPath`explain?group=${groupId}`, POLL_INTERVAL_MS, {
+    idleMs: OBSERVATION_MS,
+  });
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
 
   // The page of the group has a newer lag and newer rates than the summary.

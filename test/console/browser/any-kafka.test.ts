@@ -17,6 +17,20 @@ const createTopic = async (broker: Broker, topic: string): Promise<void> => {
   await admin.disconnect();
 };
 
+/** A script for the page, after which the list and the header take a second each. Its `busyMs` is the sum of those seconds. */
+const SLOW_CLUSTER = `{
+  const send = window.fetch;
+  const bodies = new Map();
+  window.busyMs = 0;
+  window.fetch = async (url, options) => {
+    if (url !== '/api/topics' && url !== '/api/cluster') return send(url, options);
+    // A fake clock does not wait for the network, so the first response is repeated.
+    if (!bodies.has(url)) bodies.set(url, await (await send(url, options)).json());
+    else await new Promise((resolve) => setTimeout(resolve, 1000)).then(() => (window.busyMs += 1000));
+    return Object.assign(new Response(), { json: async () => bodies.get(url) });
+  };
+}`;
+
 describe('the console of any Kafka cluster', function () {
   this.timeout(60_000);
   let browser: Browser;
@@ -62,6 +76,24 @@ describe('the console of any Kafka cluster', function () {
       await page.getByRole('main').getByText(text).first().waitFor();
     }
     expect(complaints).to.deep.equal([]);
+  });
+
+  it('keeps a slow cluster busy at most 5 % of the time with a list and the header together', async () => {
+    const { page } = await visit(browser, 'about:blank');
+    await page.clock.install();
+    await page.addInitScript(SLOW_CLUSTER);
+    await page.goto(shown.address);
+    await page.getByRole('row', { name: /orders.*\d/ }).waitFor();
+    await page.getByRole('banner').getByText('ready').waitFor();
+
+    const readTimes = (): Promise<[number, number]> => page.evaluate('[window.busyMs, performance.now()]');
+    await page.clock.runFor('02:00');
+    const [busyBeforeMs, startMs] = await readTimes();
+    await page.clock.runFor('30:00');
+    const [busyAfterMs, endMs] = await readTimes();
+
+    expect((busyAfterMs - busyBeforeMs) / (endMs - startMs)).to.be.within(0.04, 0.05);
+    await page.context().close();
   });
 
   it('lists the names of topics before their sizes have arrived', async () => {
