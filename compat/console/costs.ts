@@ -45,15 +45,18 @@ interface Sampling {
   readonly needsMore?: (parts: readonly number[]) => boolean;
 }
 
+/** Measures the broker's part of a core for one window. `waitForEnd` extends the window until it resolves. */
+export type MeasureWindow = (waitForEnd?: () => Promise<unknown>) => Promise<number>;
+
 /** Returns how much more of a core the broker uses while `read` runs `work`, as the median of several pairs of measurements. */
 export async function addedPart(
   name: string,
   broker: Pick<WatchedBroker, 'cpuSeconds'>,
-  read: <T>(work: () => Promise<T>) => Promise<T>,
+  read: (work: MeasureWindow) => Promise<number>,
   { pairs = PAIRS, windowMs = WINDOW_MS, needsMore = () => false }: Sampling = {},
 ): Promise<number> {
   const parts: number[] = [];
-  const alone = (): Promise<number> => partOfCore(broker, windowMs);
+  const alone: MeasureWindow = (waitForEnd) => partOfCore(broker, windowMs, waitForEnd);
   for (let pair = 0; pair < pairs || needsMore(parts); pair++) {
     // Alternates the order of the two measurements, so that other processes on the machine affect both equally.
     const [first, second] = pair % 2 === 0 ? [await alone(), await read(alone)] : [await read(alone), await alone()];
@@ -63,11 +66,16 @@ export async function addedPart(
   return median(parts) ?? Number.NaN;
 }
 
-async function partOfCore(broker: Pick<WatchedBroker, 'cpuSeconds'>, windowMs: number): Promise<number> {
+async function partOfCore(
+  broker: Pick<WatchedBroker, 'cpuSeconds'>,
+  windowMs: number,
+  waitForEnd?: () => Promise<unknown>,
+): Promise<number> {
   await pause(SETTLE_MS);
   const cpuSeconds = broker.cpuSeconds();
   const startedMs = performance.now();
   await pause(windowMs);
+  await waitForEnd?.();
   return (broker.cpuSeconds() - cpuSeconds) / ((performance.now() - startedMs) / 1000);
 }
 

@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Browser } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { alterGroupOffsets } from '../../src/admin/group-changes.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
@@ -18,7 +18,7 @@ import { median } from '../bench/samples.ts';
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { addedPart } from './costs.ts';
+import { addedPart, type MeasureWindow } from './costs.ts';
 
 const TOPICS = 5000;
 const TOPICS_AT_ONCE = 250;
@@ -31,8 +31,9 @@ const MOST_READY_IN_STATIC_PAGES = 4;
 const MOST_LIST_MS = 2000;
 const MOST_MB = 120;
 const MOST_COST = 0.05;
-/** Long enough for several requests of a page. */
-const WINDOW = { pairs: 3, windowMs: 25_000 };
+const WINDOW = { pairs: 3, windowMs: 20_000 };
+/** A page pauses about 33 times as long as its request took. */
+const MOST_PAUSE_MS = 120_000;
 const MAJORITY_OF_SEVEN = 4;
 
 const STATIC_SERVER = `
@@ -112,6 +113,25 @@ function isUndecided(parts: readonly number[]): boolean {
   return Math.min(costly, cheap) > 0 && Math.max(costly, cheap) < MAJORITY_OF_SEVEN;
 }
 
+/**
+ * Opens a page, and measures its cost from one response to a later one. On a slow machine, a pause can last as long as the
+ * window, so a fixed window would count too many requests or too few. The page lengthens its pause only after two responses.
+ */
+async function measureOpenPage(
+  page: Page,
+  path: string,
+  open: () => Promise<void>,
+  measureWindow: MeasureWindow,
+): Promise<number> {
+  const waitForResponse = (): Promise<unknown> => page.waitForResponse(`**/api/${path}`, { timeout: MOST_PAUSE_MS });
+
+  await Promise.all([waitForResponse().then(waitForResponse), open()]);
+  const part = await measureWindow(waitForResponse);
+
+  await page.goto('about:blank');
+  return part;
+}
+
 async function measure(browser: Browser, jars: string | undefined, folder: string, checks: Checks): Promise<void> {
   const directory = await newDirectory(folder, FEW_INTERNAL_PARTITIONS);
   const broker = await (jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: true }));
@@ -141,15 +161,13 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
       const ms = performance.now() - startedMs;
       console.log(`  /${path} after ${ms.toFixed(0)} ms`);
       checks.check(`/${path} soon`, below(ms, MOST_LIST_MS, 'ms'));
+
+      // The first window measures the broker without any page.
+      await page.goto('about:blank');
       const cost = await addedPart(
         `/${path}`,
         { cpuSeconds: () => cpuSecondsOf(broker.pid) },
-        async (work) => {
-          await open();
-          const result = await work();
-          await page.goto('about:blank');
-          return result;
-        },
+        (measureWindow) => measureOpenPage(page, path, open, measureWindow),
         { ...WINDOW, needsMore: isUndecided },
       );
       checks.check(`/${path} is cheap for the broker`, below(cost * 100, MOST_COST * 100, '% of a core'));
