@@ -8,22 +8,4 @@ export interface AcceptedCost {
   readonly reason: string;
 }
 
-export const ACCEPTED_COSTS: readonly AcceptedCost[] = [
-  {
-    releaseCommit: '54b4bcad',
-    figureNames: ['start to the ready line, ms', 'start and first response, ms', 'CPU time of a start, ms'],
-    maxGrowth: 0.15,
-    reason: "The broker listens through Node.js's public function, which loads the module `cluster`",
-  },
-  {
-    releaseCommit: '54b4bcad',
-    figureNames: [
-      'a Produce to 1,000 partitions: allocated bytes',
-      'a Produce to 1,000 partitions: instructions',
-      'a Fetch that waits, and the Produce of its record: allocated bytes',
-      'a Fetch that waits, and the Produce of its record: instructions',
-    ],
-    maxGrowth: 0.08,
-    reason: 'The bundle keeps the `#` members of classes, as they were tested',
-  },
-];
+export const ACCEPTED_COSTS: readonly AcceptedCost[] = [];
