@@ -17,6 +17,7 @@ import { Broker } from '../../../src/library/broker.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { NodeClock } from '../../../src/world/node/node-clock.ts';
+import { withoutSlowness } from '../../support/child-broker.ts';
 import { handlersOf } from '../../support/handlers.ts';
 
 describe('Data directories', () => {
@@ -24,7 +25,7 @@ describe('Data directories', () => {
   let one = '';
   let two = '';
   let logged = '';
-  const log = createLogger(new NodeClock(), (line) => void (logged += line));
+  const log = createLogger(new NodeClock(), (line) => void (logged += withoutSlowness(line)));
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-directories-'));
