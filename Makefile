@@ -14,6 +14,7 @@ installed := node_modules/.package-lock.json
 codecs := build/.codecs
 compiled := build/.compiled
 built := build/.built
+unchecked := build/.unchecked
 command := build/bin/main.cjs
 rooms := src test protocol packaging compat
 sources := $(shell find $(rooms) -type f \( -name '*.ts' -o -name '*.json' -o -path 'src/console/*' \) \
@@ -22,8 +23,8 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
-# Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
-tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
+# Each test file belongs to one target. `compat/run console browser` runs the tests in a browser.
+tests := $(filter-out console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
 costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
 	broker/churn broker/released-directory control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
@@ -33,37 +34,44 @@ costly += broker/cluster-node/missing-voters broker/cluster-node/quorum-watch br
 	lab/clear lab/cluster-snapshots lab/explain% lab/former-producers lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/needs-and-risks/% \
 	lab/settling lab/tail-restart lab/waiting lab/worst-case% \
 	library/restart library/runners/suite-fixture library/thread/own-thread-fixture \
-	profile/profile-file registry/large-schemas
-kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
-system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
+	profile/profile-file registry/large-schemas \
+	api/older/releases broker/addresses broker/security/tls-changes broker/storage/remedies end-of-run host/golden-groups \
+	lab/client-errors lab/snapshot-races library/laboratory/time library/runners/fixtures other-kafka/fixture profile/login-rights \
+	registry/client/schema-registry reporter surface world/node/node-outgoing
+# Long random searches. The written cases of their rules stay in `make test`.
+costly += host/transactions/transaction-steps log/compaction/model log/lifecycle/damaged-files log/random-model \
+	machine/group/%/histories machine/group/group-machine \
+	registry/formats/evolution registry/formats/hostile registry/formats/protobuf-properties registry/records/plain-formats \
+	registry/records/random-records wire/compression/codec wire/compression/lz4-hc wire/compression/zstd-frames wire/damage wire/round-trip
+# Features in a cluster. Failovers, elections and lost disks stay in `make test`.
+costly += api/older/clusters broker/cluster-faults broker/share-cluster broker/tls-cluster control/cluster control/cluster-views \
+	broker/cluster-node/combined broker/cluster-node/dynamic-quorum broker/cluster-node/listening broker/cluster-node/replica-watch \
+	broker/cluster-node/several-controllers broker/cluster-node/stored-voters \
+	library/cluster/cluster-queries library/cluster/cluster-security library/registry-cluster
+# `make test` keeps kafkajs against a broker, and a quick test of each costly room.
+kept := e2e/consume e2e/produce e2e/stop e2e/transactions cli/arguments copy/masks prove/judging/verdict
+system_tests := $(filter-out $(kept),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
 # Long files and files that wait in real time start first, so that short files keep all cores busy until the end.
 early := examples package surface broker/% library/% client/% console/% control/% e2e/% hostile/% lab/% sim/% other-kafka/%
-unmatched := $(strip $(foreach entry,$(costly) $(kafkajs) $(early),$(if $(filter $(entry),$(tests)),,$(entry))))
+unmatched := $(strip $(foreach entry,$(costly) $(kept) $(early),$(if $(filter $(entry),$(tests)),,$(entry))))
 files_of = $(if $(unmatched),$(error No test file matches $(unmatched); correct the lists in the Makefile))$(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
 
-# Two steps run at a time, because most steps of the build use one core, and the first tests mostly wait.
-ifeq ($(MAKECMDGOALS),test)
-MAKEFLAGS += --jobs=2
-endif
-
-.PHONY: help run test test-rooms test-system quick build check check-code check-house compat consistency fuzz mutate bench image binary clients release clean
+.PHONY: help run test test-system quick build check compat consistency fuzz mutate bench image binary clients release clean
 
 help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
-# Once everything is compiled, an incremental build is faster than one of only the shipped code.
+# Once everything is compiled, an incremental build is faster than the partial ones of `run` and `test`.
 run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on port 9092 of all addresses, with its data in ./data, after a build if necessary (PORT=, DATA=)
 	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
-test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs against a broker
-	@echo 'Left out: commands, parts of the laboratory, prove, hostile input, simulations, memory, older data, more end-to-end tests,' \
-		'packaging and examples (make test-system); the browser and other clients (make compat).'
-
-test-rooms: $(built)
+test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of the rooms, and kafkajs against a broker
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
+	@echo 'Left out: types, format and lint (make check); commands, parts of the laboratory, prove, long random searches, most clusters,' \
+		'older data, packaging and examples (make test-system); the browser and other clients (make compat).'
 
-test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, hostile input, simulations, memory, older data, end-to-end tests, packaging, examples
+test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, long random searches, most clusters, older data, packaging, examples
 	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
@@ -71,13 +79,9 @@ quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker,
 
 build: $(built) ## generates the codecs and compiles everything into build/
 
-check: check-code check-house ## checks types, format, lint and the rules in test/house.test.ts
-
-check-code: $(built)
+check: $(built) ## checks types, format, lint and the rules in test/house.test.ts
 	@$(path) biome format .
 	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
-
-check-house: $(built)
 	@$(path) mocha --no-config --timeout 60000 --reporter dot build/test/house.test.js
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka
@@ -148,3 +152,9 @@ $(command): $(codecs) $(shipped) tsconfig.json tsconfig.package.json
 	@echo "Compiling and bundling the broker" >&2
 	@$(path) tsc -p tsconfig.package.json $(if $(has_types),,--declaration false)
 	@node build/packaging/bundle.js $(if $(has_types),,--without-types)
+
+# The first `make test` needs neither declarations nor checked types, which take four fifths of the compiler's time.
+$(unchecked): $(sources) tsconfig.json $(command)
+	@echo "Compiling the tests" >&2
+	@$(path) tsc -p tsconfig.json --noCheck --composite false --declaration false --incremental --tsBuildInfoFile build/unchecked.tsbuildinfo
+	@touch $@

@@ -25,8 +25,13 @@ describe('the test targets', () => {
     expect(filesOf('test')).to.include.members(files);
   });
 
-  it('both run in CI', () => {
-    expect(readFileSync('.ci/run', 'utf8').match(/(?<=^step .* make )\S+$/gm)).to.have.members(['test', 'test-system']);
+  it('keep a test of each room in make test', () => {
+    const testedRooms = filesOf('test').map((file) => file.split('/')[2]);
+    expect(testedRooms).to.include.members(readdirSync('src'));
+  });
+
+  it('run in CI, with the check of types and the lint', () => {
+    expect(readFileSync('.ci/run', 'utf8').match(/(?<=^step .* make )\S+$/gm)).to.have.members(['test', 'check', 'test-system']);
   });
 });
 
