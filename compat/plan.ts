@@ -1,5 +1,5 @@
-/** Reads plan.txt, and finds the suites that a change needs. */
-import { execFileSync, spawnSync } from 'node:child_process';
+/** Reads plan.txt, and finds the suites of a change and of a release. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 export interface SuiteCost {
@@ -17,8 +17,8 @@ export interface Suite {
   readonly seconds: number | undefined;
   readonly cpuSeconds: number | undefined;
   readonly paths: readonly RegExp[];
-  /** Set if CI runs only a short form. */
-  readonly wholeCost: SuiteCost | undefined;
+  /** Set if CI runs a shorter form than a release. */
+  readonly releaseCost: SuiteCost | undefined;
   /** The suite that makes all checks of this one, too. */
   readonly containerId: string | undefined;
   readonly isAlone: boolean;
@@ -30,19 +30,28 @@ export interface ChangeSelection {
   readonly toRun: readonly Suite[];
   readonly leftToCi: readonly Suite[];
   readonly leftToRelease: readonly Suite[];
+  /** The changed files that the plan does not know. Each of them needs every suite. */
+  readonly unknownFiles: readonly string[];
 }
 
 const PLAN_PATH = 'compat/plan.txt';
 const DEFINITION_LINE = /^(?:paths|reason|variables) \S+ .+$/;
 const SUITE_LINE =
-  /^suite (?:fixed|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|whole:\d+\/\d+))*$/;
+  /^suite (?:fixed|changed|night|bench|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|release:\d+\/\d+))*$/;
 
 const secondsOf = (text = '?'): number | undefined => (text === '?' ? undefined : Number(text));
 
-function patternOf(text: string): RegExp {
-  const start = text.replaceAll('.', '\\.').replaceAll('*', '.*');
-  // The documents among the sources are neither run nor shipped.
-  return new RegExp(/^(?:src|protocol|test)\//.test(text) ? `^${start}(?!.*\\.md$)` : `^${start}`);
+function buildPatterns(words: readonly string[]): RegExp[] {
+  const escape = (text: string): string => text.replaceAll('.', '\\.').replaceAll('*', '.*');
+  const exclusions = words.filter((word) => word.startsWith('!')).map((word) => `(?!${escape(word.slice(1))})`);
+
+  return words
+    .filter((word) => !word.startsWith('!'))
+    .map((word) => {
+      // The documents among the sources are neither run nor shipped.
+      const noMarkdown = /^(?:src|protocol|test)\//.test(word) ? String.raw`(?!.*\.md$)` : '';
+      return new RegExp(`^${exclusions.join('')}${escape(word)}${noMarkdown}`);
+    });
 }
 
 function parseLines(text: string): string[][] {
@@ -67,7 +76,8 @@ function parseSuite(words: readonly string[], lines: readonly string[][]): Suite
     traits.filter((trait) => trait.startsWith(prefix)).map((trait) => trait.slice(prefix.length));
   const reason = /^release:(.+)/.exec(place)?.[1];
   const ownCode = new RegExp(`^compat/${folder}/(?!.*\\.(?:md|svg)$)`);
-  const [wholeSeconds, wholeCpuSeconds = 0] = findTraits('whole:').flatMap((cost) => cost.split('/').map(Number));
+  const pathNames = paths === '-' ? [] : paths.split(',');
+  const [releaseSeconds, releaseCpuSeconds = 0] = findTraits('release:').flatMap((cost) => cost.split('/').map(Number));
 
   return {
     id: `${folder}/${name}`,
@@ -77,13 +87,10 @@ function parseSuite(words: readonly string[], lines: readonly string[][]): Suite
     name,
     seconds: secondsOf(seconds),
     cpuSeconds: secondsOf(cpuSeconds),
-    paths:
-      paths === '-'
-        ? []
-        : [ownCode, ...paths.split(',').flatMap((group) => findDefinition(lines, 'paths', group).map(patternOf))],
-    wholeCost: wholeSeconds === undefined ? undefined : { seconds: wholeSeconds, cpuSeconds: wholeCpuSeconds },
-    containerId: paths === '-' ? `${folder}/all` : findTraits('in:')[0],
-    isAlone: reason === 'timing' || traits.includes('alone'),
+    paths: [ownCode, ...pathNames.flatMap((pathName) => buildPatterns(findDefinition(lines, 'paths', pathName)))],
+    releaseCost: releaseSeconds === undefined ? undefined : { seconds: releaseSeconds, cpuSeconds: releaseCpuSeconds },
+    containerId: findTraits('in:')[0],
+    isAlone: traits.includes('alone'),
     needsPackages: traits.includes('packages'),
     locks: findTraits('lock:'),
   };
@@ -95,23 +102,30 @@ export function readPlan(text = readFileSync(PLAN_PATH, 'utf8')): readonly Suite
 }
 
 export function readPatterns(kind: 'paths' | 'variables', name: string): readonly RegExp[] {
-  return findDefinition(parseLines(readFileSync(PLAN_PATH, 'utf8')), kind, name).map(patternOf);
+  return buildPatterns(findDefinition(parseLines(readFileSync(PLAN_PATH, 'utf8')), kind, name));
 }
 
 export function neededBy(plan: readonly Suite[], files: readonly string[]): readonly Suite[] {
   return plan.filter(({ paths }) => paths.some((pattern) => files.some((file) => pattern.test(file))));
 }
 
-/** Of a suite that is too long for a turn, a change gets the parts that the turns have. */
 export function selectForChange(plan: readonly Suite[], files: readonly string[]): ChangeSelection {
-  const neededIds = new Set<string | undefined>(neededBy(plan, files).map(({ id }) => id));
-  const suites = plan.filter(({ id, paths, containerId }) => neededIds.has(paths.length === 0 ? containerId : id));
+  const knownPatterns = [...readPatterns('paths', 'known'), ...plan.flatMap(({ paths }) => paths)];
+  const unknownFiles = files.filter((file) => !knownPatterns.some((pattern) => pattern.test(file)));
+  const suites = unknownFiles.length > 0 ? plan : neededBy(plan, files);
 
   return {
-    toRun: suites.filter(({ place }) => place.startsWith('turn:')),
+    toRun: suites.filter(({ place }) => place === 'changed' || place.startsWith('turn:')),
     leftToCi: suites.filter(({ place }) => place === 'fixed'),
     leftToRelease: suites.filter(({ place }) => place === 'release'),
+    unknownFiles,
   };
+}
+
+/** Leaves out the benchmarks, the suites of the night, and each suite that another one contains. */
+export function selectForRelease(suites: readonly Suite[]): Suite[] {
+  const releaseSuites = suites.filter(({ place }) => place !== 'night' && place !== 'bench');
+  return releaseSuites.filter(({ containerId }) => !releaseSuites.some(({ id }) => id === containerId));
 }
 
 export function runGit(args: readonly string[], cwd = '.'): string {
@@ -119,16 +133,10 @@ export function runGit(args: readonly string[], cwd = '.'): string {
 }
 
 /** A moved file counts with both of its paths. */
-const DIFF = ['diff', '--name-only', '--no-renames', '-z'];
-const splitPaths = (output: string): string[] => output.split('\0').slice(0, -1);
-
 export function changedFiles(base: string, cwd = '.'): readonly string[] {
   const ancestor = runGit(['merge-base', base, 'HEAD'], cwd).trim();
-  return splitPaths(runGit([...DIFF, ancestor], cwd) + runGit(['ls-files', '--others', '--exclude-standard', '-z'], cwd));
-}
+  const editedFiles = runGit(['diff', '--name-only', '--no-renames', '-z', ancestor], cwd);
+  const newFiles = runGit(['ls-files', '--others', '--exclude-standard', '-z'], cwd);
 
-/** Compares with the commit itself, which a rebase may have removed from the history. Returns nothing if the clone lacks it. */
-export function filesChangedSince(commit: string): readonly string[] | undefined {
-  const { status, stdout } = spawnSync('git', [...DIFF, commit, 'HEAD'], { encoding: 'utf8' });
-  return status === 0 ? splitPaths(stdout) : undefined;
+  return (editedFiles + newFiles).split('\0').slice(0, -1);
 }

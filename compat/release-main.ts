@@ -1,155 +1,144 @@
-/** `compat/run release`: runs each suite of the plan that has no current pass, and lists what has passed on which commit. */
+/** `compat/run release`: runs the suites of a release on one commit, in one run. */
 import { execFileSync, spawn } from 'node:child_process';
-import { statSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
-import { parseArgs } from 'node:util';
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { getErrorMessage } from '../src/basics/thrown.ts';
-import { readPlan, type Suite } from './plan.ts';
-import { findObstacle, findStatus, readHead, RESULTS_FOLDER } from './results.ts';
-import { type Capacity, estimateSeconds, orderSuites, PACKAGING_SUITE_ID, takeNextSuite } from './schedule.ts';
+import { changedFiles, readPatterns, readPlan, runGit, selectForRelease, type Suite } from './plan.ts';
+import { formatEstimate, orderSuites, PACKAGING_SUITE_ID, readCapacity, takeNextSuite } from './schedule.ts';
 
-const plan = readPlan();
-const packagingSuites = plan.filter(({ id }) => id === PACKAGING_SUITE_ID);
+interface Outcome {
+  readonly suite: Suite;
+  readonly hasPassed: boolean;
+  readonly detail: string;
+}
 
-const hasPassed = (suite: Suite): boolean => findStatus(suite, plan).state === 'passed';
+const LOG_FOLDER = 'build/release-logs';
+const FAILURES_FOLDER = 'build/failed-suites';
+const TOTALS = /^ *(\d+ s, +\d+ s of CPU) +together\n(\d+) passed, \d+ failed\n$/m;
+
+const readHead = (): string => runGit(['rev-parse', 'HEAD']).trim();
 const printProgress = (text: string): void => console.log(`${new Date().toTimeString().slice(0, 8)} ${text}`);
+const formatOutcome = ({ suite, hasPassed, detail }: Outcome): string => `${hasPassed ? 'ok' : 'not ok'} ${suite.id}: ${detail}`;
 
-function parsePositive(name: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  if (Number(text) > 0) return Number(text);
-  throw new Error(`${name} is "${text}"; use a number above 0`);
+function selectByName(plan: readonly Suite[], names: readonly string[]): Suite[] {
+  const hasName = ({ id, folder }: Suite, name: string): boolean => name === id || name === folder;
+  const unknownName = names.find((name) => selectForRelease(plan.filter((suite) => hasName(suite, name))).length === 0);
+  if (unknownName !== undefined)
+    throw new Error(`a release has no ${unknownName}; name a FOLDER or FOLDER/SUITE of \`compat/run list release\``);
+
+  const namedSuites = plan.filter((suite) => names.some((name) => hasName(suite, name)));
+  const needsPackages = namedSuites.some((suite) => suite.needsPackages);
+  return selectForRelease(
+    plan.filter((suite) => namedSuites.includes(suite) || (needsPackages && suite.id === PACKAGING_SUITE_ID)),
+  );
 }
 
-function findSuites(name: string): readonly Suite[] {
-  const suites = plan.filter(({ id, folder }) => name === id || name === folder);
-  if (suites.length === 0)
-    throw new Error(`the plan has no ${name}; name a FOLDER or FOLDER/SUITE of \`compat/run list release\``);
-  return suites;
+/** Returns why a pass of all suites would not show that the commit works. */
+function findObstacle(commit: string, writtenFiles: readonly RegExp[] = []): string | undefined {
+  if (readHead() !== commit) return 'the commit has changed during the run; repeat the command';
+
+  const variablePatterns = readPatterns('variables', 'selecting');
+  const variable = Object.keys(process.env).find((name) => variablePatterns.some((pattern) => pattern.test(`${name}=`)));
+  if (variable !== undefined) return `the variable ${variable} changes what the suites check; unset it`;
+
+  const uncommittedFile = changedFiles('HEAD').find((file) => !writtenFiles.some((pattern) => pattern.test(file)));
+  return uncommittedFile === undefined ? undefined : `${uncommittedFile} is not committed; commit or remove it`;
 }
 
-/** A pass in another clone, or before the last build, leaves no current files here. */
-function hasCurrentPackages(): boolean {
-  const readModifiedMs = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  return packagingSuites.every((suite) => {
-    const { state, run } = findStatus(suite, plan);
-    const earliestMs = Math.max(run?.startedAtMs ?? 0, readModifiedMs('build/bin/main.cjs'));
-    return state === 'passed' && readModifiedMs('build/release/SHA256SUMS') >= earliestMs;
-  });
+/** A failure by chance is a fault of the broker or of the suite, so a later pass does not cancel it. */
+function findEarlierFailure(commit: string): string | undefined {
+  const folders = existsSync(FAILURES_FOLDER) ? readdirSync(FAILURES_FOLDER).map((name) => join(FAILURES_FOLDER, name)) : [];
+  const folder = folders.find((path) => existsSync(`${path}/commit`) && readFileSync(`${path}/commit`, 'utf8').trim() === commit);
+  if (folder === undefined) return undefined;
+
+  return (
+    `a suite has failed on this commit, with its logs in ${folder}; commit a correction. ` +
+    'If the cause lies outside the project, such as a full disk, delete that folder'
+  );
 }
 
-function findDueSuites(selectedSuites: readonly Suite[]): Suite[] {
-  const dueSuites = new Set(selectedSuites.filter((suite) => !hasPassed(suite)));
-  if ([...dueSuites].some(({ needsPackages }) => needsPackages) && !hasCurrentPackages())
-    for (const suite of packagingSuites) dueSuites.add(suite);
-
-  const dueIds = new Set([...dueSuites].map(({ id }) => id));
-  return [...dueSuites].filter(({ containerId }) => !dueIds.has(containerId ?? ''));
+function judgeRun(suite: Suite, exitCode: number | null, logPath: string): Outcome {
+  const [, duration, passedCount] = TOTALS.exec(readFileSync(logPath, 'utf8').slice(-200)) ?? [];
+  if (exitCode !== 0 || duration === undefined) return { suite, hasPassed: false, detail: `it failed; see ${logPath}` };
+  if (passedCount === '0') return { suite, hasPassed: false, detail: `it could check nothing on this machine; see ${logPath}` };
+  return { suite, hasPassed: true, detail: duration.replaceAll(/ +/g, ' ') };
 }
 
-function formatStatus(suite: Suite): string {
-  const { state, run, note } = findStatus(suite, plan);
-  const commit = run?.commit.slice(0, 8) ?? '';
-  const duration = run?.seconds === undefined ? '' : `${run.seconds} s,${String(run.cpuSeconds).padStart(5)} s of CPU`;
-  const logPath = run === undefined || state === 'passed' ? undefined : `${run.folder}/log`;
-  const details = [suite.id, note, logPath].filter((text) => text !== undefined).join('; ');
-  return `${state.padEnd(11)} ${commit.padEnd(8)} ${duration.padStart(22)}  ${details}`;
-}
-
-function formatEstimate(dueSuites: readonly Suite[], capacity: Capacity): string {
-  return `Suites to run: ${dueSuites.length}, in about ${Math.ceil(estimateSeconds(dueSuites, capacity) / 60)} min.`;
-}
-
-/** compat/run keeps the log and the result itself, so a suite that ends after this process still counts. */
-function runSuite(suite: Suite, signal: AbortSignal): Promise<void> {
+async function runSuite(suite: Suite, signal: AbortSignal): Promise<Outcome> {
   printProgress(`starting ${suite.id}`);
-  const child = spawn('compat/run', [suite.folder, suite.name], {
-    stdio: ['ignore', 'ignore', 'inherit'],
+  const logPath = join(LOG_FOLDER, `${suite.folder}-${suite.name}.log`);
+  const log = openSync(logPath, 'w');
+  const child = spawn('compat/run', ['--release', suite.folder, suite.name], {
+    stdio: ['ignore', log, log],
     // Some suites would take the number for their own jobs.
     env: { ...process.env, JOBS: undefined },
     signal,
   });
+  closeSync(log);
 
   child.on('error', (error) => printProgress(`${suite.id}: ${error.message}`));
-  return new Promise((resolve) => child.on('close', () => resolve()));
+  const exitCode = await new Promise<number | null>((resolve) => child.on('close', resolve));
+  return judgeRun(suite, exitCode, logPath);
 }
 
-async function runSuites(dueSuites: readonly Suite[], capacity: Capacity, limitMinutes: number): Promise<void> {
-  const commit = readHead();
-  const queue = orderSuites(dueSuites);
-  const endBySuite = new Map<Suite, Promise<Suite>>();
+/** Goes on after a failure, so that one run shows all that has to be corrected. */
+async function runSuites(suites: readonly Suite[]): Promise<Outcome[]> {
+  const capacity = readCapacity();
+  const queue = orderSuites(suites);
+  const outcomes: Outcome[] = [];
+  const endBySuite = new Map<Suite, Promise<Outcome>>();
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort());
 
-  function findStartProblem(suite: Suite): string | undefined {
-    if (readHead() !== commit) return 'the commit has changed';
-    return suite.needsPackages && !hasCurrentPackages() ? `${PACKAGING_SUITE_ID} has not passed` : findObstacle(suite);
-  }
+  const lacksPackages = ({ needsPackages }: Suite): boolean =>
+    needsPackages && !outcomes.some(({ suite, hasPassed }) => suite.id === PACKAGING_SUITE_ID && hasPassed);
 
   for (;;) {
-    const mayStart = !interruption.signal.aborted && process.uptime() < limitMinutes * 60;
-    const suite = mayStart ? takeNextSuite(queue, [...endBySuite.keys()], capacity) : undefined;
+    const suite = interruption.signal.aborted ? undefined : takeNextSuite(queue, [...endBySuite.keys()], capacity);
     if (suite !== undefined) {
-      const problem = findStartProblem(suite);
-      if (problem === undefined)
-        endBySuite.set(
-          suite,
-          runSuite(suite, interruption.signal).then(() => suite),
-        );
-      else printProgress(`${suite.id} cannot start: ${problem}`);
+      if (lacksPackages(suite)) outcomes.push({ suite, hasPassed: false, detail: `it needs the files of ${PACKAGING_SUITE_ID}` });
+      else endBySuite.set(suite, runSuite(suite, interruption.signal));
       continue;
     }
     if (endBySuite.size === 0) break;
 
-    const endedSuite = await Promise.race(endBySuite.values());
-    endBySuite.delete(endedSuite);
-    printProgress(formatStatus(endedSuite));
+    const outcome = await Promise.race(endBySuite.values());
+    endBySuite.delete(outcome.suite);
+    outcomes.push(outcome);
+    printProgress(formatOutcome(outcome));
   }
 
-  if (readHead() !== commit) throw new Error('the commit has changed during the run; repeat the command to continue');
-  if (queue.length > 0) printProgress('stopped early; repeat the command to continue');
+  if (interruption.signal.aborted) throw new Error('the run was interrupted; repeat the command');
+  return outcomes;
 }
 
-function printResults(selectedSuites: readonly Suite[], capacity: Capacity): void {
-  const remainingSuites = selectedSuites.filter((suite) => !hasPassed(suite));
-  for (const suite of [...selectedSuites.filter(hasPassed), ...remainingSuites]) console.log(formatStatus(suite));
+async function main(names: readonly string[]): Promise<void> {
+  const plan = readPlan();
+  const isWhole = names.length === 0;
+  const suites = isWhole ? selectForRelease(plan) : selectByName(plan, names);
+  const commit = readHead();
+  const obstacle = isWhole ? (findObstacle(commit) ?? findEarlierFailure(commit)) : undefined;
+  if (obstacle !== undefined) throw new Error(obstacle);
 
-  console.log(`The logs are in ${RESULTS_FOLDER}.`);
-  if (remainingSuites.length > 0) console.log(formatEstimate(findDueSuites(selectedSuites), capacity));
-  console.log(`${plan.filter(hasPassed).length} of the plan's ${plan.length} suites have passed for ${readHead().slice(0, 8)}.`);
-}
-
-async function main(): Promise<void> {
-  const { values: flags, positionals: names } = parseArgs({
-    allowPositionals: true,
-    options: { list: { type: 'boolean' }, minutes: { type: 'string' }, skip: { type: 'string', multiple: true } },
-  });
-  const limitMinutes = parsePositive('--minutes', flags.minutes) ?? Infinity;
-  const cores = availableParallelism();
-  const capacity = { cores, maxJobs: parsePositive('JOBS', process.env['JOBS']) ?? 2 * cores + 1 };
-  const skippedSuites = new Set(flags.skip?.flatMap(findSuites));
-  const selectedSuites = (names.length === 0 ? plan : names.flatMap(findSuites)).filter((suite) => !skippedSuites.has(suite));
-  const obstacle = findObstacle();
-
-  if (flags.list === true) {
-    printResults(selectedSuites, capacity);
-    if (obstacle !== undefined) console.log(`This list is about the commit. A run would not count now, because ${obstacle}.`);
-    return;
-  }
-  if (obstacle !== undefined) throw new Error(`no result would count, because ${obstacle}; change that, and repeat the command`);
-
-  const dueSuites = findDueSuites(selectedSuites);
-  printProgress(formatEstimate(dueSuites, capacity));
+  printProgress(formatEstimate(suites));
+  mkdirSync(LOG_FOLDER, { recursive: true });
   // The bundle names its commit. `make release` would otherwise replace it while other suites use it.
-  if (dueSuites.some(({ id }) => id === PACKAGING_SUITE_ID))
+  if (suites.some(({ id }) => id === PACKAGING_SUITE_ID))
     execFileSync(process.execPath, ['build/packaging/bundle.js'], { stdio: 'inherit' });
 
-  await runSuites(dueSuites, capacity, limitMinutes);
-  printResults(selectedSuites, capacity);
-  process.exitCode = selectedSuites.every(hasPassed) ? 0 : 1;
+  const failures = (await runSuites(suites)).filter(({ hasPassed }) => !hasPassed);
+  for (const failure of failures) console.log(formatOutcome(failure));
+  console.log(`${suites.length - failures.length} of ${suites.length} suites passed in ${Math.ceil(process.uptime() / 60)} min.`);
+
+  const laterObstacle = isWhole ? findObstacle(commit, readPatterns('paths', 'reports')) : undefined;
+  if (laterObstacle !== undefined) throw new Error(laterObstacle);
+
+  if (failures.length > 0) process.exitCode = 1;
+  else console.log(isWhole ? `Commit ${commit.slice(0, 8)} can be released.` : 'A release needs a run of all suites.');
 }
 
 try {
-  await main();
+  await main(process.argv.slice(2));
 } catch (error) {
   console.error(`not ok: ${getErrorMessage(error)}`);
   process.exitCode = 2;

@@ -1,4 +1,5 @@
 /** Decides which suites of a release run at the same time. */
+import { availableParallelism } from 'node:os';
 import type { Suite, SuiteCost } from './plan.ts';
 
 export interface Capacity {
@@ -13,8 +14,16 @@ const UNKNOWN_COST: SuiteCost = { seconds: 180, cpuSeconds: 120 };
 /** Above this share of the cores, a further suite would mostly slow the others, until their timeouts expire. */
 const BUSY_SHARE = 0.85;
 
-function costOf({ wholeCost, seconds, cpuSeconds }: Suite): SuiteCost {
-  return wholeCost ?? (seconds === undefined || cpuSeconds === undefined ? UNKNOWN_COST : { seconds, cpuSeconds });
+export function readCapacity(): Capacity {
+  const cores = availableParallelism();
+  const jobs = process.env['JOBS'];
+  if (jobs === undefined) return { cores, maxJobs: 2 * cores + 1 };
+  if (Number(jobs) >= 1) return { cores, maxJobs: Number(jobs) };
+  throw new Error(`JOBS is "${jobs}"; use a number above 0`);
+}
+
+function costOf({ releaseCost, seconds, cpuSeconds }: Suite): SuiteCost {
+  return releaseCost ?? (seconds === undefined || cpuSeconds === undefined ? UNKNOWN_COST : { seconds, cpuSeconds });
 }
 
 function countBusyCores(suites: readonly Suite[]): number {
@@ -70,4 +79,9 @@ export function estimateSeconds(suites: readonly Suite[], capacity: Capacity): n
       else remainingSecondsBySuite.set(suite, seconds - stepSeconds);
     }
   }
+}
+
+export function formatEstimate(suites: readonly Suite[], capacity = readCapacity()): string {
+  const minutes = Math.ceil(estimateSeconds(suites, capacity) / 60);
+  return `By the plan, these ${suites.length} suites take ${minutes} minutes on ${capacity.cores} cores.`;
 }

@@ -198,7 +198,7 @@ export async function checkFixtures(project: string, { check }: Checks): Promise
     const outlives = inEachFile('outlives the hooks: true');
     const reports = inEachFile("as planned[^]*?Blumfeld's report:[^]*?NOT_ENOUGH_REPLICAS");
     check(`blumfeld/${name} cleans and reports`, await faultOf(both, folder, '', [runner.totals(6, 2, 0), outlives, reports]));
-    const isThorough = process.env['COMPAT_PART'] !== 'fixed' || Math.abs(SEED) % RUNNERS.length === index;
+    const isThorough = process.env['COMPAT_PART'] !== 'release' || Math.abs(SEED) % RUNNERS.length === index;
     await checkRules(runner, folder, kafka, isThorough, check);
     if (!isThorough) continue;
 

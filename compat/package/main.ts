@@ -11,8 +11,8 @@ import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { checkFixtures } from './fixtures.ts';
 
 const LONGEST_MS = 900_000;
-/** Each install from git builds the package, so CI makes only one. */
-const NPM_RELEASES = process.env['COMPAT_PART'] === 'fixed' ? [SEED % 2 === 0 ? 10 : 11] : [10, 11];
+/** Each install from git builds the package, so a release makes only one. */
+const NPM_RELEASES = process.env['COMPAT_PART'] === 'release' ? [SEED % 2 === 0 ? 10 : 11] : [10, 11];
 const TOOLS = [
   'kafkajs@2.2.4',
   'jest@30',

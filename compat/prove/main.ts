@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { BILLING_FORMS, CHOSEN_EVENTS, type Form, type Mistake, MISTAKES, OTHER_FORMS } from './mistakes.ts';
 import { ordersOf } from './orders.ts';
@@ -62,6 +63,15 @@ function selected(variants: readonly Variant[], only = '*'): Variant[] {
   if (unknown !== undefined)
     throw new Error(`"${unknown}" in ONLY names no program. Write CLIENT, CLIENT/MISTAKE, */MISTAKE or CLIENT/right-FORM`);
   return variants.filter((one) => patterns.some((pattern) => matches(pattern, one)));
+}
+
+/** Several clients have the same mistake or right form. The seed chooses one of them, and the next name gets the next client. */
+function pickOneClientForEachName(variants: readonly Variant[]): Variant[] {
+  const names = [...new Set(variants.map(({ name }) => name))];
+  return names.flatMap((name, index) => {
+    const candidates = variants.filter((variant) => variant.name === name);
+    return candidates[(SEED + index) % candidates.length] ?? [];
+  });
 }
 
 async function prove({ command, name, form, mistake }: Variant, run: number, folder: string): Promise<Proof> {
@@ -135,8 +145,12 @@ async function check(variant: Variant, run: number): Promise<void> {
   });
 }
 
-const variants = selected(variantsIn(process.argv.slice(2)), process.env['ONLY']);
-const runs = Array.from({ length: countIn('RUNS', 3) }, (_unused, index) => countIn('FIRST_RUN', 1) + index);
+const isRelease = process.env['COMPAT_PART'] === 'release' && process.env['ONLY'] === undefined;
+const selectedVariants = selected(variantsIn(process.argv.slice(2)), process.env['ONLY']);
+const variants = isRelease ? pickOneClientForEachName(selectedVariants) : selectedVariants;
+if (isRelease) console.log(`SEED=${SEED} has chosen ${variants.length} of the ${selectedVariants.length} programs`);
+
+const runs = Array.from({ length: countIn('RUNS', isRelease ? 1 : 3) }, (_unused, index) => countIn('FIRST_RUN', 1) + index);
 const waiting = runs.flatMap((run) => variants.map((variant) => ({ variant, run }))).values();
 await Promise.all(
   Array.from({ length: countIn('JOBS', 6) }, async () => {

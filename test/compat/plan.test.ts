@@ -3,7 +3,16 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { changedFiles, neededBy, readPatterns, readPlan, selectForChange, type Suite } from '../../compat/plan.ts';
+import {
+  changedFiles,
+  neededBy,
+  readPatterns,
+  readPlan,
+  selectForChange,
+  selectForRelease,
+  type Suite,
+} from '../../compat/plan.ts';
+import { estimateSeconds } from '../../compat/schedule.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { listProjectFiles } from '../support/project-files.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
@@ -30,12 +39,21 @@ describe('the plan of the suites', () => {
     expect(plan.map(({ id }) => id)).to.include.members(plan.flatMap(({ containerId }) => containerId ?? []));
   });
 
-  it('marks a short form in each folder that does less in CI', () => {
-    const shortenedFolders = readdirSync('compat', { recursive: true, encoding: 'utf8' })
-      .filter((path) => /\/(?:suites|.*\.ts)$/.test(path) && readFileSync(join('compat', path), 'utf8').includes('COMPAT_PART'))
-      .map((path) => path.split('/')[0]);
-    const markedSuites = plan.filter(({ wholeCost, paths }) => wholeCost !== undefined || paths.length === 0);
-    expect(markedSuites.map(({ folder }) => folder)).to.include.members(shortenedFolders);
+  it('fits a release into 150 minutes on two cores', () => {
+    const suites = selectForRelease(plan);
+
+    expect(namesOf(suites.filter((suite) => (suite.releaseCost ?? suite).seconds === undefined))).to.deep.equal([]);
+    expect(estimateSeconds(suites, { cores: 2, maxJobs: 5 })).to.be.at.most(150 * 60);
+  });
+
+  it('runs each suite at night, except the benchmarks and the targets of make', () => {
+    const nightlyIds = run('declared').map((name) => name.replace(' ', '/'));
+    const suites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
+
+    const missingSuites = suites.filter(
+      ({ id, containerId = id }) => !nightlyIds.includes(id) && !nightlyIds.includes(containerId),
+    );
+    expect(namesOf(missingSuites)).to.deep.equal([]);
   });
 
   it('gives CI the fixed part and one turn', () => {
@@ -44,10 +62,27 @@ describe('the plan of the suites', () => {
     expect(lines).to.have.members([...run('list', 'fixed').slice(0, -1), ...run('list', 'turn', turn).slice(0, -1)]);
   });
 
-  it('has a suite for each file of the product', () => {
+  it('has a suite for each file of the product, apart from the simulation', () => {
     const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
-    const suites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
+    const suites = plan.filter(({ id }) => id !== 'searches/simulations');
     expect(files.filter((name) => neededBy(suites, [`src/${name}`]).length === 0)).to.deep.equal([]);
+  });
+
+  it('runs the simulation for each file of the broker, also in a new folder', () => {
+    const files = listProjectFiles().filter((file) => /^src\/(?:log|partition|host|machine|server|api)\/.*\.ts$/.test(file));
+    const isSimulated = (file: string): boolean => namesOf(neededBy(plan, [file])).includes('searches simulations');
+
+    expect([...files, 'src/new-room/new.ts'].filter((file) => !isSimulated(file))).to.deep.equal([]);
+    expect(isSimulated('src/console/main.tsx')).to.equal(false);
+    expect(namesOf(selectForChange(plan, ['src/log/log.ts']).toRun)).to.include('searches simulations');
+  });
+
+  it('runs every suite for a file that it does not know, and knows each file of the project', () => {
+    const { toRun, unknownFiles } = selectForChange(plan, ['compat/new-helper.ts', 'docs/README.md']);
+
+    expect(unknownFiles).to.deep.equal(['compat/new-helper.ts']);
+    expect(toRun).to.include.members(plan.filter(({ place }) => place.startsWith('turn:')));
+    expect(selectForChange(plan, listProjectFiles()).unknownFiles).to.deep.equal([]);
   });
 
   it('gives a page of the manual a suite of each folder whose code reads it', () => {
@@ -67,7 +102,7 @@ describe('the plan of the suites', () => {
   });
 
   it('selects suites by their paths and by the code in their folder', () => {
-    const small = readPlan('paths p src/*txn\nsuite fixed a all ? ? p\nsuite fixed a part ? ? -\nsuite turn:t b all 2 1 p');
+    const small = readPlan('paths p src/*txn\nsuite fixed a all ? ? p\nsuite fixed c all ? ? -\nsuite turn:t b all 2 1 p');
     expect(namesOf(neededBy(small, ['src/api/end-txn.ts']))).to.deep.equal(['a all', 'b all']);
     expect(namesOf(neededBy(small, ['compat/a/suites', 'compat/b/README.md', 'test/src/txn.ts']))).to.deep.equal(['a all']);
   });
@@ -91,9 +126,10 @@ describe('the plan of the suites', () => {
     });
   }
 
-  it('gives a document among the sources only the tests of make', () => {
+  it('gives a document among the sources no suite', () => {
     const documents = ['src/machine/metadata/SPEC.md', 'protocol/README.md', 'test/sim/README.md'];
-    expect(namesOf(neededBy(plan, documents))).to.deep.equal(['make test', 'make test-system']);
+    expect(namesOf(neededBy(plan, documents))).to.deep.equal([]);
+    expect(selectForChange(plan, documents).unknownFiles).to.deep.equal([]);
   });
 
   it('has no path that matches nothing', () => {
@@ -108,13 +144,26 @@ describe('the plan of the suites', () => {
       reason long it is long
       suite fixed a all 1 1 p
       suite turn:t b all 1 1 p
-      suite turn:t c part 1 1 -
+      suite turn:t c part 1 1 p in:c/all
       suite release:long c all 9 9 p
     `);
     const { toRun, leftToCi, leftToRelease } = selectForChange(small, ['src/a.ts']);
 
     expect([toRun, leftToCi, leftToRelease].map(namesOf)).to.deep.equal([['b all', 'c part'], ['a all'], ['c all']]);
     expect(selectForChange(small, ['docs/a.md']).toRun).to.deep.equal([]);
+  });
+
+  it('gives a release no benchmark, no suite of the night, and no part of another suite', () => {
+    const lines = [
+      'fixed a all 1 1 -',
+      'changed b part 1 1 - in:b/all',
+      'changed b all 1 1 -',
+      'night c all 1 1 -',
+      'bench d all 1 1 -',
+    ];
+    const small = readPlan(lines.map((line) => `suite ${line}`).join('\n'));
+
+    expect(namesOf(selectForRelease(small))).to.deep.equal(['a all', 'b all']);
   });
 
   it('refuses missing reasons, unknown paths and unknown turns', () => {

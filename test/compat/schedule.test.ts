@@ -18,11 +18,11 @@ describe('the schedule of a release', () => {
 
   it('starts no suite while the cores are busy, and the longest first', () => {
     expect(estimate('fixed busy a 100 100 p', 'fixed busy b 100 100 p', 'fixed busy c 100 100 p')).to.equal(200);
-    expect(estimate('fixed busy a 50 50 p', 'fixed busy b 50 50 p', 'fixed busy c 10 10 p whole:100/100')).to.equal(100);
+    expect(estimate('fixed busy a 50 50 p', 'fixed busy b 50 50 p', 'fixed busy c 10 10 p release:100/100')).to.equal(100);
   });
 
   it('runs a suite alone that measures time', () => {
-    expect(estimate('fixed make test 5 0 p alone', 'release:timing bench a 20 0 p', 'fixed other a 100 0 p')).to.equal(125);
+    expect(estimate('fixed bench b 5 0 p alone', 'release:timing bench a 20 0 p alone', 'fixed other a 100 0 p')).to.equal(125);
   });
 
   it('separates suites with the same lock', () => {

@@ -1,7 +1,7 @@
 /** Tests `compat/run release` in a repository with a small plan. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
@@ -9,7 +9,7 @@ import { until } from '../../compat/until.ts';
 import { gitIn } from '../support/git.ts';
 import { needsLinux } from '../support/linux.ts';
 
-const DEFINITIONS = ['paths log src/log', 'paths api src/api', 'paths reports RESULTS.md', 'variables selecting ONLY='];
+const DEFINITIONS = ['paths reports RESULTS.md', 'variables selecting ONLY='];
 const SUITES = `optional=('*')
 suite() {
   echo "$1" >> build/started
@@ -18,7 +18,8 @@ suite() {
     impossible) echo '0 passed, 0 failed'; return ;;
     editing) mkdir src; echo edit > src/log ;;
     reporting) echo figure >> RESULTS.md ;;
-    release) mkdir -p build/release; touch build/release/SHA256SUMS ;;
+    release) [ ! -e build/no-packages ] || exit 1 ;;
+    form) echo "$COMPAT_PART" >> build/started ;;
     hanging) [ -e build/hung ] || { echo 'so far'; touch build/hung; sleep 100; } ;;
   esac
   echo '1 passed, 0 failed'
@@ -44,16 +45,15 @@ describe('compat/run release', function () {
     appendFileSync(join(root, path), `${text}\n`);
   }
 
-  function commit(): string {
+  function commit(): void {
     const git = gitIn(root);
     git('add', '.');
     git('commit', '-m', 'next');
-    return git('rev-parse', '--short=8', 'HEAD').toString().trim();
   }
 
-  function commitPlan(...suites: string[]): string {
+  function commitPlan(...suites: string[]): void {
     append('compat/plan.txt', [...DEFINITIONS, ...suites.map((suite) => `suite fixed ${suite}`)].join('\n'));
-    return commit();
+    commit();
   }
 
   function run(command: string, variables = {}): { status: number | null; output: string; started: string } {
@@ -65,8 +65,6 @@ describe('compat/run release', function () {
     const started = readFileSync(join(root, 'build/started'), 'utf8').trim().replaceAll('\n', ' ');
     return { status, output: stdout + stderr, started };
   }
-
-  const readNamedLog = (output: string): string => readFileSync(/; (\/.*\/log)$/m.exec(output)?.[1] ?? '', 'utf8');
 
   before(function () {
     needsLinux(this, 'the runner of the suites uses flock and /proc');
@@ -83,29 +81,47 @@ describe('compat/run release', function () {
   });
   afterEach(() => removeFolder(root));
 
-  it('repeats only what has failed, and what a change needs', () => {
-    const firstCommit = commitPlan('small all 1 1 api', 'small part 1 1 -', 'small log 1 1 log', 'small broken 1 1 api');
-    const firstRun = run('release');
-    expect(firstRun).to.include({ status: 1, started: 'all log broken' });
-    expect(readNamedLog(firstRun.output)).to.include('the cause');
+  it('runs every suite in its form for a release, whatever has passed before', () => {
+    commitPlan('small all 1 1 -', 'small part 1 1 - in:small/all', 'small form 1 1 -', 'small reporting 1 1 -');
+    expect(run('release')).to.include({ status: 0, started: 'all form release reporting' });
 
-    append('src/log');
-    append('build/mended');
-    const secondCommit = commit();
-    const secondRun = run('release');
-    expect(secondRun).to.include({ status: 0, started: 'log broken' });
-    expect(secondRun.output).to.match(new RegExp(`^passed +${firstCommit} .* small/part; in small/all$`, 'm'));
-    expect(secondRun.output).to.match(new RegExp(`^passed +${secondCommit} +\\d+ s, .* small/log$`, 'm'));
-
-    rmSync(join(root, 'build/mended'));
-    run('small broken');
-    append('src/log');
+    append('src/unknown');
     commit();
-    expect(run('list release').output).to.match(/^outdated .* small\/log; src\/log has changed.*\nfailed .* small\/broken/m);
+    const secondRun = run('release');
+    expect(secondRun).to.include({ status: 0, started: 'all form release reporting' });
+    expect(secondRun.output).to.match(/^3 of 3 suites passed in \d+ min.\nCommit \w{8} can be released.$/m);
   });
 
+  it('goes on after a failure, and names its log', () => {
+    commitPlan('small broken 2 1 -', 'small later 1 1 -');
+    const failedRun = run('release');
+    const [, logPath = ''] = /^not ok small\/broken: it failed; see (.*)$/m.exec(failedRun.output) ?? [];
+
+    expect(failedRun).to.include({ status: 1, started: 'broken later' });
+    expect(readFileSync(join(root, logPath), 'utf8')).to.include('the cause');
+  });
+
+  for (const command of ['release', 'small broken']) {
+    it(`needs a new commit after \`${command}\` has failed, even if the suite then passes`, () => {
+      commitPlan('small broken 1 1 -');
+      run(command);
+      append('build/mended');
+      expect(run('small broken')).to.include({ status: 0 });
+
+      const refusedRun = run('release');
+      expect(refusedRun).to.include({ status: 2, started: '' });
+      expect(refusedRun.output).to.include(
+        'a suite has failed on this commit, with its logs in build/failed-suites/small-broken-',
+      );
+
+      append('src/correction');
+      commit();
+      expect(run('release')).to.include({ status: 0, started: 'broken' });
+    });
+  }
+
   it('keeps the logs of a failed suite, also after a later pass', () => {
-    commitPlan('small broken 1 1 api');
+    commitPlan('small broken 1 1 -');
     const [, folder = ''] = /The logs of compat\/small broken are in (.*)/.exec(run('small broken').output) ?? [];
 
     append('build/mended');
@@ -114,52 +130,45 @@ describe('compat/run release', function () {
     expect(readFileSync(join(folder, 'suite.log'), 'utf8')).to.include('the cause');
   });
 
-  it('counts the passes of CI, except those of a short form', () => {
-    commitPlan('small same 1 1 api', 'small shortened 1 1 api whole:2/2');
-    expect(run('fixed small', { JOBS: '2' })).to.include({ status: 0 });
-    expect(run('release')).to.include({ status: 0, started: 'shortened' });
+  it('fails if a suite checks nothing', () => {
+    commitPlan('small impossible 1 1 -');
+    const { status, output } = run('release');
+
+    expect(status).to.equal(1);
+    expect(output).to.include('not ok small/impossible: it could check nothing on this machine');
   });
 
-  it('counts no run without checks, with a selection, with an old build or with uncommitted files', () => {
-    commitPlan('small impossible 1 1 api', 'small editing 1 1 api', 'small later 1 1 api');
-    run('small later', { ONLY: 'some' });
-    rmSync(join(root, 'build/built'));
-    run('small later');
-    expect(run('release')).to.include({ status: 1, started: 'impossible editing' });
-    expect(run('release').output).to.include('no result would count, because src/log is not committed');
+  it('refuses a selection, and files that are changed before or during the run', () => {
+    commitPlan('small editing 1 1 -');
+    expect(run('release', { ONLY: 'some' })).to.include({ status: 2, started: '' });
 
-    run('small later');
-    rmSync(join(root, 'src/log'));
-    expect(run('list release').output).to.include("0 of the plan's 3 suites have passed");
+    for (const started of ['editing', '']) {
+      const refusedRun = run('release');
+      expect(refusedRun).to.include({ status: 2, started });
+      expect(refusedRun.output).to.include('src/log is not committed');
+    }
   });
 
-  it('builds the packages again for a suite that lacks them, and allows new reports', () => {
-    commitPlan('small reporting 1 1 api', 'small install 1 1 api packages', 'make release 1 1 api');
-    expect(run('release --skip small/install')).to.include({ status: 0, started: 'release reporting' });
-    rmSync(join(root, 'build/release'), { recursive: true });
-    expect(run('release small')).to.include({ status: 0, started: 'release install' });
-  });
+  it('runs named suites with the packages that they need, and says that this is no release', () => {
+    commitPlan('small other 1 1 -', 'small install 1 1 - packages', 'make release 1 1 -');
+    const partialRun = run('release small/install');
+    expect(partialRun).to.include({ status: 0, started: 'release install' });
+    expect(partialRun.output).to.include('A release needs a run of all suites');
 
-  it('starts nothing after its time limit, or with a wrong argument', () => {
-    commitPlan('small first 1 1 api');
-    expect(run('release --minutes 0.00001')).to.include({ status: 1, started: '' });
-    expect(run('release --minutes 2h').output).to.include('--minutes is "2h"');
-    expect(run('release small/frist').output).to.include('the plan has no small/frist');
+    append('build/no-packages');
+    expect(run('release small')).to.include({ status: 1, started: 'release other' });
+    expect(run('release small/frist').output).to.include('a release has no small/frist');
   });
 
   for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
-    it(`continues after ${signal}`, async () => {
-      commitPlan('small first 1 1 api', 'small hanging 1 1 api');
+    it(`runs only once at a time, and leaves no process to the next run after ${signal}`, async () => {
+      commitPlan('small hanging 1 1 -');
       const child = spawn('compat/run', ['release'], { ...buildOptions(), stdio: 'ignore' });
-      await until('the second suite runs', () => existsSync(join(root, 'build/hung')));
+      await until('the suite runs', () => existsSync(join(root, 'build/hung')));
       const concurrentRun = run('release');
       child.kill(signal);
       await once(child, 'close');
       expect(concurrentRun.output).to.include('another `compat/run release` is running');
-
-      const { output } = run('list release');
-      expect(output).to.match(/^unfinished .* small\/hanging/m);
-      expect(readNamedLog(output)).to.include('so far');
 
       const nextRun = run('release');
       expect(nextRun).to.include({ status: 0, started: 'hanging' });
