@@ -215,6 +215,15 @@ const later = (draft: ApiTypes['fetch']['requestDraft'], by: number): ApiTypes['
   })),
 });
 
+/** A later offset may be beyond the end of a short log. The error would end the round without a history. */
+const skipsRecords = (chance: Chance): Layer =>
+  handling({
+    async fetch(draft, version, forward) {
+      const skipping = chance.often(0.05) ? await forward('fetch', later(draft, 3), version) : undefined;
+      return skipping?.responses[0]?.partitions[0]?.errorCode === 0 ? skipping : forward('fetch', draft, version);
+    },
+  });
+
 /** The first entry is a correct broker behind a proxy that changes nothing. */
 export const BROKEN_BROKERS: readonly BrokenBroker[] = [
   { promise: 'keeps every promise', shows: [], layer: () => (forward) => forward },
@@ -240,11 +249,7 @@ export const BROKEN_BROKERS: readonly BrokenBroker[] = [
   },
   { promise: 'moves offsets before the commit', shows: ['skipped-offsets'], layer: () => offsetsAtOnce },
   { promise: 'forgets offsets of transactions', shows: ['processed-twice', 'lost-offset'], layer: forgetsOffsets },
-  {
-    promise: 'answers from a later offset',
-    shows: ['skipped-poll'],
-    layer: (chance) => asking((draft) => (chance.often(0.05) ? later(draft, 3) : draft)),
-  },
+  { promise: 'answers from a later offset', shows: ['skipped-poll'], layer: skipsRecords },
   {
     promise: 'takes some markers for written',
     shows: ['hanging-transaction', 'aborted-read', 'torn-transaction', 'lost-write'],

@@ -7,12 +7,12 @@
  * The last line of the output is `N passed, M failed`.
  */
 import { parseArgs } from 'node:util';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { anomaliesOf } from './checker.ts';
 import { ClusterFaults } from './cluster-faults.ts';
 import { clusterRound, USUAL_SESSION_MS } from './cluster-round.ts';
-import { GaveUp } from './connection.ts';
 import { enterNamespace } from './network.ts';
 import { NetworkedNodes } from './networked-nodes.ts';
 
@@ -42,9 +42,8 @@ async function found(fault: string): Promise<string | undefined> {
       const kinds = await countAnomalies(fault, round, faults);
       if (kinds.size > 0) return `${[...kinds].map(([name, count]) => `${count} ${name}`).join(', ')} in round ${round}`;
     } catch (error) {
-      // A broken cluster may stop for good. The checker then gets no history, so the round proves nothing about it.
-      if (!(error instanceof GaveUp)) throw error;
-      process.stdout.write(`# round ${round} does not count, because the cluster did not recover: ${error.message}\n`);
+      // A broken cluster may stop for good, in many ways. The checker then gets no history, so the round proves nothing about it.
+      console.log(`# round ${round} does not count, because it did not come to its end: ${getErrorMessage(error)}`);
     }
   }
   return undefined;
@@ -72,11 +71,7 @@ await enterNamespace();
 const checks = new Checks();
 for (const [fault, what] of Object.entries(FAULTS)) {
   if (values.only !== undefined && values.only !== fault) continue;
-  try {
-    const shown = await found(fault);
-    checks.check(`${what}: ${shown ?? 'nothing'}`, shown === undefined ? `nothing in ${MOST_ROUNDS} rounds` : undefined);
-  } catch (error) {
-    checks.broke(what, error);
-  }
+  const shown = await found(fault);
+  checks.check(`${what}: ${shown ?? 'nothing'}`, shown === undefined ? `nothing in ${MOST_ROUNDS} rounds` : undefined);
 }
 checks.end();

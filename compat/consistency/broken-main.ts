@@ -31,7 +31,14 @@ const seed = Number(values.seed);
  * The maximum number of rounds for each broken broker. A single round may not show a random violation, especially on a busy
  * machine, which completes few transactions. Each further round takes longer.
  */
-const MOST_ROUNDS = 5;
+const MOST_ROUNDS = 10;
+/** A client that gave up on a slow response would send its request again, and a proxy would take that for a new request. */
+const PATIENCE_MS = 120_000;
+/**
+ * How long the final survey waits at a broken broker, where some transactions never end. A slow machine cannot turn this into an
+ * anomaly, because the coordinator has finished all transactions before the survey.
+ */
+const BROKEN_SURVEY_MS = 2000;
 
 function fault({ shows }: BrokenBroker, found: ReadonlyMap<AnomalyName, number>): string | undefined {
   if (shows.length === 0) return found.size === 0 ? undefined : 'nothing is broken';
@@ -47,14 +54,13 @@ function launched({ fault }: BrokenBroker, directory: Directory): Promise<Broker
 async function foundIn(one: BrokenBroker, round: number, times: number, directory: Directory): Promise<Map<AnomalyName, number>> {
   const layer = one.layer?.(new Chance(seed + round));
   const { history } = await runRound({
-    connect: (clientId, patienceMs) => new Connection({ host: '127.0.0.1', port: directory.port }, clientId, patienceMs, layer),
+    connect: (clientId) => new Connection({ host: '127.0.0.1', port: directory.port }, clientId, PATIENCE_MS, layer),
     round,
     seed: seed + round,
     seconds: Number(values.seconds) * times,
     harm: (field) => harm(undefined, field, one.fault === undefined ? Infinity : 100),
     transactionTimeoutMs: 60_000,
-    // With the correct broker, waits longer at the end, so that all transactions can complete.
-    surveyMs: one.shows.length === 0 ? 20_000 : 2000,
+    surveyMs: one.shows.length === 0 ? PATIENCE_MS : BROKEN_SURVEY_MS,
   });
   const found = new Map<AnomalyName, number>();
   for (const { name } of anomaliesOf(history)) found.set(name, (found.get(name) ?? 0) + 1);

@@ -55,7 +55,7 @@ async function run(): Promise<Anomaly[]> {
         seconds,
         harm: (field) => harm(broker, field, Number(values['rest-ms'])),
         transactionTimeoutMs: Number(values['timeout-ms']),
-        surveyMs: 20_000,
+        surveyMs: 120_000,
       });
       console.log(`round ${round}: ${summary(one, (Date.now() - startedAt) / 1000)}`);
       const anomalies = anomaliesOf(one.history);

@@ -1,6 +1,6 @@
 /**
  * Measures the time until a new client has written its first record, if its first two bootstrap servers wait for their
- * controllers and the third is healthy.
+ * controllers and the third is healthy. Prints the times, and checks only that each first send succeeds.
  *
  *   node build/compat/failover/first-record.js PROGRAMS [MAIN...]
  *
@@ -19,7 +19,6 @@ import { isAcknowledged } from './history.ts';
 
 /** Most clients choose a bootstrap server by chance. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 9);
-const PATIENCE_MS = 60_000;
 
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
 const waitingNodes: ChildProcess[] = [];
@@ -55,7 +54,6 @@ async function measureMs(name: string, command: readonly string[], bootstrapServ
   const first = await lastAnswer(
     () => client.lines.find(({ op }) => op === 'write'),
     (line) => line !== undefined || !client.isRunning,
-    PATIENCE_MS,
   );
   await client.end();
   return first !== undefined && isAcknowledged(first) ? first.ms - begunMs : Infinity;
