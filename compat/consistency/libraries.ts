@@ -1,12 +1,12 @@
 /** Runs widely used client libraries during a round. Uses the programs of compat/failover, each with its own topic. */
+import { judgeStops } from '../failover/broker-list-watch.ts';
 import { Client } from '../failover/client.ts';
 import { isAcknowledged, type Line, type Log } from '../failover/history.ts';
-import { faultsOfReads, faultsOfWrites } from '../failover/judge.ts';
+import { faultsOfReads, faultsOfUnread, faultsOfWrites } from '../failover/judge.ts';
 import type { Connection } from './connection.ts';
 import { endOf, fetchCommitted } from './reader.ts';
 import type { Partition } from './transactional-producer.ts';
-import { until } from '../until.ts';
-import { getErrorMessage } from '../../src/basics/thrown.ts';
+import { lastAnswer, until } from '../until.ts';
 
 /** The command that starts the program of each client. */
 export type Programs = ReadonlyMap<string, readonly string[]>;
@@ -16,6 +16,8 @@ export interface Judged {
   readonly records: number;
   readonly lines: readonly Line[];
   readonly faults: readonly string[];
+  /** What a known defect of the client has kept from being checked. */
+  readonly unchecked: readonly string[];
 }
 
 /**
@@ -65,20 +67,25 @@ export class Libraries {
     for (const { client } of this.clients) client.stopWriting();
     const judged: Judged[] = [];
     for (const { name, client, partitions } of this.clients) {
-      const faults: string[] = [];
-      await until('the end of the writer', () => client.hasWritten).catch((error: unknown) =>
-        faults.push(getErrorMessage(error)),
-      );
+      const hasWritten = await lastAnswer(() => client.hasWritten, Boolean, PATIENCE_MS);
       const logs: Log[] = [];
       for (const partition of partitions) logs.push(await valuesIn(connection, partition));
-      // Ignores the timeout, because the comparison below reports missing records.
-      await until('the end of the reader', () => logs.every((log, index) => client.positionIn(index) >= log.length)).catch(
-        () => {},
+      const unread = await lastAnswer(
+        () => faultsOfUnread(client.lines, logs),
+        ({ length }) => length === 0,
+        PATIENCE_MS,
       );
+
+      // Closing a client removes its brokers, too, so its stops are judged before.
+      const unwritten = hasWritten ? [] : [`the producer has not closed within ${PATIENCE_MS / 1000} s`];
+      const { faults, unchecked } = judgeStops(client.brokerLists, { producer: unwritten, consumer: unread });
+      // A client without brokers cannot close.
+      if (unchecked.length > 0) client.kill();
       await client.end();
+
       const believed = name === 'kafkajs' ? withoutMistaken(client.lines, logs) : client.lines;
       faults.push(...faultsOfWrites(believed, logs), ...faultsOfReads(client.lines, logs));
-      judged.push({ name, records: logs.reduce((sum, { length }) => sum + length, 0), lines: client.lines, faults });
+      judged.push({ name, records: logs.reduce((sum, { length }) => sum + length, 0), lines: client.lines, faults, unchecked });
     }
     return judged;
   }

@@ -7,9 +7,10 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { endsWithThis } from '../../test/support/own-children.ts';
 import { keepStream } from '../suite-logs.ts';
+import { BrokerListWatch } from './broker-list-watch.ts';
 import { isAcknowledged, type Line } from './history.ts';
 
-const END_PATIENCE_MS = 20_000;
+const END_PATIENCE_MS = 150_000;
 /** The lines of librdkafka from "error" to "debug". Each restart causes hundreds, so only the client's log has them. */
 const ROUTINE_LOG_PATTERN = /^%[3-7]\|/;
 
@@ -35,6 +36,8 @@ export class Client {
   readonly name: string;
   /** The events that the client has printed. The test run adds its own events. */
   readonly lines: Line[] = [];
+  /** Only librdkafka prints the lines that it looks for. */
+  readonly brokerLists = new BrokerListWatch();
   readonly #process: ChildProcessByStdio<Writable, Readable, Readable>;
   readonly #ended: Promise<unknown>;
 
@@ -58,6 +61,7 @@ export class Client {
     keepStream(`${name}.jsonl`, this.#process.stdout);
     keepStream(`${name}.log`, this.#process.stderr);
     createInterface({ input: this.#process.stderr }).on('line', (text) => {
+      this.brokerLists.take(text);
       if (!ROUTINE_LOG_PATTERN.test(text)) console.error(`${name}: ${text}`);
     });
     this.#process.stdin.on('error', () => undefined);
@@ -85,12 +89,6 @@ export class Client {
     return read.size === partitions;
   }
 
-  /** Returns the offset that the consumer reads next. */
-  positionIn(partition: number): number {
-    const last = this.lines.findLast((line) => line.op === 'read' && line.partition === partition);
-    return last?.op === 'read' ? last.offset + 1 : 0;
-  }
-
   printErrors(): void {
     const errors = new Map<string, number>();
     for (const line of this.lines) {
@@ -115,13 +113,17 @@ export class Client {
     return !this.isRunning || this.lines.some((line) => line.op === 'end' && line.by === 'writer');
   }
 
+  kill(): void {
+    this.#process.kill('SIGKILL');
+  }
+
   /**
    * Tells the program to exit. Returns undefined if it has closed its clients and exited without an error, and otherwise a
    * description of the problem.
    */
   async end(): Promise<string | undefined> {
     this.#process.stdin.end();
-    const timer = setTimeout(() => this.#process.kill('SIGKILL'), END_PATIENCE_MS);
+    const timer = setTimeout(() => this.kill(), END_PATIENCE_MS);
     await this.#ended;
     clearTimeout(timer);
     const { exitCode, signalCode } = this.#process;

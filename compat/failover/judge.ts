@@ -62,8 +62,8 @@ export function faultsOfTransactions(lines: readonly Line[], logs: readonly Log[
 }
 
 /**
- * Checks that the consumer has received every record of each partition, in order. After a rebalance it may go back to an earlier
- * offset, but not to one before a committed offset.
+ * Checks that the consumer has received the records of each partition in order, without a gap. After a rebalance it may go back
+ * to an earlier offset, but not to one before a committed offset.
  */
 export function faultsOfReads(lines: readonly Line[], logs: readonly Log[]): string[] {
   const faults: string[] = [];
@@ -88,9 +88,16 @@ export function faultsOfReads(lines: readonly Line[], logs: readonly Log[]): str
     if (line.op === 'read') take(line);
     else if (line.op === 'commit') keep(line);
   }
-  for (const [partition, log] of logs.entries())
-    if (next[partition] !== log.length) faults.push(`partition ${partition}: read to ${next[partition]} of ${log.length}`);
   return faults;
+}
+
+/** Checks that the last record that the consumer has received from each partition is the partition's last one. */
+export function faultsOfUnread(lines: readonly Line[], logs: readonly Log[]): string[] {
+  return logs.flatMap((log, partition) => {
+    const position =
+      (lines.findLast((line): line is Read => line.op === 'read' && line.partition === partition)?.offset ?? -1) + 1;
+    return position === log.length ? [] : [`partition ${partition}: read to ${position} of ${log.length}`];
+  });
 }
 
 /**

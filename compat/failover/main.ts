@@ -14,16 +14,18 @@ import { allOf, type Cluster, CommandCluster, Nodes } from '../nodes.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Client, commandsIn } from './client.ts';
 import { isAcknowledged } from './history.ts';
-import { faultsOfReads, faultsOfSends, faultsOfWrites, longestGapMs } from './judge.ts';
-import { allInSync, BROKER_IDS, committedOf, coordinatorOf, createTopics, logsOf, placesOf, SESSION } from './questions.ts';
+import { faultsOfReads, faultsOfSends, faultsOfUnread, faultsOfWrites, longestGapMs } from './judge.ts';
+import { allInSync, BROKER_IDS, committedOf, coordinatorOf, createTopics, logsOf, placesOf } from './questions.ts';
 import { lastAnswer, until } from '../until.ts';
 
 const PARTITIONS = 6;
-/** Creates __consumer_offsets with a single partition, so that all groups have the same coordinator. */
-const SETTINGS = ['offsets.topic.num.partitions=1'];
-const START_PATIENCE_MS = 60_000;
-/** Longer than the session timeout of the consumer groups. */
-const PATIENCE_MS = 60_000;
+const SETTINGS = [
+  // All groups then have the same coordinator.
+  'offsets.topic.num.partitions=1',
+  // On a busy machine, the sessions of 2 s of `blumfeld cluster` can all expire at once, which can stop librdkafka.
+  'broker.session.timeout.ms=6000',
+  'broker.heartbeat.interval.ms=400',
+];
 const KEPT = join('build', 'failover');
 
 interface Event {
@@ -39,7 +41,7 @@ async function startCluster(folder: string, jars: string | undefined): Promise<C
     : new Nodes(jars, folder, {
         ...allOf('Apache Kafka'),
         startsInOrder: true,
-        settingsOf: () => [...THREE_BROKERS, 'replica.lag.time.max.ms=4000', ...SETTINGS, ...SESSION],
+        settingsOf: () => [...THREE_BROKERS, 'replica.lag.time.max.ms=4000', ...SETTINGS],
       }).open();
 }
 
@@ -47,7 +49,6 @@ async function wentOn(clients: readonly Client[], sinceMs: number): Promise<Read
   const waiting = await lastAnswer(
     () => clients.filter((client) => !client.wentOnSince(sinceMs, PARTITIONS)),
     ({ length }) => length === 0,
-    PATIENCE_MS,
   );
   return new Set(waiting.map(({ name }) => name));
 }
@@ -108,7 +109,6 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
       'all clients write and read',
       () => clients.filter((client) => !client.wentOnSince(0, PARTITIONS)).map(({ name }) => name),
       (waiting) => waiting.length === 0,
-      START_PATIENCE_MS,
     );
     const events = await strikes(cluster, clients);
     for (const client of clients) client.stopWriting();
@@ -116,7 +116,7 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
     for (const client of clients) {
       const { name, lines } = client;
       const logs = await logsOf(cluster, name);
-      await lastAnswer(() => logs.every((log, partition) => client.positionIn(partition) >= log.length), Boolean, PATIENCE_MS);
+      await lastAnswer(() => faultsOfUnread(lines, logs).length === 0, Boolean);
       const end = await client.end();
       const committed = await committedOf(cluster, name, PARTITIONS);
       tell(client, events);
@@ -130,7 +130,7 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
         'recovers from every failure': [...stuck, ...(end === undefined ? [] : [end])],
         'fails no send': faultsOfSends(lines),
         'has every acknowledged record once, in order': faultsOfWrites(lines, logs),
-        'reads all in order, and loses no commit': [...faultsOfReads(lines, logs), ...behind],
+        'reads all in order, and loses no commit': [...faultsOfReads(lines, logs), ...faultsOfUnread(lines, logs), ...behind],
       };
       for (const [what, faults] of Object.entries(found))
         checks.check(`${name} ${what}`, faults.length === 0 ? undefined : `${faults.length} faults\n${faults.join('\n')}`);

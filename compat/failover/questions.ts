@@ -3,15 +3,21 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { NoAnswer, PlainClient } from '../../test/support/plain-client.ts';
 import { Connection } from '../consistency/connection.ts';
 import { committedOffset, endOf, fetchCommitted } from '../consistency/reader.ts';
+import { ClusterRoute } from '../consistency/route.ts';
 import type { Cluster } from '../nodes.ts';
 import type { Log } from './history.ts';
 import { until } from '../until.ts';
 
 export const BROKER_IDS: readonly number[] = [1, 2, 3];
-/** The session settings that `blumfeld cluster` uses by default. */
-export const SESSION = ['broker.session.timeout.ms=2000', 'broker.heartbeat.interval.ms=400'];
-const PATIENCE_MS = 30_000;
+const RESPONSE_PATIENCE_MS = 30_000;
+const PATIENCE_MS = 150_000;
 const FETCH_BYTES = 1_000_000;
+
+/** The connection follows the leaders and coordinators, because a busy machine can move them at any time. */
+function connectTo(cluster: Cluster): Connection {
+  const addresses = BROKER_IDS.map((id) => ({ host: 'localhost', port: cluster.portOf(id) }));
+  return new Connection(new ClusterRoute(addresses), 'failover', RESPONSE_PATIENCE_MS);
+}
 
 async function ask<N extends ApiName>(
   cluster: Cluster,
@@ -82,8 +88,7 @@ export async function coordinatorOf(cluster: Cluster, group: string): Promise<nu
 }
 
 export async function committedOf(cluster: Cluster, group: string, partitions: number): Promise<Record<string, number>> {
-  const id = await coordinatorOf(cluster, group);
-  const connection = new Connection({ host: 'localhost', port: cluster.portOf(id) }, 'failover', PATIENCE_MS);
+  const connection = connectTo(cluster);
   try {
     const offsets: Record<string, number> = {};
     for (let index = 0; index < partitions; index++)
@@ -94,8 +99,8 @@ export async function committedOf(cluster: Cluster, group: string, partitions: n
   }
 }
 
-export async function logOf(cluster: Cluster, { topic, partition, leaderId }: Placed): Promise<Log> {
-  const connection = new Connection({ host: 'localhost', port: cluster.portOf(leaderId) }, 'failover', PATIENCE_MS);
+export async function logOf(cluster: Cluster, { topic, partition }: Placed): Promise<Log> {
+  const connection = connectTo(cluster);
   const at = { topic, index: partition };
   const log: (string | undefined)[] = [];
   try {

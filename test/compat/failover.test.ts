@@ -1,7 +1,15 @@
 /** Tests the checks of `compat/failover`: they must accept valid histories of clients, and reject invalid ones. */
 import { expect } from 'chai';
+import { BrokerListWatch, judgeStops } from '../../compat/failover/broker-list-watch.ts';
 import type { Commit, Line, Log, Read, Transaction, Write } from '../../compat/failover/history.ts';
-import { faultsOfReads, faultsOfSends, faultsOfTransactions, faultsOfWrites, longestGapMs } from '../../compat/failover/judge.ts';
+import {
+  faultsOfReads,
+  faultsOfSends,
+  faultsOfTransactions,
+  faultsOfUnread,
+  faultsOfWrites,
+  longestGapMs,
+} from '../../compat/failover/judge.ts';
 
 const LOGS: readonly Log[] = [['0', '2', '5'], ['1']];
 
@@ -88,7 +96,6 @@ describe('the history of a client during a failover', () => {
     'a reader leaves a record out': [[read(1, 1, 0), read(1, 0, 0), read(2, 0, 2)], /offset 2: read where 1 was next$/],
     'a commit is lost': [[...all, read(4, 0, 1), read(5, 0, 2)], /offset 1: read again after 2 had been committed$/],
     'a reader gets another record': [[...all, read(5, 0, 2, '7')], /offset 2: read 7, and 5 is there$/],
-    'a reader does not reach the end': [all, /^partition 0: read to 2 of 3$/],
   };
   for (const [what, [lines, fault]] of Object.entries(unread)) {
     it(`is invalid if ${what}`, () => {
@@ -98,9 +105,56 @@ describe('the history of a client during a failover', () => {
     });
   }
 
+  it('is invalid if a reader does not reach the end', () => {
+    expect(faultsOfUnread([], LOGS)).to.deep.equal(['partition 0: read to 0 of 3', 'partition 1: read to 0 of 1']);
+    expect(faultsOfUnread(all, LOGS)).to.deep.equal(['partition 0: read to 2 of 3']);
+    expect(faultsOfUnread([...all, read(5, 0, 2)], LOGS)).to.deep.equal([]);
+  });
+
   it('gives the longest pause between two records of the same partition', () => {
     const places = [0, 100, 250, 300, 900].map((ms, i) => ({ partition: i % 2, ms }));
     expect(longestGapMs(places, 0, 400)).to.equal(250);
     expect(longestGapMs(places, 300, 1000)).to.equal(650);
   });
+});
+
+describe('a consumer of librdkafka that has stopped', () => {
+  const logged = (facility: string, text: string, client = 'consumer-2'): string =>
+    `%7|1798934670.287|${facility}|rdkafka#${client}| [thrd:main]: ${text}`;
+  const listed = (count: number, client?: string): string =>
+    logged('METADATA', `10.0.0.1:9092/1: ${count} brokers, 1 topics`, client);
+  const removed = (client?: string): string => logged('DESTROY', 'Sending TERMINATE to 10.0.0.1:9092/1', client);
+  const bootstrapped = (client?: string): string => logged('REBOOTSTRAP', 'Starting re-bootstrap sequence', client);
+  const UNREAD = 'partition 0: read to 2 of 3';
+
+  function judged(log: readonly string[], producer: readonly string[] = []): ReturnType<typeof judgeStops> {
+    const watch = new BrokerListWatch();
+    for (const line of log) watch.take(line);
+    return judgeStops(watch, { producer, consumer: [UNREAD] });
+  }
+
+  it('is excused and reported if it has removed all brokers, although the producer has recovered', () => {
+    const { faults, unchecked } = judged([listed(3), listed(0), removed(), bootstrapped('producer-1'), listed(3, 'producer-1')]);
+    expect(faults).to.deep.equal([]);
+    expect(unchecked).to.have.length(1);
+    expect(unchecked[0]).to.include('its consumer has forgotten all brokers').and.include(UNREAD);
+  });
+
+  it('does not excuse a producer that has stopped, too', () => {
+    expect(judged([listed(0), removed()], ['not closed']).faults).to.deep.equal(['not closed']);
+  });
+
+  const otherStops: Record<string, readonly string[]> = {
+    'its log is empty': [],
+    'it has removed only some brokers': [listed(10), removed()],
+    'it has bootstrapped again': [listed(0), removed(), bootstrapped()],
+    'a bootstrap server has listed no broker': [listed(0), removed(), bootstrapped(), listed(0)],
+    'it has learned of a broker again': [listed(0), removed(), listed(1)],
+    'only the producer has removed all brokers': [listed(0, 'producer-1'), removed('producer-1')],
+  };
+  for (const [what, log] of Object.entries(otherStops)) {
+    it(`fails if ${what}`, () => {
+      expect(judged(log)).to.deep.equal({ faults: [UNREAD], unchecked: [] });
+    });
+  }
 });
