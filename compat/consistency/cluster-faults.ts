@@ -4,6 +4,7 @@
  */
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import { electedLeader, quorumStatus } from '../quorum/voters.ts';
+import { Deck, type Share } from './deck.ts';
 import type { Fate, Way } from './network.ts';
 import type { NetworkedNodes } from './networked-nodes.ts';
 import { pause } from '../until.ts';
@@ -191,45 +192,31 @@ async function parted(nodes: NetworkedNodes, id: number, from: readonly number[]
   await nodes.network.heal();
 }
 
-/**
- * Selects random faults. Each fault occurs once before any of them occurs again, so that even a short run includes most of them.
- */
-class Deck {
-  private readonly faults: Readonly<Record<string, Fault>>;
-  private left: string[] = [];
+type NamedFault = readonly [name: string, fault: Fault];
 
-  constructor(faults: Readonly<Record<string, Fault>>, isWanted: (name: string) => boolean) {
-    this.faults = Object.fromEntries(Object.entries(faults).filter(([name]) => isWanted(name)));
-  }
-
-  draw(chance: Chance): readonly [string, Fault] | undefined {
-    if (this.left.length === 0) this.left = Object.keys(this.faults);
-    const [name = ''] = this.left.splice(chance.below(this.left.length), 1);
-    const fault = this.faults[name];
-    return fault && [name, fault];
-  }
-}
-
-/** Injects the faults in all rounds of a run. */
+/** Injects the faults in one or more rounds. */
 export class ClusterFaults {
-  private readonly decks: readonly Deck[];
+  private readonly decks: readonly Deck<NamedFault>[];
   /**
    * The controller that currently has a fault. If there are several controllers, all overlapping faults affect the same one, so
    * that a majority usually remains.
    */
   private controller: { readonly id: Promise<number>; faults: number } | undefined;
 
-  constructor(isWanted: (name: string) => boolean, hasSeveralControllers = false) {
+  constructor(isWanted: (name: string) => boolean, hasSeveralControllers = false, share?: Share) {
     const withVoters = [
       { ...TO_NODES, ...TO_VOTERS },
       { ...BETWEEN_NODES, ...BETWEEN_VOTERS },
     ];
-    this.decks = (hasSeveralControllers ? withVoters : [TO_NODES, BETWEEN_NODES]).map((faults) => new Deck(faults, isWanted));
+    this.decks = (hasSeveralControllers ? withVoters : [TO_NODES, BETWEEN_NODES]).map((faults) => {
+      const wanted = Object.entries(faults).filter(([name]) => isWanted(name));
+      return new Deck(wanted, share);
+    });
   }
 
   /**
-   * Injects faults until the round is over. Returns how often each fault occurred. `restMs` is the average time between two
-   * faults.
+   * Injects faults until the round is over, or until the share is used up. Returns how often each fault occurred. `restMs` is
+   * the average time between two faults.
    */
   async harm(
     field: Battlefield,
@@ -250,7 +237,7 @@ export class ClusterFaults {
   }
 
   private async play(
-    deck: Deck,
+    deck: Deck<NamedFault>,
     field: Battlefield,
     chance: Chance,
     isOver: () => boolean,

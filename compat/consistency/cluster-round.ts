@@ -8,7 +8,7 @@ import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { MetadataResponse } from '../../src/wire/generated/metadata.ts';
 import type { Address } from '../../test/support/plain-client.ts';
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
-import { replicatedOffset } from '../quorum/voters.ts';
+import { quorumStatus, replicatedOffset } from '../quorum/voters.ts';
 import type { Battlefield, ClusterFaults } from './cluster-faults.ts';
 import { Connection, GaveUp } from './connection.ts';
 import { type Judged, Libraries, type Programs } from './libraries.ts';
@@ -17,17 +17,18 @@ import type { NetworkedNodes } from './networked-nodes.ts';
 import { type Assignment, compareReplicas } from './replicas.ts';
 import { createTopics, type Field, partitionsOf, type Round, runRound } from './round.ts';
 import { ClusterRoute } from './route.ts';
-import { lastAnswer } from '../until.ts';
+import { lastAnswer, until } from '../until.ts';
 import type { Partition } from './transactional-producer.ts';
 
 export interface ClusterRoundOptions {
   readonly nodes: NetworkedNodes;
   readonly round: number;
   readonly seed: number;
-  readonly seconds: number;
+  /** If undefined, the round is over when `faults` has used up its share. */
+  readonly seconds: number | undefined;
   /** The average time between two faults of the same type. */
   readonly restMs: number;
-  /** Selects the faults. All rounds of a run share this object. */
+  /** Selects the faults. */
   readonly faults: ClusterFaults;
   /** Programs with other client libraries, which run in addition to the test clients. */
   readonly programs?: Programs;
@@ -42,6 +43,8 @@ export interface ClusterRound extends Round {
   /** The problems that `blumfeld verify` has found. */
   readonly damage: readonly string[];
   readonly metadata: MetadataLogs;
+  /** The quorum's epoch when the clients began. */
+  readonly firstEpoch: number;
 }
 
 export const libraryTopic = (name: string, round: number): string => `${name}-${round}`;
@@ -80,6 +83,7 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
   const others = new Libraries(programs ?? new Map(), topicOf, bootstrap, hasApacheKafka ? 1 : undefined);
   try {
     await others.begun();
+    const { leaderEpoch: firstEpoch } = await until('a leader of the quorum', () => quorumStatus(nodes.controllers()));
     const round = await runRound({
       ...options,
       connect,
@@ -87,9 +91,12 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
       transactionTimeoutMs: hasApacheKafka ? TRANSACTION_TIMEOUT_OF_APACHE_KAFKA_MS : TRANSACTION_TIMEOUT_MS,
       surveyMs: HEAL_MS,
       now: Date.now,
-      harm: ({ chance, isOver, events }) => {
+      harm: async ({ chance, isOver, events }) => {
         const pair = (own: Chance): ReturnType<Battlefield['pair']> => pairIn(nodes, connect, events, own);
-        return faults.harm({ nodes, pair }, chance, isOver, restMs);
+        const counts = await faults.harm({ nodes, pair }, chance, isOver, restMs);
+        // A leader that has not yet heard of its successor serves its outdated log, whose missing records would count as lost.
+        await replicatedOffset(nodes.controllers(), nodes.ids);
+        return counts;
       },
     });
     const libraries = await others.judged(admin);
@@ -104,7 +111,7 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
       committed,
     );
     const { equal, differences, damage } = await compareFiles(nodes, assigned);
-    return { ...round, libraries, equal, differences: [...behind, ...differences], damage, metadata };
+    return { ...round, libraries, equal, differences: [...behind, ...differences], damage, metadata, firstEpoch };
   } finally {
     await others.end();
   }

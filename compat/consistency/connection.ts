@@ -21,6 +21,8 @@ const PASSING = new Set<number>([
   ErrorCode.FENCED_LEADER_EPOCH,
   ErrorCode.UNKNOWN_LEADER_EPOCH,
   ErrorCode.OFFSET_NOT_AVAILABLE,
+  // CreateTopics gets this error while all brokers are fenced, which can happen on a busy machine.
+  ErrorCode.INVALID_REPLICATION_FACTOR,
 ]);
 
 /**

@@ -73,7 +73,7 @@ export async function fetchCommitted(
 }
 
 /**
- * Returns the last stable offset. A new leader may not know this offset yet. Fetch would then return too few records, but
+ * Returns the high watermark. A new leader may not know this offset yet. Fetch would then return too few records, but
  * ListOffsets returns an error, after which it is repeated.
  */
 export async function endOf(connection: Connection, { topic, index }: Partition, untilMs: number): Promise<number> {

@@ -6,7 +6,7 @@ import { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import { NEWEST_STYLE, copy, read, write, type Setting } from './clients.ts';
 import { type Connection, GaveUp } from './connection.ts';
 import type { Attempt, CommittedOffset, Entry, History, Survey } from './history.ts';
-import { committedOffset, fetchCommitted } from './reader.ts';
+import { committedOffset, endOf, fetchCommitted } from './reader.ts';
 import { logOf, TransactionalProducer, type Partition } from './transactional-producer.ts';
 
 export interface RoundOptions {
@@ -14,7 +14,8 @@ export interface RoundOptions {
   readonly connect: (clientId: string, patienceMs: number) => Connection;
   readonly round: number;
   readonly seed: number;
-  readonly seconds: number;
+  /** If undefined, the round is over when `harm` returns. */
+  readonly seconds: number | undefined;
   /** The timeout of the clients' transactions. */
   readonly transactionTimeoutMs: number;
   /** How long to wait at the end until all markers are written. */
@@ -62,7 +63,7 @@ export async function runRound(options: RoundOptions): Promise<Round> {
   await createTopics(admin, [events, copies], options.replicas ?? 1);
   const open = new Set<Connection>();
   const attempts: Attempt[] = [];
-  let deadline = Date.now() + seconds * 1000;
+  let deadline = Date.now() + (seconds ?? Infinity) * 1000;
   const setting: Setting = {
     events,
     copies,
@@ -88,9 +89,11 @@ export async function runRound(options: RoundOptions): Promise<Round> {
     ),
   ];
   const harming = options.harm({ connections: () => [...open], events, chance, isOver: setting.isOver });
+  const endRound = (): void => void (deadline = 0);
+  if (seconds === undefined) harming.then(endRound, endRound);
   // If one client fails, stops the round for all of them. Otherwise the round would continue without this client.
-  const all = [harming, ...work].map((one) => one.finally(() => undefined));
-  for (const one of all) one.catch(() => void (deadline = 0));
+  const all = [harming, ...work];
+  for (const one of all) one.catch(endRound);
   await Promise.allSettled(all);
   await Promise.all(work);
   const faults = await harming;
@@ -173,6 +176,8 @@ async function surveyed(connection: Connection, logs: readonly Partition[], pati
   const surveys: Survey[] = [];
   const deadline = Date.now() + patienceMs;
   for (const partition of logs) {
+    // A new leader may answer Fetch with an outdated high watermark, and the last records would then count as lost.
+    const end = await endOf(connection, partition, HEAL_MS);
     const entries: Entry[] = [];
     for (let at = 0; ; ) {
       const {
@@ -186,7 +191,7 @@ async function surveyed(connection: Connection, logs: readonly Partition[], pati
         maxWaitMs: 200,
       });
       entries.push(...more);
-      const isWhole = next === highWatermark && next === lastStableOffset;
+      const isWhole = next >= end && next === highWatermark && next === lastStableOffset;
       if (isWhole || (next === at && Date.now() > deadline)) {
         surveys.push({ log: logOf(partition), entries, lastStableOffset, highWatermark });
         break;

@@ -5,10 +5,13 @@ import { expect } from 'chai';
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Chance } from '../../compat/apache-kafka/differential/stream/chance.ts';
 import { ANOMALIES, anomaliesOf, type AnomalyName } from '../../compat/consistency/checker.ts';
 import { componentsOf, cyclesOf } from '../../compat/consistency/cycles.ts';
+import { Deck } from '../../compat/consistency/deck.ts';
 import { besides, LeftOutMarkers } from '../../compat/consistency/left-out-markers.ts';
 import type { Attempt, CommittedOffset, Entry, History, Move, Outcome, Poll, Send } from '../../compat/consistency/history.ts';
+import { judgeLeaders, type RoundLeaders } from '../../compat/consistency/quorum-leaders.ts';
 
 const LOG = 'events-0';
 const OTHER = 'events-1';
@@ -222,6 +225,61 @@ describe('partitions with missing markers', () => {
     const lost = copied([move(0, 5)], 7);
     expect(namesIn(lost)).to.not.deep.equal([]);
     expect(namesIn(besides(lost, new Set(['__consumer_offsets-1'])))).to.deep.equal([]);
+  });
+});
+
+describe('a deck of faults', () => {
+  const FAULTS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
+  const drawEach = (deck: Deck<string>): (string | undefined)[] => {
+    const chance = new Chance(1);
+    return FAULTS.map(() => deck.draw(chance));
+  };
+
+  it('deals each fault once before it deals any again', () => {
+    const deck = new Deck(FAULTS);
+    expect(drawEach(deck)).to.have.members(FAULTS);
+    expect(drawEach(deck)).to.have.members(FAULTS);
+  });
+
+  it('has each fault once in any three consecutive shares of three', () => {
+    for (const first of [0, 1, 62_000]) {
+      const dealt = [first, first + 1, first + 2].flatMap((number) => drawEach(new Deck(FAULTS, { number, count: 3 })));
+      expect(dealt.filter((fault) => fault !== undefined)).to.have.members(FAULTS);
+    }
+  });
+});
+
+describe('the leaders of the quorum in a run', () => {
+  const MIXED = new Map([
+    [100, 'Blumfeld'],
+    [101, 'Blumfeld'],
+    [102, 'Apache Kafka'],
+  ] as const);
+  /** The epochs begin at 1. */
+  const round = (firstEpoch: number, leaderIds: readonly number[]): RoundLeaders => ({
+    firstEpoch,
+    leaders: new Map(leaderIds.map((id, index) => [index + 1, id])),
+  });
+  const faultsOf = (...rounds: RoundLeaders[]): string[] => judgeLeaders(rounds, MIXED).flatMap(({ fault }) => fault ?? []);
+
+  it('pass if one kind of voter has replaced the other during a round', () => {
+    expect(faultsOf(round(1, [100]), round(2, [100, 100, 102]))).to.deep.equal([]);
+  });
+
+  it('fail if only the restart between two rounds has replaced the leader', () => {
+    expect(faultsOf(round(1, [100]), round(2, [100, 102]))).to.deep.equal(['no fault has replaced the leader']);
+  });
+
+  it('fail if the same voter was only elected again', () => {
+    expect(faultsOf(round(1, [100, 100]), round(3, [100, 100, 102, 102]))).to.deep.equal(['no fault has replaced the leader']);
+  });
+
+  it('fail if a kind of voter has led only before the clients began', () => {
+    expect(faultsOf(round(2, [102, 100, 101]))).to.deep.equal(['it has never led during a round']);
+  });
+
+  it('are not judged if there is only one voter', () => {
+    expect(judgeLeaders([round(1, [100])], new Map([[100, 'Blumfeld']]))).to.deep.equal([]);
   });
 });
 
