@@ -8,6 +8,7 @@ const { BOOTSTRAP, TOPIC: topic, GROUP: groupId } = process.env;
 const KEYS = 24;
 const INTERVAL_MS = 20;
 const COMMIT_EVERY_MS = 250;
+const LONGEST_BACKOFF_MS = 1000;
 
 const say = (line) => console.log(JSON.stringify({ ...line, ms: Date.now() }));
 
@@ -16,7 +17,9 @@ const logCreator = (by) => () => ({ log }) => say({ op: 'error', by, error: log.
 const kafka = (by) => new kafkajs.Kafka({ brokers: BOOTSTRAP.split(','), logLevel: kafkajs.logLevel.ERROR, logCreator: logCreator(by) });
 
 async function write(stopped) {
-  const producer = kafka('writer').producer({ idempotent: true });
+  // By default, kafkajs gives up on a record after five retries, which a failover on a busy machine outlasts.
+  const retry = { retries: Number.MAX_SAFE_INTEGER, maxRetryTime: LONGEST_BACKOFF_MS };
+  const producer = kafka('writer').producer({ idempotent: true, retry });
   await producer.connect();
   const begun = Date.now();
   for (let n = 0; !stopped.aborted; n++) {

@@ -15,6 +15,8 @@ INTERVAL_SECONDS = 0.02
 COMMIT_EVERY_SECONDS = 0.25
 TRANSACTION_RECORDS = 24
 ABORT_EVERY = 4
+# Only these lines show that a silent client has forgotten its brokers.
+DEBUG = "broker,metadata"
 output = threading.Lock()
 
 
@@ -38,8 +40,7 @@ def new_producer(in_flight, more):
             "enable.idempotence": True,
             "max.in.flight.requests.per.connection": in_flight,
             "error_cb": lambda error: say("error", error, by="writer"),
-            # Only these lines show that a silent producer has forgotten its brokers.
-            "debug": "broker,metadata",
+            "debug": DEBUG,
             **more,
         }
     )
@@ -105,27 +106,27 @@ def transact(stopped):
 
 
 def read(stopped):
+    has_uncommitted, is_committing = False, False
+
+    def on_commit(error, partitions):
+        nonlocal has_uncommitted, is_committing
+        say("commit", error, offsets={each.partition: each.offset for each in partitions if each.error is None and each.offset >= 0})
+        has_uncommitted = has_uncommitted or error is not None
+        is_committing = False
+
     consumer = Consumer(
         {
             "bootstrap.servers": BOOTSTRAP,
             "group.id": GROUP,
             "auto.offset.reset": "earliest",
             "enable.auto.commit": False,
+            "on_commit": on_commit,
             "error_cb": lambda error: say("error", error, by="reader"),
+            "debug": DEBUG,
         }
     )
     consumer.subscribe([TOPIC])
-    latest, committed = {}, time.monotonic()
-
-    def commit():
-        offsets = {partition: message.offset() + 1 for partition, message in latest.items()}
-        try:
-            # The positions of the currently assigned partitions, without revoked ones.
-            done = consumer.commit(asynchronous=False)
-            say("commit", offsets={each.partition: each.offset for each in done if each.error is None and each.offset >= 0})
-            latest.clear()
-        except KafkaException as error:
-            say("commit", error, offsets=offsets)
+    committed = time.monotonic()
 
     while not stopped.is_set():
         message = consumer.poll(0.1)
@@ -134,12 +135,14 @@ def read(stopped):
         elif message is not None:
             key, value = message.key().decode(), message.value().decode()
             say("read", key=key, value=value, partition=message.partition(), offset=message.offset())
-            latest[message.partition()] = message
-        if latest and time.monotonic() - committed > COMMIT_EVERY_SECONDS:
-            commit()
-            committed = time.monotonic()
-    if latest:
-        commit()
+            has_uncommitted = True
+        # One commit at a time, because a queue of them would delay the heartbeats to a slow coordinator.
+        if has_uncommitted and not is_committing and time.monotonic() - committed > COMMIT_EVERY_SECONDS:
+            has_uncommitted, is_committing, committed = False, True, time.monotonic()
+            # A synchronous commit can wait for ever after all brokers were fenced: see compat/consistency/FINDINGS.md.
+            consumer.commit(asynchronous=True)
+    if has_uncommitted or is_committing:
+        consumer.commit(asynchronous=True)
     consumer.close()
     say("end", by="reader")
 

@@ -12,6 +12,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// The default delivery.timeout.ms of the Java client.
+const patience = 2 * time.Minute
+
 type sent struct {
 	key, value string
 	at         time.Time
@@ -24,6 +27,9 @@ func write(ctx context.Context) {
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Net.MaxOpenRequests = 1
 	config.Producer.Return.Successes = true
+	// By default, Sarama gives up on a record after three retries, which a failover on a busy machine outlasts.
+	config.Producer.Retry.Max = int(patience / config.Producer.Retry.Backoff)
+	config.Metadata.Retry.Max = int(patience / config.Metadata.Retry.Backoff)
 	producer, err := sarama.NewAsyncProducer(history.Brokers, config)
 	if err != nil {
 		panic(err)
