@@ -118,10 +118,16 @@ export class ShareStateClient extends BaseSharePersister {
     });
   }
 
-  /** A coordinator may receive the metadata of a new topic later than this broker. */
-  #isRetriable({ topicId }: SharePartitionKey, errorCode: number = ErrorCode.NONE): boolean {
+  /**
+   * A coordinator may receive the metadata of a new topic later than this broker. The empty group
+   * id never has a state, so retries for it would only block the client's connection.
+   */
+  #isRetriable(
+    { groupId, topicId }: SharePartitionKey,
+    errorCode: number = ErrorCode.NONE,
+  ): boolean {
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      return this.#options.image.topicsById.has(topicId);
+      return groupId !== '' && this.#options.image.topicsById.has(topicId);
     }
     return RETRIABLE_ERRORS.has(errorCode);
   }
