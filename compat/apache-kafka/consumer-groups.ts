@@ -64,8 +64,8 @@ async function switchOffOthers(broker: Address): Promise<void> {
   await client.call('updateFeatures', { timeoutMs: 30_000, featureUpdates, validateOnly: false }, 2, 'suite');
   await settled('levels of 0', async () => {
     const request = { clientSoftwareName: 'suite', clientSoftwareVersion: '1' };
-    const { finalizedFeatures } = await client.call('apiVersions', request, 4, 'suite');
-    return finalizedFeatures.filter(({ name }) => OTHER_FEATURES.includes(name)).length;
+    const { errorCode, finalizedFeatures } = await client.call('apiVersions', request, 4, 'suite');
+    return errorCode || !finalizedFeatures.some(({ name }) => OTHER_FEATURES.includes(name));
   });
   client.close();
 }

@@ -71,7 +71,7 @@ async function load(client: PlainClient, data: string, isAlone: boolean): Promis
   }
   if (isAlone) await trimMetadata(client, data);
   // Waits for a second snapshot, because the first one, at offset 0, is empty.
-  await settled('snapshots', async () => (snapshotPaths(data).length > 1 ? 0 : 1));
+  await settled('snapshots', async () => snapshotPaths(data).length > 1);
 }
 
 async function topicsOf(client: PlainClient): Promise<string> {

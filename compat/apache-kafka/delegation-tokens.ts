@@ -195,13 +195,17 @@ async function answerOf({ user, name, version, draft }: Question, side: Side): P
 const changes = (what: string): boolean => /^(?:--)?(?:create|renew|expire)/.test(what);
 
 /**
- * Waits until both brokers describe the same tokens, because Apache Kafka's controller responds before all brokers have applied
+ * Waits until Apache Kafka describes the same tokens as Blumfeld, because its controller responds before its brokers have applied
  * the change. Returns the remaining difference, if any.
  */
 async function differenceAfter(title: string, kafka: Side, blumfeld: Side): Promise<string | undefined> {
   if (!changes(title)) return undefined;
-  const ask = (): Promise<string[]> => Promise.all([kafka, blumfeld].map((side) => answerOf(EVERYTHING, side)));
-  const [theirs, ours] = await lastAnswer(ask, ([one, other]) => one === other, PATIENCE_MS);
+  const ours = await answerOf(EVERYTHING, blumfeld);
+  const theirs = await lastAnswer(
+    () => answerOf(EVERYTHING, kafka),
+    (answer) => answer === ours,
+    PATIENCE_MS,
+  );
   return theirs === ours ? undefined : `afterwards Apache Kafka describes ${theirs}\nBlumfeld: ${ours}`;
 }
 

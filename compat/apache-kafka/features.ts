@@ -23,6 +23,7 @@ import {
 } from '../brokers.ts';
 import { startToolServer, type ToolServer } from './tool-server.ts';
 import { lastAnswer } from '../until.ts';
+import { withoutReconnecting } from './failures.ts';
 import { jarsOf } from './java.ts';
 
 const PATIENCE_MS = 30_000;
@@ -95,7 +96,7 @@ interface Side {
 async function started(directory: Directory, owner: BrokerName, jars: string): Promise<Side> {
   const running = await startBroker(directory, owner, jars);
   const at = { host: '127.0.0.1', port: directory.port };
-  return { directory, running, connection: new Connection(at, 'features', PATIENCE_MS) };
+  return { directory, running, connection: new Connection(at, 'features', PATIENCE_MS, withoutReconnecting) };
 }
 
 async function stopped({ connection, running }: Side): Promise<void> {

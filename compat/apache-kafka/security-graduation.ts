@@ -61,18 +61,19 @@ interface Added {
 }
 
 const passwordOf = (user: string): string => `${user},=ü`;
+const patienceMsFor = (owner: BrokerName): number => (owner === 'Apache Kafka' ? PATIENCE_MS : 0);
 const checks = new Checks();
 
 /**
- * Repeats `read` until it returns the expected value, because changes may apply after the response. Returns undefined, or the
- * difference after a timeout.
+ * Returns how the result of `read` differs from the expected value, or undefined. Only Apache Kafka is asked again, because it
+ * applies changes after the response.
  */
-async function differenceFrom(expected: unknown, read: () => Promise<unknown>): Promise<string | undefined> {
+async function differenceFrom(owner: BrokerName, expected: unknown, read: () => Promise<unknown>): Promise<string | undefined> {
   const wanted = JSON.stringify(expected);
   const found = await lastAnswer(
     async () => JSON.stringify(await read()),
     (text) => text === wanted,
-    PATIENCE_MS,
+    patienceMsFor(owner),
   );
   return found === wanted ? undefined : `is ${found}, was to be ${wanted}`;
 }
@@ -134,17 +135,17 @@ async function addAcls(admin: PlainClient, round: number): Promise<void> {
   for (const { errorCode, errorMessage } of results) if (errorCode !== 0) throw new Error(`createAcls: ${errorMessage}`);
 }
 
-function addToken(at: string, user: string): Promise<Token> {
+function addToken(owner: BrokerName, at: string, user: string): Promise<Token> {
   const ask = async (): Promise<Token | undefined> => {
     const answer = await as(at, 'SCRAM-SHA-512', user, passwordOf(user), (client) =>
       client.call('createDelegationToken', { renewers: [], maxLifetimeMs: -1n }, 3, CLIENT),
     );
     return typeof answer === 'object' && answer?.errorCode === 0 ? { tokenId: answer.tokenId, hmac: answer.hmac } : undefined;
   };
-  return until(`${user} gets a token`, ask, undefined, PATIENCE_MS);
+  return until(`${user} gets a token`, ask, undefined, patienceMsFor(owner));
 }
 
-async function add(admin: PlainClient, at: string, round: number): Promise<Added> {
+async function add(owner: BrokerName, admin: PlainClient, at: string, round: number): Promise<Added> {
   const names = [`open-${round}`, `open-${round}-closed`, `shut-${round}`];
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }));
   await settled('createTopics', async () => {
@@ -153,20 +154,20 @@ async function add(admin: PlainClient, at: string, round: number): Promise<Added
   });
   for (const user of [`user-${round}`, `brief-${round}`]) await addUser(admin, user);
   await addAcls(admin, round);
-  return { user: `user-${round}`, token: await addToken(at, `user-${round}`) };
+  return { user: `user-${round}`, token: await addToken(owner, at, `user-${round}`) };
 }
 
 /** Checks the permissions of the user that `round` has added. The user authenticates by password and by token. */
-async function verify(at: string, { user, token }: Added, round: number, title: string): Promise<void> {
+async function verify(owner: BrokerName, at: string, { user, token }: Added, round: number, title: string): Promise<void> {
   const seen = [`open-${round}`];
   for (const mechanism of MECHANISMS) {
     const login = (password: string) => () => as(at, mechanism, user, password, topicsOf);
-    const found = await differenceFrom(seen, login(passwordOf(user)));
+    const found = await differenceFrom(owner, seen, login(passwordOf(user)));
     checks.check(`${title}: ${user} logs in by ${mechanism}, and sees one of three topics`, found);
     const byToken = () => as(at, mechanism, token.tokenId, token.hmac.toString('base64'), topicsOf, ',tokenauth=true');
-    checks.check(`${title}: so does its token`, await differenceFrom(seen, byToken));
+    checks.check(`${title}: so does its token`, await differenceFrom(owner, seen, byToken));
     const refusal = `Authentication failed during authentication due to invalid credentials with SASL mechanism ${mechanism}`;
-    checks.check(`${title}: a wrong password is refused`, await differenceFrom(refusal, login('x')));
+    checks.check(`${title}: a wrong password is refused`, await differenceFrom(owner, refusal, login('x')));
   }
   const create = async (client: PlainClient): Promise<number | undefined> => {
     const topics = [{ name: 'another', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
@@ -174,7 +175,7 @@ async function verify(at: string, { user, token }: Added, round: number, title: 
     return answer.topics[0]?.errorCode;
   };
   const created = () => as(at, 'SCRAM-SHA-256', user, passwordOf(user), create);
-  checks.check(`${title}: ${user} may not create topics`, await differenceFrom(CLUSTER_OPERATION_DENIED, created));
+  checks.check(`${title}: ${user} may not create topics`, await differenceFrom(owner, CLUSTER_OPERATION_DENIED, created));
 }
 
 /** Returns everything that an administrator can read. */
@@ -216,16 +217,16 @@ async function graduate(jars: string, directory: SecuredDirectory): Promise<void
     const work = async (admin: PlainClient): Promise<void> => {
       const title = `${owner} after ${came}`;
       if (round > 0) {
-        checks.check(`${title}: all ACLs and users are there`, await differenceFrom(before, () => factsOf(admin)));
-        for (const [index, added] of all.entries()) await verify(directory.forUsers, added, index, title);
+        checks.check(`${title}: all ACLs and users are there`, await differenceFrom(owner, before, () => factsOf(admin)));
+        for (const [index, added] of all.entries()) await verify(owner, directory.forUsers, added, index, title);
         await removeBrief(admin, round - 1);
         const refused = () =>
           as(directory.forUsers, 'SCRAM-SHA-256', `brief-${round - 1}`, passwordOf(`brief-${round - 1}`), topicsOf);
         const isGone = async (): Promise<boolean> => String(await refused()).startsWith('Authentication failed');
-        checks.check(`${title}: a user that it removes cannot log in`, await differenceFrom(true, isGone));
+        checks.check(`${title}: a user that it removes cannot log in`, await differenceFrom(owner, true, isGone));
       }
-      const added = await add(admin, directory.forUsers, round);
-      await verify(directory.forUsers, added, round, `${owner} itself`);
+      const added = await add(owner, admin, directory.forUsers, round);
+      await verify(owner, directory.forUsers, added, round, `${owner} itself`);
       all.push(added);
       before = await factsOf(admin);
     };

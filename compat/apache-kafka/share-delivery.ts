@@ -59,7 +59,7 @@ async function prepare(client: PlainClient): Promise<string> {
     const answer = await client.call('shareGroupHeartbeat', joining, 1, CLIENT);
     if (answer.errorCode === ErrorCode.NONE) ({ memberEpoch } = answer);
     const partitions = answer.assignment?.topicPartitions.flatMap((topic) => topic.partitions) ?? [];
-    return partitions.length === BATCHES.length ? ErrorCode.NONE : answer.errorCode || -1;
+    return answer.errorCode || partitions.length === BATCHES.length;
   });
   return topicId;
 }

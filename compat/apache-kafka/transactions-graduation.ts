@@ -9,6 +9,7 @@ import { committedOffset, fetchCommitted } from '../consistency/reader.ts';
 import { TransactionalProducer, type Partition, type Style } from '../consistency/transactional-producer.ts';
 import { type Directory, FEW_INTERNAL_PARTITIONS, newDirectory, type BrokerName, type End, startBroker } from '../brokers.ts';
 import { lastAnswer } from '../until.ts';
+import { withoutReconnecting } from './failures.ts';
 import { jarsOf } from './java.ts';
 
 const PATIENCE_MS = 60_000;
@@ -205,7 +206,7 @@ const ROUNDS: readonly (readonly [owner: BrokerName, end: End])[] = [
 
 async function graduate(jars: string, directory: Directory): Promise<void> {
   const ledger: Ledger = { committed: partitions.map(() => []), groupOffset: 0, open: [], states: new Map(), values: 0 };
-  const connection = new Connection({ host: '127.0.0.1', port: directory.port }, 'graduation', 20_000);
+  const connection = new Connection({ host: '127.0.0.1', port: directory.port }, 'graduation', PATIENCE_MS, withoutReconnecting);
   let came: string | undefined;
   for (const [index, [owner, end]] of ROUNDS.entries()) {
     const running = await startBroker(directory, owner, jars);

@@ -15,6 +15,7 @@ import { dumpEveryFile } from './dumped-files.ts';
 import { comparableLines } from './tool-output.ts';
 import { startToolServer, type ToolServer } from './tool-server.ts';
 import { until } from '../until.ts';
+import { withoutReconnecting } from './failures.ts';
 import { jarsOf } from './java.ts';
 
 const TOOL = 'org.apache.kafka.tools.TransactionsCommand';
@@ -43,7 +44,7 @@ async function begun(owner: BrokerName, folder: string, jars: string): Promise<S
     owner,
     directory,
     running,
-    connection: new Connection({ host: '127.0.0.1', port: directory.port }, 'tools', PATIENCE_MS),
+    connection: new Connection({ host: '127.0.0.1', port: directory.port }, 'tools', PATIENCE_MS, withoutReconnecting),
   };
   await createTopic(side, 'events', 2);
   await side.connection.settle(

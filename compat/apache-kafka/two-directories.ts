@@ -19,6 +19,7 @@ import { parseBatches } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Directory, newDirectory, type BrokerName, type End, type Broker, startBroker } from '../brokers.ts';
 import { until } from '../until.ts';
+import { hasServerError } from './failures.ts';
 import { jarsOf } from './java.ts';
 
 const SUITE = 'two-directories';
@@ -42,6 +43,7 @@ class Side {
   readonly two: string;
   readonly #directory: Directory;
   readonly #jars: string;
+  #owner: BrokerName | undefined;
   #running: Broker | undefined;
   #client: PlainClient | undefined;
 
@@ -57,6 +59,7 @@ class Side {
   }
 
   async start(owner: BrokerName): Promise<void> {
+    this.#owner = owner;
     this.#running = await startBroker(this.#directory, owner, this.#jars);
     this.#client = new PlainClient({ host: '127.0.0.1', port: this.#directory.port });
   }
@@ -68,9 +71,17 @@ class Side {
     this.#running = undefined;
   }
 
-  call<N extends ApiName>(name: N, request: ApiTypes[N]['requestDraft'], version: number): Promise<ApiTypes[N]['response']> {
+  /** Throws if Blumfeld fails, because many requests are repeated until a state is reached. */
+  async call<N extends ApiName>(
+    name: N,
+    request: ApiTypes[N]['requestDraft'],
+    version: number,
+  ): Promise<ApiTypes[N]['response']> {
     if (this.#client === undefined) throw new Error('the broker is not running');
-    return this.#client.call(name, request, version, 'two-directories');
+    const response = await this.#client.call(name, request, version, 'two-directories');
+    if (this.#owner === 'Blumfeld' && hasServerError(response))
+      throw new Error(`Blumfeld answers ${name} with UNKNOWN_SERVER_ERROR`);
+    return response;
   }
 
   create(name: string, numPartitions: number): Promise<unknown> {

@@ -75,7 +75,10 @@ export async function join(client: PlainClient, member: Member): Promise<void> {
     topicPartitions: [],
   });
   if (byName) return;
-  await settled('the topics of the expression', async () => ((await described(client)).groupEpoch > member.epoch ? 0 : 1));
+  await settled('the topics of the expression', async () => {
+    const { errorCode, groupEpoch } = await described(client);
+    return errorCode || groupEpoch > member.epoch;
+  });
 }
 
 /** Sends a heartbeat for a member. If a classic member gets a rebalance error, it joins again. */
@@ -122,7 +125,7 @@ export async function follow(client: PlainClient, members: readonly Member[]): P
     for (const member of members) await beat(client, member);
     const group = await described(client);
     const owned = group.members.flatMap(({ assignment }) => assignment.topicPartitions.flatMap(({ partitions }) => partitions));
-    return group.errorCode === 0 && group.groupState === 'Stable' && owned.length === PARTITIONS ? 0 : 1;
+    return group.errorCode || (group.groupState === 'Stable' && owned.length === PARTITIONS);
   });
 }
 

@@ -8,6 +8,7 @@ import { GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../../src/wire/compr
 import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
+import { firstErrorIn } from '../failures.ts';
 import { CLIENT, coordinated, produce, settled } from '../graduation/calls.ts';
 
 const CODECS = [NO_COMPRESSION, GZIP, SNAPPY, LZ4, ZSTD] as const;
@@ -102,7 +103,7 @@ async function transaction(client: PlainClient, id: string, round: number, numbe
   await settled(`endTxn of ${id}`, async () => (await client.call('endTxn', request, 3, CLIENT)).errorCode);
   await settled(`the state of ${id}`, async () => {
     const { transactionStates } = await client.call('describeTransactions', { transactionalIds: [id] }, 0, CLIENT);
-    return transactionStates[0]?.transactionState.startsWith('Complete') === true ? 0 : 1;
+    return firstErrorIn(transactionStates) ?? transactionStates[0]?.transactionState.startsWith('Complete') === true;
   });
 }
 
@@ -115,7 +116,7 @@ async function compact(client: PlainClient, data: string): Promise<void> {
   await settled('compaction', async () => {
     const checkpoint = join(data, 'cleaner-offset-checkpoint');
     const lines = existsSync(checkpoint) ? readFileSync(checkpoint, 'utf8').split('\n') : [];
-    return lines.includes(`compacted 0 ${Math.max(...bases)}`) ? 0 : 1;
+    return lines.includes(`compacted 0 ${Math.max(...bases)}`);
   });
   await alter(client, 'compacted', { name, configOperation: 1, value: null });
 }

@@ -1,10 +1,12 @@
 /** Reads everything that clients can find out about a log. Then appends records and reads the log again. */
+import type { BrokerName } from '../../brokers.ts';
 import { BATCH_OVERHEAD, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from '../../../src/log/segments/batch-header.ts';
 import { RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { CLIENT } from '../graduation/calls.ts';
+import { unexpectedErrorsIn } from '../failures.ts';
 import { START_MS } from './load.ts';
 
 /** Properties of the undamaged log that determine which requests are sent. */
@@ -175,8 +177,10 @@ export async function lookAgain(client: PlainClient, questions: Questions, view:
 }
 
 /** Returns whether the broker leads the undamaged log of the topic. If so, it already leads all partitions that it can. */
-export async function isServed(client: PlainClient, topic: string): Promise<boolean> {
+export async function isServed(client: PlainClient, topic: string, owner: BrokerName): Promise<boolean> {
   const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: -1n }];
   const answer = await client.call('listOffsets', { replicaId: -1, topics: [{ name: topic, partitions }] }, 7, CLIENT);
+  const [error] = unexpectedErrorsIn(answer);
+  if (owner === 'Blumfeld' && error !== undefined) throw new Error(`Blumfeld answers ListOffsets for ${topic}-0 with ${error}`);
   return answer.topics[0]?.partitions[0]?.errorCode === 0;
 }

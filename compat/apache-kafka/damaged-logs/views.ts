@@ -47,7 +47,7 @@ export const linesSaid = ({ folder }: Directory): string[] => readFileSync(join(
 async function untilServed(client: PlainClient, directory: Directory, owner: BrokerName): Promise<void> {
   const deadline = Date.now() + PATIENCE_MS;
   for (const topic of Object.keys(LOGS)) {
-    while (!(await isServed(client, topic))) {
+    while (!(await isServed(client, topic, owner))) {
       const fault =
         owner === 'Blumfeld' ? undefined : linesSaid(directory).find((line) => line.includes('metadata publishing fault'));
       if (fault !== undefined || Date.now() > deadline)

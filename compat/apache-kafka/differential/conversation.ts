@@ -6,7 +6,7 @@ import { clientOf, servedVersions } from './versions.ts';
 import { plain, type Plain } from './plain.ts';
 import { type Address, type PlainClient, NoAnswer } from '../../../test/support/plain-client.ts';
 import { fit } from './fit.ts';
-import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { LATE_VIEW_ERRORS, unexpectedErrorsIn } from '../failures.ts';
 import type { ApiName, ApiTypes } from '../../../src/wire/generated/apis.ts';
 import { buildBatch, type BatchDraft } from '../../../src/wire/record-batch-builder.ts';
 import { until } from '../../until.ts';
@@ -29,16 +29,6 @@ interface CallOptions {
   readonly quiet?: boolean;
 }
 
-const RETRIABLE: ReadonlySet<number> = new Set([
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.UNKNOWN_TOPIC_ID,
-  ErrorCode.LEADER_NOT_AVAILABLE,
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_COORDINATOR,
-]);
-
 /** Settings for a whole run. All records have the same base timestamp, so that both brokers receive the same bytes. */
 export interface Run {
   readonly prefix: string;
@@ -54,6 +44,8 @@ export function newestVersion({ newest }: Run, api: ApiName): number {
 
 export class Conversation {
   readonly transcript: Entry[] = [];
+  /** The errors in responses that are not compared, as `api: NAME`. A repeated request would otherwise hide them. */
+  readonly quietErrors = new Set<string>();
   private readonly connections = new Map<string, PlainClient>();
   private readonly to: Address;
   readonly run: Run;
@@ -81,7 +73,8 @@ export class Conversation {
     const version = options.version ?? (api === this.api ? this.version : newestVersion(this.run, api));
     try {
       const answer = await this.connection(options.on ?? 'first').call(api, fit(api, draft, version), version, 'differential');
-      if (options.quiet !== true) this.transcript.push({ api, answer: plain(answer) });
+      if (options.quiet === true) for (const error of unexpectedErrorsIn(answer)) this.quietErrors.add(`${api}: ${error}`);
+      else this.transcript.push({ api, answer: plain(answer) });
       return answer;
     } catch (error) {
       if (error instanceof NoAnswer) this.transcript.push({ api, answer: error.message });
@@ -174,7 +167,7 @@ export class Conversation {
   ): Promise<void> {
     await this.until(`${api} without a retriable error`, async () => {
       const answer = await this.quiet(api, draft);
-      return !errors(answer).some((code) => RETRIABLE.has(code));
+      return !errors(answer).some((code) => LATE_VIEW_ERRORS.has(code));
     });
   }
 

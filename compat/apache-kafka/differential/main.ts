@@ -2,13 +2,12 @@
  * Runs the same cases against Apache Kafka and Blumfeld, and compares the responses field by field.
  *
  * `node build/compat/apache-kafka/differential/main.js --kafka HOST:PORT [--blumfeld HOST:PORT] [--only TEXT] [--show]
- * [--requests N]`. If there is no `--blumfeld `, only checks that the cases are valid. Each check is a case in one version, a
- * stored stream, or a request in a random stream. SEED replays random streams. `--only` disables them. The last line is
- * `N passed, N failed`.
+ * [--part cases|streams] [--short] [--requests N]`. If there is no `--blumfeld`, only checks that the cases are valid. Each check
+ * is a case in one version, a stored stream, or a request in a random stream. SEED replays random streams. `--only` disables
+ * them. `--short` runs each case in one version. The last line is `N passed, N failed`.
  */
 import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { reasonToDiffer } from '../accepted.ts';
 import type { Case } from './case.ts';
 import { CONFIG_CASES } from './cases/configs.ts';
 import { CONSUMER_GROUP_CASES } from './cases/consumer-groups.ts';
@@ -22,10 +21,10 @@ import { RECORD_CASES } from './cases/records.ts';
 import { SHARE_GROUP_CASES } from './cases/share-groups.ts';
 import { TOPIC_CASES } from './cases/topics.ts';
 import { TRANSACTION_CASES } from './cases/transactions.ts';
-import { differences, maskedAnswer } from './compare.ts';
-import type { Plain } from './plain.ts';
+import { faultsOfCase, runCase } from './outcome.ts';
 import { USER_CASES } from './cases/users.ts';
-import { type Address, address, NoAnswer } from '../../../test/support/plain-client.ts';
+import { type Address, address } from '../../../test/support/plain-client.ts';
+import { seedOfTree } from '../../../test/support/seed.ts';
 import { Conversation, newestVersion, type Run } from './conversation.ts';
 import type { Brokers } from './stream/play.ts';
 import { playKept, playStreams } from './stream/streams.ts';
@@ -52,24 +51,13 @@ const { values: options } = parseArgs({
     kafka: { type: 'string' },
     blumfeld: { type: 'string' },
     only: { type: 'string' },
+    part: { type: 'string' },
+    short: { type: 'boolean', default: false },
     requests: { type: 'string', default: '10000' },
     lines: { type: 'string', default: '12' },
     show: { type: 'boolean', default: false },
   },
 });
-
-/** Runs a case, and returns its comparable responses. If the case fails, the last entry is the error. */
-async function talk(to: Address, run: Run, one: Case, version: number, label: string): Promise<Plain> {
-  const x = new Conversation(to, run, one.api, version, label);
-  try {
-    await one.run(x);
-  } catch (error) {
-    if (!(error instanceof NoAnswer)) x.note('the conversation', String(error));
-  } finally {
-    x.close();
-  }
-  return x.transcript.map(({ api, answer }) => ({ api, answer: maskedAnswer(api, answer, x.name('')) }));
-}
 
 interface Level {
   readonly update: Updates[0];
@@ -116,6 +104,12 @@ async function main(): Promise<void> {
   if (first === undefined) throw new Error('name a broker: --kafka HOST:PORT, --blumfeld HOST:PORT, or both');
   const run: Run = { prefix: `d${randomBytes(3).toString('hex')}`, timestamp: Date.now() - 60_000 };
   const only = options.only ?? '';
+  const { part } = options;
+  if (part !== undefined && part !== 'cases' && part !== 'streams') throw new Error(`--part is ${part}: give cases or streams`);
+  // The tree chooses the versions, so that a failure repeats while it is mended, and other commits check other versions.
+  const rotation = options.short ? seedOfTree() : undefined;
+  if (rotation !== undefined)
+    console.log('Short form: each case runs in only one of its versions, which the committed tree selects.');
   let passed = 0;
   let failed = 0;
   await Promise.all([first, second].map(async (broker) => broker !== undefined && (await warmUp(broker, run))));
@@ -124,15 +118,12 @@ async function main(): Promise<void> {
     const playing: Run = level === undefined ? run : { ...run, newest: level.newest };
     const title = `${one.api}: ${one.name}`;
     const [expected, actual] = await Promise.all([
-      talk(first, playing, one, version, label),
-      second === undefined ? undefined : talk(second, playing, one, version, label),
+      runCase(first, playing, one, version, label),
+      second === undefined ? undefined : runCase(second, playing, one, version, label),
     ]);
-    if (options.show) console.log(`${title} v${version}: ${JSON.stringify(expected)}`);
-    // A case must not pass because both brokers fail in the same way, or because there was no response at all.
-    const text = JSON.stringify(expected);
-    const broken = text === '[]' || text.includes('"the conversation"') ? [`the conversation itself broke: ${text}`] : [];
-    const found = [...broken, ...(actual === undefined ? [] : differences(expected, actual))];
-    if (found.length === 0 || reasonToDiffer(one.api, one.name) !== undefined) {
+    if (options.show) console.log(`${title} v${version}: ${JSON.stringify(expected.answers)}`);
+    const found = faultsOfCase(one, expected, actual ?? expected);
+    if (found.length === 0) {
       passed++;
       return;
     }
@@ -148,7 +139,8 @@ async function main(): Promise<void> {
       const to = Math.min(one.to, newestVersion({ ...run, ...(level === undefined ? {} : { newest: level.newest }) }, one.api));
       const count = `${one.api}: ${one.name}${nameOf(level)}`.includes(only) ? Math.max(0, to - one.from + 1) : 0;
       const label = `${level === undefined ? '' : `tv${level.update[1]}-`}${index}`;
-      return Array.from({ length: count }, (_, i) => ({ one, version: one.from + i, label, ...(level && { level }) }));
+      const checks = Array.from({ length: count }, (_, i) => ({ one, version: one.from + i, label, ...(level && { level }) }));
+      return rotation === undefined ? checks : checks.filter((_, i) => i === (rotation + index) % count);
     });
   const checkAll = async (waiting: readonly Check[]): Promise<void> => {
     const next = waiting.filter(({ one }) => one.alone !== true).values();
@@ -161,15 +153,17 @@ async function main(): Promise<void> {
   };
   const changeAll = (update: Updates[0]): Promise<unknown> =>
     Promise.all([first, second].map(async (broker) => broker !== undefined && (await changeLevel(broker, run, update))));
-  await checkAll(checksOf(CASES));
-  for (const level of TRANSACTION_LEVELS) {
-    const checks = checksOf(TRANSACTION_CASES, level);
-    if (checks.length === 0) continue;
-    await changeAll(level.update);
-    await checkAll(checks);
+  if (part !== 'streams') {
+    await checkAll(checksOf(CASES));
+    for (const level of TRANSACTION_LEVELS) {
+      const checks = checksOf(TRANSACTION_CASES, level);
+      if (checks.length === 0) continue;
+      await changeAll(level.update);
+      await checkAll(checks);
+    }
+    if (TRANSACTION_LEVELS.some((level) => checksOf(TRANSACTION_CASES, level).length > 0)) await changeAll(HIGHEST_LEVEL);
   }
-  if (TRANSACTION_LEVELS.some((level) => checksOf(TRANSACTION_CASES, level).length > 0)) await changeAll(HIGHEST_LEVEL);
-  if (second !== undefined && only === '') {
+  if (second !== undefined && only === '' && part !== 'cases') {
     const brokers: Brokers = { kafka: first, blumfeld: second };
     const kept = await playKept(brokers);
     const streams = await playStreams(brokers, { requests: Number(options.requests) });

@@ -17,9 +17,10 @@ export async function warmUp(to: Address, run: Run): Promise<void> {
     const transactionalId = x.name('tx');
     await x.coordinator(1, transactionalId);
     await x.settle('initProducerId', { transactionalId, transactionTimeoutMs: 60_000 }, (answer) => [answer.errorCode]);
-    if (!isServed('listTransactions')) return;
     // This request fails while the coordinator is still loading a partition of __transaction_state.
-    await x.settle('listTransactions', { stateFilters: [], producerIdFilters: [] }, (answer) => [answer.errorCode]);
+    if (isServed('listTransactions'))
+      await x.settle('listTransactions', { stateFilters: [], producerIdFilters: [] }, (answer) => [answer.errorCode]);
+    if (x.quietErrors.size > 0) throw new Error(`the new broker on port ${to.port} returns ${[...x.quietErrors].join(', ')}`);
   } finally {
     x.close();
   }

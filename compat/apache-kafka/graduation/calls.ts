@@ -1,16 +1,37 @@
-/** Sends requests to either broker, and retries them until they succeed. */
+/** Sends requests to either broker, and repeats them while the broker is not ready. */
 import { basename } from 'node:path';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { fetchedBatches } from '../../../test/support/fetched-batches.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { LATE_VIEW_ERRORS, nameOfError } from '../failures.ts';
 import { until } from '../../until.ts';
 
 export const CLIENT = 'graduation';
 
-/** Retries until there is no error. At first, partitions may have no leader, and groups no coordinator. */
-export async function settled(what: string, ask: () => Promise<number>): Promise<void> {
-  await until(`${what} without an error`, ask, (error) => error === 0, 30_000);
+const PATIENCE_MS = 30_000;
+
+/** The errors with which a broker asks a client to wait. */
+const WAITING_ERRORS: ReadonlySet<number> = new Set([
+  ...LATE_VIEW_ERRORS,
+  ErrorCode.CONCURRENT_TRANSACTIONS,
+  ErrorCode.REBALANCE_IN_PROGRESS,
+  ErrorCode.REPLICA_NOT_AVAILABLE,
+  ErrorCode.UNSTABLE_OFFSET_COMMIT,
+]);
+
+/**
+ * Repeats `ask` until it returns no error, or true. At first, partitions may have no leader, and groups no coordinator. Any error
+ * that does not ask to wait fails at once, because the next response would hide it.
+ */
+export async function settled(what: string, ask: () => Promise<number | boolean>): Promise<void> {
+  const isDone = (outcome: number | boolean): boolean => {
+    if (typeof outcome === 'boolean') return outcome;
+    if (outcome !== ErrorCode.NONE && !WAITING_ERRORS.has(outcome)) throw new Error(`${what}: ${nameOfError(outcome)}`);
+    return outcome === ErrorCode.NONE;
+  };
+  await until(`${what} without an error`, ask, isDone, PATIENCE_MS);
 }
 
 export async function produce(
@@ -84,7 +105,7 @@ export async function move(client: PlainClient, topic: string, index: number, da
     `alterReplicaLogDirs of ${log}`,
     async () => (await client.call('alterReplicaLogDirs', request, 2, CLIENT)).results[0]?.partitions[0]?.errorCode ?? -1,
   );
-  await settled(`the move of ${log}`, async () => ((await placesOf(client)).get(log) === basename(to) ? 0 : 1));
+  await settled(`the move of ${log}`, async () => (await placesOf(client)).get(log) === basename(to));
 }
 
 /**

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
 import { buildBatch, type RecordDraft } from '../../../src/wire/record-batch-builder.ts';
+import { firstErrorIn } from '../failures.ts';
 import { CLIENT, commit, coordinated, produce, settled } from './calls.ts';
 import { until } from '../../until.ts';
 
@@ -40,7 +41,7 @@ export async function startIsKept(dataDirs: readonly string[], topic: string): P
     const path = join(dataDir, 'log-start-offset-checkpoint');
     return existsSync(path) && readFileSync(path, 'utf8').includes(line);
   };
-  await settled(`a checkpoint with ${topic}-1`, () => Promise.resolve(dataDirs.some(isThere) ? 0 : 1));
+  await settled(`a checkpoint with ${topic}-1`, () => Promise.resolve(dataDirs.some(isThere)));
 }
 
 /** Fills a few segments of the metadata log with obsolete records, for tests with the settings TRIMMING. */
@@ -133,8 +134,12 @@ async function alterConfigs(client: PlainClient, round: number): Promise<void> {
   for (const { resourceType, resourceName, configs } of resources) {
     await settled(`new configs of '${resourceName}'`, async () => {
       const request = { resources: [{ resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) }] };
-      const described = (await client.call('describeConfigs', request, 4, CLIENT)).results[0]?.configs ?? [];
-      return configs.every(({ name, value }) => described.some((one) => one.name === name && one.value === value)) ? 0 : -1;
+      const { results } = await client.call('describeConfigs', request, 4, CLIENT);
+      const described = results[0]?.configs ?? [];
+      return (
+        firstErrorIn(results) ??
+        configs.every(({ name, value }) => described.some((one) => one.name === name && one.value === value))
+      );
     });
   }
 }
@@ -255,14 +260,16 @@ async function end(client: PlainClient, topic: string, transaction: Left['transa
           7,
           CLIENT,
         );
+        const error = firstErrorIn(answer);
+        if (error !== undefined) return error;
         ends.push(answer.topics[0]?.partitions[0]?.offset);
       }
-      return ends[0] === ends[1] ? 0 : 1;
+      return ends[0] === ends[1];
     });
   }
   await settled(`the state of ${id}`, async () => {
     const { transactionStates } = await client.call('describeTransactions', { transactionalIds: [id] }, 0, CLIENT);
-    return transactionStates[0]?.transactionState.startsWith('Complete') === true ? 0 : 1;
+    return firstErrorIn(transactionStates) ?? transactionStates[0]?.transactionState.startsWith('Complete') === true;
   });
 }
 

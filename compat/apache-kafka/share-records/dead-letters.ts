@@ -5,6 +5,7 @@
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { buildBatch, type RecordDraft } from '../../../src/wire/record-batch-builder.ts';
 import { type Address, PlainClient } from '../../../test/support/plain-client.ts';
+import { firstErrorIn } from '../failures.ts';
 import { coordinated, produce, settled } from '../graduation/calls.ts';
 import { CLIENT, REJECT, RELEASE, ShareMember, type Topic } from './member.ts';
 import { awaitCoordinators, configure, configureBrokers, type Configs, createTopic, setShareVersion } from './requests.ts';
@@ -117,7 +118,7 @@ async function lose(to: Address, topic: Topic, { groupId, source = 'ordinary', h
   await settled(`the last record of ${groupId}`, async () => {
     const topics = [{ topicName: topic.name, partitions: [partition] }];
     const { groups } = await client.call('describeShareGroupOffsets', { groups: [{ groupId, topics }] }, 1, CLIENT);
-    return Number(groups[0]?.topics[0]?.partitions[0]?.lag ?? -1);
+    return firstErrorIn(groups) ?? groups[0]?.topics[0]?.partitions[0]?.lag === 0n;
   });
   await member.endSession();
   await member.leave();

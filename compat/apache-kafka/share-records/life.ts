@@ -90,6 +90,7 @@ async function deleteTopic(client: PlainClient, { name }: Topic): Promise<void> 
   await client.call('deleteTopics', { topics: [{ name }], timeoutMs: 30_000 }, 6, CLIENT);
   await until(`the end of ${name}`, async () => {
     const { groups } = await client.call('describeShareGroupOffsets', { groups: [{ groupId: GROUP, topics: null }] }, 1, CLIENT);
+    if (groups[0]?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) throw new Error(`the offsets of ${GROUP}: UNKNOWN_SERVER_ERROR`);
     return groups[0]?.errorCode === 0 && !groups[0].topics.some(({ topicName }) => topicName === name);
   });
 }

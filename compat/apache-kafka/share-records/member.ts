@@ -42,7 +42,7 @@ export class ShareMember {
     await settled(`partitions of ${this.#ids.memberId}`, async () => {
       const error = await this.#beat(names);
       if (error === ErrorCode.NONE) names = null;
-      return error || (this.#assigned === expected ? ErrorCode.NONE : -1);
+      return error || this.#assigned === expected;
     });
   }
 

@@ -1,6 +1,7 @@
 /** Requests that prepare the tests of share groups. */
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
+import { firstErrorIn } from '../failures.ts';
 import { settled } from '../graduation/calls.ts';
 import { CLIENT, ShareMember, type Topic } from './member.ts';
 
@@ -38,7 +39,7 @@ export async function configureBrokers(client: PlainClient, name: string, value:
   const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '1', configurationKeys: [name] }];
   await settled(name, async () => {
     const { results } = await client.call('describeConfigs', { resources }, 4, CLIENT);
-    return results[0]?.configs[0]?.value === value ? 0 : 1;
+    return firstErrorIn(results) ?? results[0]?.configs[0]?.value === value;
   });
 }
 
@@ -47,8 +48,8 @@ export async function setShareVersion(client: PlainClient, maxVersionLevel: numb
   await client.call('updateFeatures', { timeoutMs: 30_000, featureUpdates, validateOnly: false }, 2, CLIENT);
   await settled(`share.version ${maxVersionLevel}`, async () => {
     const request = { clientSoftwareName: CLIENT, clientSoftwareVersion: '1' };
-    const { finalizedFeatures } = await client.call('apiVersions', request, 4, CLIENT);
-    return finalizedFeatures.find(({ name }) => name === 'share.version')?.maxVersionLevel === maxVersionLevel ? 0 : 1;
+    const { errorCode, finalizedFeatures } = await client.call('apiVersions', request, 4, CLIENT);
+    return errorCode || finalizedFeatures.find(({ name }) => name === 'share.version')?.maxVersionLevel === maxVersionLevel;
   });
 }
 

@@ -2,6 +2,7 @@
  * Conditions under which two responses in a stream may differ. Each function receives the request and both responses, after all
  * other accepted differences were removed.
  */
+import { errorsIn } from '../../failures.ts';
 import type { Plain } from '../plain.ts';
 import type { StreamRequest } from './request.ts';
 
@@ -52,6 +53,7 @@ export const failsUnexpectedly: AnswersDiffer = (_request, kafka, blumfeld) =>
 export const listsMoreGroups: AnswersDiffer = (_request, kafka, blumfeld) => {
   const theirs = resourcesOf(kafka);
   const ours = resourcesOf(blumfeld);
+  if (errorsIn(kafka).join() !== errorsIn(blumfeld).join()) return false;
   return theirs.every((one) => ours.includes(one)) && ours.every((one) => theirs.includes(one) || GROUP.test(one));
 };
 

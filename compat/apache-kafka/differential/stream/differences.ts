@@ -1,6 +1,7 @@
 /** Finds the differences between two responses in a stream. */
 import { decodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import { ACCEPTED } from '../../accepted.ts';
+import { failsAlone } from '../../failures.ts';
 import { differences, maskedAnswer } from '../compare.ts';
 import type { Plain } from '../plain.ts';
 import {
@@ -125,6 +126,8 @@ export function unexplained(request: StreamRequest, kafka: Plain, blumfeld: Plai
     maskedAnswer(request.api, withoutRequests(readable(request.api, answer)), prefix, IN_FORCE),
   ) as [Plain, Plain];
   const found = differences(first, second);
+  if (found.length === 0 || failsAlone(kafka, blumfeld)) return found;
+
   const isAccepted = ACCEPTED.some(
     ({ what, how }) =>
       typeof how === 'object' &&

@@ -2,6 +2,8 @@
 import { TOPICS } from './values.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import type { Address } from '../../../../test/support/plain-client.ts';
+import { type Both, onBoth } from '../../both.ts';
+import { failsAlone, LATE_VIEW_ERRORS } from '../../failures.ts';
 import type { Plain } from '../plain.ts';
 import { isBefore4, isServed } from '../versions.ts';
 import { unexplained } from './differences.ts';
@@ -22,11 +24,16 @@ export interface Difference {
   readonly lines: readonly string[];
   /** Identifies the kind of difference. The text is the same for equal differences with other names or indexes. */
   readonly signature: string;
+  /**
+   * Returns whether Apache Kafka gives Blumfeld's response in another play of the same stream. The difference then lies in
+   * Apache Kafka's timing. Undefined if Blumfeld has failed, which nothing excuses.
+   */
+  readonly isExplainedBy: ((other: Play) => boolean) | undefined;
 }
 
 /**
- * If the responses to these requests differ, the requests are repeated, because Apache Kafka's brokers apply the controller's
- * decisions with a delay.
+ * If the responses to these requests differ, Apache Kafka is asked again, because its brokers and coordinators apply changes
+ * with a delay. Blumfeld's first response always counts.
  */
 const READS = new Set([
   'metadata',
@@ -40,7 +47,7 @@ const READS = new Set([
   'describeShareGroupOffsets',
   'listGroups',
 ]);
-const CHANGES_TOPICS = new Set(['createTopics', 'deleteTopics', 'createPartitions', 'metadata']);
+const CHANGES_TOPICS = new Set(['createTopics', 'deleteTopics', 'createPartitions']);
 const CHANGES_CONFIGS = new Set(['alterConfigs', 'incrementalAlterConfigs']);
 const CHANGES_ACLS = new Set(['createAcls', 'deleteAcls']);
 const ENDS_TRANSACTIONS = new Set(['initProducerId', 'endTxn']);
@@ -51,9 +58,15 @@ const signatureOf = (request: StreamRequest, lines: readonly string[]): string =
   const [first = ''] = lines;
   return `${request.api} ${first
     .replaceAll(/\[\d+\]/g, '[]')
-    .replaceAll(/s\d+-\d+-/g, '')
+    .replaceAll(/s\d+-\d+-\w{4}-/g, '')
     .slice(0, 160)}`;
 };
+
+const exchanged = (text: string, one: string, other: string): string =>
+  text
+    .split(one)
+    .map((part) => part.replaceAll(other, one))
+    .join(other);
 
 const outcomeOf = (answer: Plain): Plain =>
   answer !== null && typeof answer === 'object' && !Array.isArray(answer) ? (answer.errorCode ?? null) : answer;
@@ -83,10 +96,20 @@ const ANY_ACL = {
   permissionType: 1,
 };
 
+interface TopicView {
+  readonly name: string;
+  readonly error: number;
+  readonly partitions: number;
+}
+
 export class Play {
   private readonly sides: readonly [Side, Side];
-  private readonly prefix: string;
+  readonly prefix: string;
   readonly differences: Difference[] = [];
+  /** Apache Kafka's last response to each request, by its index. */
+  private readonly kafkaAnswers = new Map<number, Plain>();
+  /** The topics or ACLs that Apache Kafka has after each request that changes them, by its index. */
+  private readonly kafkaViews = new Map<number, string>();
 
   private readonly user: string | undefined;
 
@@ -105,13 +128,21 @@ export class Play {
     let held: (() => Promise<void>) | undefined;
     if (this.user !== undefined) await this.forgetAcls(`User:${this.user}`);
     for (const [index, request] of requests.entries()) {
+      if (request.held === true) {
+        // Both would use the same connection, and the broker's speed would decide which of them gets which response.
+        await held?.();
+        held = undefined;
+      }
       const waiting = await this.send(index, request);
       await held?.();
       held = request.held === true ? waiting : undefined;
       if (request.held !== true) await waiting();
     }
     await held?.();
+
     await this.clean();
+    const last = requests.at(-1);
+    if (last !== undefined) this.reportFailures(requests.length - 1, last);
   }
 
   /** Sends a request to both brokers. Returns a function that waits for both responses and compares them. */
@@ -119,11 +150,12 @@ export class Play {
     const sent = await (isVerified(request) ? inTurn(() => this.sentAndAnswered(request)) : this.sent(request));
     return async () => {
       const [kafka = null, blumfeld = null] = await Promise.all(sent.map(({ answer }) => answer));
-      const lines = await this.compared(request, kafka, blumfeld);
-      if (lines.length > 0) this.differences.push({ index, request, lines, signature: signatureOf(request, lines) });
+      await this.compare(index, request, kafka, blumfeld);
       if (request.api === 'fetch' && outcomeOf(kafka) !== outcomeOf(blumfeld))
         for (const side of this.sides) side.forgetSession();
+
       await this.settle(index, request, blumfeld);
+      this.reportFailures(index, request);
     };
   }
 
@@ -137,36 +169,90 @@ export class Play {
     return sent;
   }
 
-  private async compared(request: StreamRequest, kafka: Plain, blumfeld: Plain): Promise<readonly string[]> {
-    let lines = unexplained(request, kafka, blumfeld, this.prefix);
-    if (!READS.has(request.api)) return lines;
-    for (let tried = 0; lines.length > 0 && tried < TRIES; tried++) {
+  private async compare(index: number, request: StreamRequest, firstOfKafka: Plain, blumfeld: Plain): Promise<void> {
+    const { kafka, lines } = await this.letKafkaCatchUp(request, firstOfKafka, blumfeld);
+    this.kafkaAnswers.set(index, kafka);
+    if (lines.length === 0) return;
+
+    const isExplainedBy = (other: Play): boolean => {
+      const theirs = other.kafkaAnswers.get(index);
+      const ours = JSON.parse(this.renamedFor(other, JSON.stringify(blumfeld))) as Plain;
+      return theirs !== undefined && unexplained(request, theirs, ours, other.prefix).length === 0;
+    };
+    this.report(index, request, lines, failsAlone(kafka, blumfeld) ? undefined : isExplainedBy);
+  }
+
+  /** Returns Apache Kafka's last response, and its differences from Blumfeld's. */
+  private async letKafkaCatchUp(
+    request: StreamRequest,
+    firstOfKafka: Plain,
+    blumfeld: Plain,
+  ): Promise<{ readonly kafka: Plain; readonly lines: readonly string[] }> {
+    let kafka = firstOfKafka;
+    for (let tried = 0; ; tried++) {
+      const lines = unexplained(request, kafka, blumfeld, this.prefix);
+      const mayBeLate = lines.length > 0 && READS.has(request.api) && !failsAlone(kafka, blumfeld);
+      if (!mayBeLate || tried === TRIES) return { kafka, lines };
+
       await pause(PAUSE_MS);
-      const answers = await Promise.all(this.sides.map(async (side) => (await side.send(request)).answer));
-      lines = unexplained(request, answers[0] ?? null, answers[1] ?? null, this.prefix);
+      kafka = await (await this.sides[0].send(request)).answer;
     }
-    return lines;
+  }
+
+  /** Waits until Apache Kafka gives Blumfeld's response to a request that is not part of the stream. */
+  private async awaitSameAnswer(asking: StreamRequest): Promise<void> {
+    const [firstOfKafka = null, blumfeld = null] = await Promise.all((await this.sent(asking)).map(({ answer }) => answer));
+    const { kafka, lines } = await this.letKafkaCatchUp(asking, firstOfKafka, blumfeld);
+    if (failsAlone(kafka, blumfeld)) this.sides[1].failures.push(`${asking.api}: ${lines.join(', ')}`);
+  }
+
+  private compareViews(index: number, request: StreamRequest, what: string, [kafka, blumfeld]: Both<string>): void {
+    this.kafkaViews.set(index, kafka);
+    if (kafka === blumfeld) return;
+
+    const isExplainedBy = (other: Play): boolean => other.kafkaViews.get(index) === this.renamedFor(other, blumfeld);
+    this.report(index, request, [`${what} afterwards: Kafka ${kafka}, Blumfeld ${blumfeld}`], isExplainedBy);
+  }
+
+  /** Reports Blumfeld's failures at requests that are not part of the stream, unless Apache Kafka has had them too. */
+  private reportFailures(index: number, request: StreamRequest): void {
+    const [kafka = [], blumfeld = []] = this.sides.map(({ failures }) => failures.splice(0));
+    const lines = blumfeld
+      .filter((failure) => !kafka.includes(failure))
+      .map((failure) => `afterwards, Blumfeld fails at ${failure}`);
+    if (lines.length > 0) this.report(index, request, lines, undefined);
+  }
+
+  private report(
+    index: number,
+    request: StreamRequest,
+    lines: readonly string[],
+    isExplainedBy: Difference['isExplainedBy'],
+  ): void {
+    this.differences.push({ index, request, lines, signature: signatureOf(request, lines), isExplainedBy });
+  }
+
+  /** Exchanges the names of this play and another one, because lists contain both. Subscriptions contain them as bytes. */
+  private renamedFor(other: Play, text: string): string {
+    const hexOf = (name: string): string => Buffer.from(name).toString('hex');
+    const renamed = exchanged(text, this.prefix, other.prefix);
+    return exchanged(renamed, hexOf(this.prefix), hexOf(other.prefix));
   }
 
   /** Waits until both brokers have applied the change that a request has caused. */
   private async settle(index: number, request: StreamRequest, answer: Plain): Promise<void> {
-    if (CHANGES_TOPICS.has(request.api)) {
-      if (request.api === 'metadata' && !mayCreate(request, answer)) return;
-      const lines = await this.topicsAlike(request.api === 'metadata');
+    const autoCreated = autoCreatedBy(request, answer).filter((name) => name.startsWith(this.prefix));
+    if (CHANGES_TOPICS.has(request.api) || autoCreated.length > 0) {
+      this.compareViews(index, request, 'topics', await this.topicsAlike(autoCreated));
       if (isBefore4 && request.api === 'deleteTopics') await this.topicsDeleted();
       // Waits again, because the group coordinator learns about new topics later than all other components.
       await pause(PAUSE_MS);
-      if (lines.length > 0) {
-        this.differences.push({ index, request, lines, signature: `after ${signatureOf(request, lines)}` });
-      }
     }
     if (CHANGES_CONFIGS.has(request.api)) await this.configsAlike(request);
     if (request.api === 'consumerGroupHeartbeat') await this.expressionsResolved(request);
-    if (request.api === 'shareGroupHeartbeat' || request.api === 'alterShareGroupOffsets') await this.sharesInitialized(request);
-    if (this.user !== undefined && CHANGES_ACLS.has(request.api)) {
-      const lines = await this.aclsAlike();
-      if (lines.length > 0) this.differences.push({ index, request, lines, signature: `after ${signatureOf(request, lines)}` });
-    }
+    if (mayInitializeShares(request, answer)) await this.sharesInitialized(request);
+    if (this.user !== undefined && CHANGES_ACLS.has(request.api))
+      this.compareViews(index, request, 'ACLs', await this.aclsAlike());
     if (ENDS_TRANSACTIONS.has(request.api)) await Promise.all(this.sides.map((side) => this.transactionsEnded(side)));
   }
 
@@ -181,20 +267,18 @@ export class Play {
     }
   }
 
-  private async topicsAlike(created: boolean): Promise<readonly string[]> {
+  /** Waits until both brokers have the same topics, including those that they create in the background. Returns their views. */
+  private async topicsAlike(autoCreated: readonly string[]): Promise<Both<string>> {
     const names = Array.from({ length: TOPICS }, (_, i) => `${this.prefix}t${i}`);
-    let lines: readonly string[] = [];
-    for (let tried = 0; tried < TRIES * 2; tried++) {
-      if (tried > 0 || created) await pause(PAUSE_MS);
-      const views = await Promise.all(this.sides.map((side) => this.view(side, names)));
-      const [kafka = null, blumfeld = null] = views.map(({ topics }) => topics);
-      lines =
-        JSON.stringify(kafka) === JSON.stringify(blumfeld)
-          ? []
-          : [`topics: Kafka ${JSON.stringify(kafka)}, Blumfeld ${JSON.stringify(blumfeld)}`];
-      if (lines.length === 0 && views.every(({ ready }) => ready)) return [];
+    for (let tried = 0; ; tried++) {
+      const views = await onBoth(this.sides, (side) => this.view(side, names));
+      const kafka = JSON.stringify(views[0].topics);
+      const blumfeld = JSON.stringify(views[1].topics);
+      const isCreating = views[1].topics.some(({ name, error }) => error !== 0 && autoCreated.includes(`${this.prefix}${name}`));
+      const isSettled = kafka === blumfeld && !isCreating && views.every(({ ready }) => ready);
+      if (isSettled || tried === TRIES * 2) return [kafka, blumfeld];
+      await pause(PAUSE_MS);
     }
-    return lines;
   }
 
   /** Waits until missing topics can be created. With ZooKeeper, the names of deleted topics remain in use for a while. */
@@ -216,7 +300,7 @@ export class Play {
   }
 
   /** Returns the number of partitions of each topic, and whether all partitions have a leader. */
-  private async view(side: Side, names: readonly string[]): Promise<{ topics: Plain; ready: boolean }> {
+  private async view(side: Side, names: readonly string[]): Promise<{ topics: readonly TopicView[]; ready: boolean }> {
     const metadata = await side.quiet('metadata', 12, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false });
     const topics = metadata.topics.map((one) => ({ name: one.name, error: one.errorCode, partitions: one.partitions.length }));
     for (const one of metadata.topics) if (one.name !== null && one.errorCode === 0) side.learnTopic(one.name, one.topicId);
@@ -240,16 +324,13 @@ export class Play {
     await this.aclsAlike();
   }
 
-  /** Waits until both brokers apply the ACLs that their controllers have stored. */
-  private async aclsAlike(): Promise<readonly string[]> {
-    let lines: readonly string[] = [];
-    for (let tried = 0; tried < TRIES; tried++) {
-      const [kafka = '', blumfeld = ''] = await Promise.all(this.sides.map((side) => this.aclsOf(side)));
-      if (kafka === blumfeld) return [];
-      lines = [`ACLs: Kafka ${kafka}, Blumfeld ${blumfeld}`];
+  /** Waits until both brokers apply the ACLs that their controllers have stored. Returns their views. */
+  private async aclsAlike(): Promise<Both<string>> {
+    for (let tried = 0; ; tried++) {
+      const views = await onBoth(this.sides, (side) => this.aclsOf(side));
+      if (views[0] === views[1] || tried === TRIES) return views;
       await pause(PAUSE_MS);
     }
-    return lines;
   }
 
   private async aclsOf(side: Side): Promise<string> {
@@ -267,8 +348,7 @@ export class Play {
     if ((body.subscribedTopicRegex ?? '') === '') return;
     await pause(PAUSE_MS);
     const asking: StreamRequest = { api: 'consumerGroupDescribe', version: 1, body: { groupIds: [body.groupId ?? ''] } };
-    const answers = await Promise.all(this.sides.map(async (side) => (await side.send(asking)).answer));
-    await this.compared(asking, answers[0] ?? null, answers[1] ?? null);
+    await this.awaitSameAnswer(asking);
   }
 
   /**
@@ -287,15 +367,10 @@ export class Play {
           side,
           [...names].filter((name) => name.startsWith(this.prefix)),
         );
-        const expected = topics as unknown as readonly {
-          readonly name: string;
-          readonly error: number;
-          readonly partitions: number;
-        }[];
         for (let tried = 0; tried < TRIES; tried++) {
           const offsets = await side.quiet('describeShareGroupOffsets', 0, { groups: [{ groupId, topics: null }] });
           const known = new Map(offsets.groups[0]?.topics.map((topic) => [topic.topicName, topic.partitions.length]));
-          if (expected.every(({ name, partitions }) => (known.get(`${this.prefix}${name}`) ?? 0) >= partitions)) return;
+          if (topics.every(({ name, partitions }) => (known.get(`${this.prefix}${name}`) ?? 0) >= partitions)) return;
           await pause(PAUSE_MS);
         }
       }),
@@ -311,8 +386,7 @@ export class Play {
       version: 4,
       body: { resources, includeSynonyms: true, includeDocumentation: false },
     };
-    const answers = await Promise.all(this.sides.map(async (side) => (await side.send(asking)).answer));
-    await this.compared(asking, answers[0] ?? null, answers[1] ?? null);
+    await this.awaitSameAnswer(asking);
   }
 
   private async clean(): Promise<void> {
@@ -326,12 +400,17 @@ export class Play {
   }
 }
 
-/** Returns true for a Metadata request that may have created missing topics. */
-function mayCreate(request: StreamRequest, answer: Plain): boolean {
-  if (request.version >= 4 && request.body.allowAutoTopicCreation !== true) return false;
-  const topics = answer !== null && typeof answer === 'object' && !Array.isArray(answer) ? answer.topics : null;
-  return (
-    Array.isArray(topics) &&
-    topics.some((one) => one !== null && typeof one === 'object' && !Array.isArray(one) && one.errorCode !== 0)
-  );
+/** A refused request and a member that leaves initialize nothing, so a wait for new partitions would last until its limit. */
+const mayInitializeShares = ({ api, body }: StreamRequest, answer: Plain): boolean =>
+  (api === 'shareGroupHeartbeat' || api === 'alterShareGroupOffsets') &&
+  outcomeOf(answer) === ErrorCode.NONE &&
+  body.memberEpoch !== -1;
+
+/** Returns the missing topics that a Metadata request has asked the broker to create. */
+function autoCreatedBy({ api, version, body }: StreamRequest, answer: Plain): string[] {
+  if (api !== 'metadata' || (version >= 4 && body.allowAutoTopicCreation !== true) || typeof answer === 'string') return [];
+  const { topics } = answer as unknown as {
+    readonly topics: readonly { readonly name: string | null; readonly errorCode: number }[];
+  };
+  return topics.filter(({ errorCode }) => LATE_VIEW_ERRORS.has(errorCode)).map(({ name }) => name ?? '');
 }

@@ -3,9 +3,11 @@
  * generated, and these values in responses by symbols.
  */
 import type { ApiName, ApiTypes } from '../../../../src/wire/generated/apis.ts';
+import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../../../src/wire/record-batch-builder.ts';
 import { buildMessageSet } from '../../../../src/wire/record/message-set-builder.ts';
 import { type Address, NoAnswer, type PlainClient } from '../../../../test/support/plain-client.ts';
+import { unexpectedErrorsIn } from '../../failures.ts';
 import { UserClient } from './user-client.ts';
 import { NO_SUCH_ID, ZERO_ID } from '../case.ts';
 import { plain, type Plain } from '../plain.ts';
@@ -23,8 +25,18 @@ const PATIENCE_MS = 8000;
 const HEAD_START_MS = 60;
 /** Matches CONCURRENT_TRANSACTIONS, and NOT_ENOUGH_REPLICAS, which older producers get instead. */
 const NOT_DONE = /"(?:partitionErrorCode|errorCode)":(?:51|19)\b/;
+const WRITES_IN_TRANSACTIONS = new Set([
+  'initProducerId',
+  'addPartitionsToTxn',
+  'addOffsetsToTxn',
+  'txnOffsetCommit',
+  'produce',
+  'endTxn',
+]);
 const CONCURRENT_TRIES = 40;
 const CONCURRENT_PAUSE_MS = 25;
+/** The requests of `quiet` ask about things that may not exist, or may still exist. */
+const QUIET_ERRORS = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ErrorCode.TOPIC_ALREADY_EXISTS];
 const SYMBOL = /^\$(t|id|g|m|gen|s|e|ts|n|i|c|p|pe|q|u|me|pme|own):(.*)$/;
 
 export interface Sent {
@@ -65,6 +77,8 @@ export interface Player {
 }
 
 export class Side {
+  /** The closed connections and unexpected errors of requests whose responses are not compared. */
+  readonly failures: string[] = [];
   private readonly to: Address;
   private readonly player: Player | undefined;
   private readonly prefix: string;
@@ -123,23 +137,37 @@ export class Side {
     const body = this.resolve(request.body) as ApiTypes[ApiName]['requestDraft'];
     if (request.api === 'produce' && request.body.acks === 0) return { answer: this.unanswered(request, body) };
     const answer = this.settled(request, body);
-    if (request.held === true) await Promise.race([answer, pause(HEAD_START_MS)]);
+    if (request.held === true) await Promise.race([answer, this.giveHeadStart()]);
     return { answer };
   }
 
+  /** A pause alone gives no head start if the broker gets no CPU time during it. A response shows that it has run. */
+  private async giveHeadStart(): Promise<void> {
+    const client = clientOf(this.to);
+    await client.call('apiVersions', {}, 0, 'stream').catch((error: unknown) => this.noteFailure('apiVersions', error));
+    client.close();
+    await pause(HEAD_START_MS);
+  }
+
   /**
-   * Sends a request in the newest version, whose response is not compared. If an earlier request has closed the connection,
-   * reconnects once.
+   * Sends a request in the newest version, whose response is not compared. Notes an unexpected error or a missing response in
+   * `failures`. Without a response, it reconnects once, so that the stream can continue.
    */
   async quiet<N extends ApiName>(api: N, version: number, draft: ApiTypes[N]['requestDraft']): Promise<ApiTypes[N]['response']> {
     const client = this.admin ?? this.client;
     const { body, version: newest } = atMost({ api, version, body: draft });
-    try {
-      return await client.call(api, body, newest, 'stream');
-    } catch (error) {
-      if (!(error instanceof NoAnswer)) throw error;
+    const response = await client.call(api, body, newest, 'stream').catch((error: unknown) => {
+      this.noteFailure(api, error);
       return this.replace(client).call(api, body, newest, 'stream');
-    }
+    });
+
+    for (const error of unexpectedErrorsIn(response, QUIET_ERRORS)) this.failures.push(`${api}: ${error}`);
+    return response;
+  }
+
+  private noteFailure(api: ApiName, error: unknown): void {
+    if (!(error instanceof NoAnswer)) throw error;
+    this.failures.push(`${api}: ${error.message}`);
   }
 
   private replace(client: PlainClient): PlainClient {
@@ -155,7 +183,8 @@ export class Side {
   private async settled(request: StreamRequest, body: ApiTypes[ApiName]['requestDraft']): Promise<Plain> {
     for (let tried = 0; ; tried++) {
       const answer = await this.ask(request, body);
-      if (tried === CONCURRENT_TRIES || !NOT_DONE.test(JSON.stringify(answer))) return answer;
+      const isWaiting = WRITES_IN_TRANSACTIONS.has(request.api) && NOT_DONE.test(JSON.stringify(answer));
+      if (!isWaiting || tried === CONCURRENT_TRIES) return answer;
       await pause(CONCURRENT_PAUSE_MS);
     }
   }
@@ -182,17 +211,24 @@ export class Side {
   }
 
   /**
-   * Sends a Produce request with acks=0, to which there is no response. Later requests show whether the broker has closed the
-   * connection.
+   * Sends a Produce request with acks=0, to which there is no response. A broker handles the requests of a connection in order,
+   * so it has handled this one when it responds to the next, or closes the connection because of an error.
    */
   private async unanswered(request: StreamRequest, body: ApiTypes[ApiName]['requestDraft']): Promise<Plain> {
-    void this.client.call(request.api, body, request.version, 'stream').catch(() => undefined);
-    const abandoned = this.client;
-    this.client = this.connected();
-    // The broker may accept two connections in any order, so this pause lets the first request arrive first.
-    await pause(HEAD_START_MS);
-    abandoned.close();
-    return 'sent';
+    const client = this.connected();
+    const empty = { ...body, acks: 1, topicData: [] };
+    try {
+      // A user's client logs in before its first call.
+      await client.call('apiVersions', {}, 0, 'stream');
+      await client.calls(request.api, [body, empty], request.version, 'stream').next();
+      return 'a response despite acks=0';
+    } catch (error) {
+      if (!(error instanceof NoAnswer)) throw error;
+      // The client reports the response to the second request as one out of order.
+      return error.message.startsWith('answer to') ? 'sent' : error.message;
+    } finally {
+      client.close();
+    }
   }
 
   private resolve(value: Json): unknown {

@@ -1,7 +1,7 @@
 /**
- * Runs random streams, a few at a time, until enough requests have been compared. A stream with a difference is repeated. If the
- * difference occurs again, the stream is reduced to the fewest requests that show it. They are printed with the seed, and the run
- * fails. If the difference does not occur again, it is only reported.
+ * Runs random streams, a few at a time, until enough requests have been compared. Each response of Blumfeld must be one that
+ * Apache Kafka gives to the same request of the stream, at once or in a replay. Any other response fails the run. If it occurs
+ * again, the stream is reduced to the fewest requests that show it.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,6 +15,12 @@ import { USERS } from './user-client.ts';
 const LENGTH = 120;
 const ABREAST = 4;
 const SHRUNK = 8;
+/**
+ * The names in the first play of a stream and in its replays differ only in these tags. All tags have the same hash code in Java,
+ * so each play has the same coordinators and the same order of elements, and its responses can be compared with the others'.
+ */
+const FIRST_TAG = 'AaAa';
+const REPLAY_TAGS = ['AaBB', 'BBAa', 'BBBB'];
 
 export interface StreamOptions {
   readonly requests: number;
@@ -33,18 +39,61 @@ export interface StreamOptions {
   readonly shrunk?: number;
 }
 
-let plays = 0;
-const replay = async (
+interface Stream {
+  readonly title: string;
+  readonly requests: readonly StreamRequest[];
+  readonly timestamp: number;
+  readonly user?: string | undefined;
+}
+
+let playCount = 0;
+
+async function playOnce(
   brokers: Brokers,
-  requests: readonly StreamRequest[],
-  timestamp: number,
-  asUser = false,
-): Promise<readonly Difference[]> => {
-  const user = asUser ? `u${plays % USERS}` : undefined;
-  const play = new Play(brokers, `s${process.pid}-${plays++}-`, timestamp, user);
+  { requests, timestamp, user }: Stream,
+  prefix = `s${process.pid}-${playCount++}-${FIRST_TAG}-`,
+): Promise<Play> {
+  const play = new Play(brokers, prefix, timestamp, user);
   await play.run(requests);
-  return play.differences;
-};
+  return play;
+}
+
+/** Keeps the request after `index`, which may release a held response. */
+const upTo = (stream: Stream, index: number): Stream => ({ ...stream, requests: stream.requests.slice(0, index + 2) });
+
+/** Returns the differences that Apache Kafka's timing does not explain. Blumfeld's responses in the replays count too. */
+async function findFaults(brokers: Brokers, stream: Stream, first: Play): Promise<readonly Difference[]> {
+  const plays = [first];
+  for (;;) {
+    const found = plays.flatMap(({ differences }) => differences);
+    const faults = found.filter(({ isExplainedBy }) => isExplainedBy === undefined || !plays.some(isExplainedBy));
+    if (faults.length === 0) {
+      const [earliest] = found;
+      if (earliest !== undefined)
+        console.log(`${stream.title}, request ${earliest.index}: Apache Kafka agrees in a replay: ${earliest.signature}`);
+      return [];
+    }
+
+    const tag = REPLAY_TAGS[plays.length - 1];
+    if (tag === undefined || faults.some(({ isExplainedBy }) => isExplainedBy === undefined)) return faults;
+
+    const lastIndex = Math.max(...faults.map(({ index }) => index));
+    plays.push(await playOnce(brokers, upTo(stream, lastIndex), first.prefix.replace(FIRST_TAG, tag)));
+  }
+}
+
+function printFault({ title }: Stream, { index, request, lines }: Difference): void {
+  console.log(`not ok ${title}, request ${index}: ${request.api} v${request.version}`);
+  for (const line of lines.slice(0, 6)) console.log(`    ${line}`);
+}
+
+/** Returns the fewest requests that show a fault, or undefined if it does not occur again. */
+async function reduce(brokers: Brokers, stream: Stream, fault: Difference): Promise<readonly StreamRequest[] | undefined> {
+  const shows = async (requests: readonly StreamRequest[]): Promise<boolean> =>
+    (await playOnce(brokers, { ...stream, requests })).differences.some(({ signature }) => signature === fault.signature);
+  const { requests } = upTo(stream, fault.index);
+  return (await shows(requests)) ? shrink(requests, shows) : undefined;
+}
 
 /** Contains reduced streams that have failed in the past. */
 const KEPT = 'compat/apache-kafka/differential/regressions';
@@ -55,11 +104,11 @@ export async function playKept(brokers: Brokers): Promise<{ readonly passed: num
   let failed = 0;
   for (const file of readdirSync(KEPT).filter((name) => name.endsWith('.json'))) {
     const requests = JSON.parse(readFileSync(join(KEPT, file), 'utf8')) as readonly StreamRequest[];
-    const differences = await replay(brokers, requests, Date.now() - 60_000);
-    if (differences.length === 0) passed++;
+    const stream = { title: file, requests, timestamp: Date.now() - 60_000 };
+    const faults = await findFaults(brokers, stream, await playOnce(brokers, stream));
+    if (faults.length === 0) passed++;
     else failed++;
-    for (const { index, lines } of differences)
-      console.log(`not ok ${file}, request ${index}\n    ${lines.slice(0, 6).join('\n    ')}`);
+    for (const fault of faults) printFault(stream, fault);
   }
   return { passed, failed };
 }
@@ -82,59 +131,52 @@ export async function playStreams(
   const subject = focus === undefined ? all : `requests about ${focus.subject}`;
   const what = o.users === true ? `${all} by users with ACLs` : subject;
   console.log(`random streams of ${what} from seed ${seed}`);
-  const found = new Map<string, { readonly difference: Difference; readonly stream: number; times: number }>();
-  const asked = new Map<string, number>();
-  const streams = Math.ceil(o.requests / LENGTH);
-  let compared = 0;
-  let next = 0;
+
+  const streams = Array.from({ length: Math.ceil(o.requests / LENGTH) }, (_, index) => ({
+    title: `stream of seed ${seed + index}`,
+    requests: make(seed + index, LENGTH),
+    timestamp,
+    user: o.users === true ? `u${index % USERS}` : undefined,
+  }));
+  const differing = new Map<Stream, Play>();
+  const waiting = streams.values();
   await Promise.all(
     Array.from({ length: ABREAST }, async () => {
-      while (next < streams) {
-        const stream = next++;
-        const requests = make(seed + stream, LENGTH);
-        for (const difference of await replay(brokers, requests, timestamp, o.users)) {
-          const known = found.get(difference.signature);
-          if (known === undefined) found.set(difference.signature, { difference, stream, times: 1 });
-          else known.times++;
-        }
-        compared += requests.length;
-        for (const { api, version } of requests) asked.set(`${api} ${version}`, (asked.get(`${api} ${version}`) ?? 0) + 1);
+      for (const stream of waiting) {
+        const play = await playOnce(brokers, stream);
+        if (play.differences.length > 0) differing.set(stream, play);
       }
     }),
   );
+
+  const asked = streams.flatMap(({ requests }) => requests.map(({ api, version }) => `${api} ${version}`));
+  const seconds = Math.round((Date.now() - began) / 1000);
   console.log(
-    `${compared} requests compared, ${asked.size} versions of APIs, ${found.size} kinds of difference, ${Math.round((Date.now() - began) / 1000)} s`,
+    `${asked.length} requests compared, ${new Set(asked).size} versions of APIs, ${differing.size} streams differ, ${seconds} s`,
   );
+  return { compared: asked.length, failed: await reportFaults(brokers, differing, o) };
+}
+
+/** Prints the first fault of each stream, because later ones often follow from it. Returns the number of their kinds. */
+async function reportFaults(brokers: Brokers, differing: ReadonlyMap<Stream, Play>, o: StreamOptions): Promise<number> {
   const shrunk = o.shrunk ?? SHRUNK;
-  let failed = 0;
-  for (const [signature, { difference, stream, times }] of found) {
-    const requests = make(seed + stream, LENGTH);
-    const shows = async (some: readonly StreamRequest[]): Promise<Difference | undefined> =>
-      (await replay(brokers, some, timestamp, o.users)).find((one) => one.signature === signature);
-    const upTo = requests.slice(0, difference.index + 2);
-    const again = failed < shrunk ? await shows(upTo) : difference;
-    if (again === undefined) {
-      console.log(`passing: seen once and not again, seed ${seed + stream}, request ${difference.index}: ${signature}`);
-      continue;
-    }
-    failed++;
-    console.log(
-      `not ok stream of seed ${seed + stream}, request ${difference.index}, ${times} times: ${difference.request.api} v${difference.request.version}`,
-    );
-    for (const line of again.lines.slice(0, 6)) console.log(`    ${line}`);
-    if (failed > shrunk) {
-      console.log(`    ${JSON.stringify(difference.request)}`);
-      continue;
-    }
-    const least = await shrink(upTo, async (some) => (await shows(some)) !== undefined);
-    for (const request of least) console.log(`    ${JSON.stringify(request)}`);
-    if (o.keep !== undefined) {
+  const signatures = new Set<string>();
+  for (const [stream, play] of differing) {
+    if (play.differences.every(({ signature }) => signatures.has(signature))) continue;
+    // After so many faults, more replays would only delay the report.
+    const faults = signatures.size > Math.max(shrunk, SHRUNK) ? play.differences : await findFaults(brokers, stream, play);
+    const fault = faults.find(({ signature }) => !signatures.has(signature));
+    if (fault === undefined) continue;
+
+    signatures.add(fault.signature);
+    printFault(stream, fault);
+    const least = signatures.size > shrunk ? undefined : await reduce(brokers, stream, fault);
+    for (const request of least ?? [fault.request]) console.log(`    ${JSON.stringify(request)}`);
+    if (least !== undefined && o.keep !== undefined) {
       mkdirSync(o.keep, { recursive: true });
-      writeFileSync(
-        join(o.keep, `${difference.request.api}-${seed + stream}-${difference.index}.json`),
-        `${JSON.stringify(least, null, 1)}\n`,
-      );
+      const name = `${fault.request.api}-${stream.title.replaceAll(' ', '-')}-${fault.index}.json`;
+      writeFileSync(join(o.keep, name), `${JSON.stringify(least, null, 1)}\n`);
     }
   }
-  return { compared, failed };
+  return signatures.size;
 }
