@@ -1,5 +1,6 @@
 /**
  * Starts Apache Kafka and Blumfeld, and compares their responses.
+ * If COMPAT_PART is `fixed`, it runs the short form.
  * `node build/compat/apache-kafka/judge.js [ARGUMENTS OF differential/main]`
  */
 import { spawn } from 'node:child_process';
@@ -25,11 +26,23 @@ async function judge(jars: string, more: readonly string[]): Promise<number> {
     const [code] = (await once(child, 'exit')) as [number | null];
     return code ?? 1;
   } finally {
-    await Promise.all([kafka.stop(), blumfeld.stop()]);
+    // Nothing reads the data again, and Apache Kafka takes long to close thousands of logs.
+    await Promise.all([kafka.kill(), blumfeld.stop()]);
     removeFolder(folder);
   }
 }
 
 const jars = jarsOf('broker');
-const more = process.argv.slice(2);
-process.exitCode = await judge(jars, more);
+const given = process.argv.slice(2);
+// The whole form starts new brokers for the streams, because the topics that all cases leave behind slow down each request.
+const WHOLE = [
+  ['--part', 'cases'],
+  ['--part', 'streams'],
+];
+const SHORT = [['--short', '--requests', '1200']];
+const form = process.env['COMPAT_PART'] === 'fixed' ? SHORT : WHOLE;
+
+for (const args of given.length > 0 ? [given] : form) {
+  const code = await judge(jars, args);
+  if (code !== 0) process.exitCode = code;
+}
