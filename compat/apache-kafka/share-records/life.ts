@@ -55,7 +55,8 @@ export async function liveAndDie(to: Address): Promise<void> {
   // The first acknowledgement fails, because the partition leader reads the new start offset only when it next writes the state.
   await ben.fetch(bills, 0, 1);
   await ben.acknowledge(bills, 0, [2, 2, ACCEPT], ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  await ben.fetch(bills, 0, 1);
+  // The leader then loads the state again. On a busy machine, Apache Kafka may respond without records before it has done so.
+  await until('a record for ben', async () => (await ben.acquire(bills, 0, 1)) === 1);
   await ben.acknowledge(bills, 0, [5, 5, ACCEPT]);
   await ben.endSession();
   await ben.leave();

@@ -62,8 +62,14 @@ export class ShareMember {
     return errorCode;
   }
 
-  /** Fetches until a single response contains all of these records. */
-  async fetch({ topicId }: Topic, partitionIndex: number, count: number): Promise<void> {
+  /** A single response has to contain all of these records. */
+  async fetch(topic: Topic, partitionIndex: number, count: number): Promise<void> {
+    const acquired = await this.acquire(topic, partitionIndex, count);
+    if (acquired !== count) throw new Error(`${this.#ids.memberId} got ${acquired} records, not ${count}`);
+  }
+
+  /** Returns the number of records that one ShareFetch has acquired. */
+  async acquire({ topicId }: Topic, partitionIndex: number, count: number): Promise<number> {
     const limits = {
       maxWaitMs: 10_000,
       minBytes: 1,
@@ -83,8 +89,7 @@ export class ShareMember {
     const answers = responses.flatMap(({ partitions }) => partitions);
     this.#check([errorCode, ...answers.map((answer) => answer.errorCode)]);
     const ranges = answers.flatMap(({ acquiredRecords }) => acquiredRecords);
-    const acquired = ranges.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
-    if (acquired !== count) throw new Error(`${this.#ids.memberId} got ${acquired} records, not ${count}`);
+    return ranges.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
   }
 
   async acknowledge(
