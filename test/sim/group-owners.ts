@@ -2,6 +2,7 @@
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { Client } from './client.ts';
 import { modelOf, type Target } from './cluster-model.ts';
+import { GroupDowngrades } from './group-downgrades.ts';
 import { fetchOffset, RETRIABLE } from './member.ts';
 import { demand } from './violation.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -20,6 +21,8 @@ export const MEMBERSHIP_ERRORS: ReadonlySet<number> = new Set([
 ]);
 
 interface Lease {
+  readonly memberId: string;
+  readonly epoch: number;
   readonly targets: readonly Target[];
   /** The coordinator cannot have removed the member before this time. */
   readonly endMs: number;
@@ -29,8 +32,7 @@ interface Lease {
 export class GroupOwners {
   readonly groupId: string;
   readonly targets: readonly Target[];
-  readonly classicMembers = new Set<Client>();
-  private mayHaveUpgraded = false;
+  readonly downgrades: GroupDowngrades;
   private readonly world: SimulatedWorld;
   private readonly leases = new Map<Client, Lease>();
 
@@ -38,6 +40,7 @@ export class GroupOwners {
     this.world = world;
     this.groupId = groupId;
     this.targets = targets;
+    this.downgrades = new GroupDowngrades(groupId);
   }
 
   get topicNames(): string[] {
@@ -45,20 +48,21 @@ export class GroupOwners {
   }
 
   /** Call this before a request, and the result after its success, with all partitions that the member then uses. */
-  beginLease(member: Client): (targets: readonly Target[]) => void {
+  beginLease(member: Client): (memberId: string, epoch: number, targets: readonly Target[]) => void {
     const { scheduler } = this.world;
     const endMs = scheduler.nowMs + MEMBER_TIMEOUT_MS;
     const isCoordinator = member.roleGuard({ group: this.groupId });
 
-    return (targets) => {
+    return (memberId, epoch, targets) => {
       if (!isCoordinator() || scheduler.nowMs >= endMs) return;
 
+      const lease = { memberId, epoch, targets, endMs };
       this.leases.delete(member);
-      for (const target of targets) {
+      for (const target of targets.filter((one) => this.isProtected(lease, one))) {
         const owner = this.ownerOf(target);
         demand(owner === undefined, () => `${this.nameOf(target)} is owned by ${owner?.name} and ${member.name}`);
       }
-      this.leases.set(member, { targets, endMs });
+      this.leases.set(member, lease);
     };
   }
 
@@ -68,18 +72,10 @@ export class GroupOwners {
 
   /** Must be called before the member tells the coordinator. */
   keepOnly(member: Client, kept: readonly Target[]): void {
-    const { targets = [], endMs = 0 } = this.leases.get(member) ?? {};
-    this.leases.set(member, { targets: targets.filter((target) => kept.includes(target)), endMs });
-  }
+    const lease = this.leases.get(member);
+    if (lease === undefined) return;
 
-  /**
-   * Call it before a member of the consumer protocol joins. A downgrade stores the target of each classic member as its
-   * assignment, and the next upgrade takes that for all that the member owns. Apache Kafka does the same, in
-   * ClassicGroup.fromConsumerGroup and ConsumerGroup.fromClassicGroup.
-   */
-  mayUpgrade(): void {
-    if (this.mayHaveUpgraded) for (const member of this.classicMembers) this.leases.delete(member);
-    this.mayHaveUpgraded = true;
+    this.leases.set(member, { ...lease, targets: lease.targets.filter((target) => kept.includes(target)) });
   }
 
   listUnowned(): readonly string[] {
@@ -117,8 +113,13 @@ export class GroupOwners {
   }
 
   private ownerOf(target: Target): Client | undefined {
-    const { nowMs } = this.world.scheduler;
-    return [...this.leases].find(([, { targets, endMs }]) => nowMs < endMs && targets.includes(target))?.[0];
+    return [...this.leases].find(([, lease]) => this.isProtected(lease, target))?.[0];
+  }
+
+  /** As in Apache Kafka, a coordinator gives away a partition that it has forgotten in a downgrade. */
+  private isProtected({ memberId, epoch, targets, endMs }: Lease, target: Target): boolean {
+    const isHeld = this.world.scheduler.nowMs < endMs && targets.includes(target);
+    return isHeld && !this.downgrades.hasForgotten(memberId, epoch, target);
   }
 
   private nameOf(target: Target): string {

@@ -12,6 +12,7 @@ import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../src/wir
 import type { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
 import { type GroupOwners, MEMBER_TIMEOUT_MS } from './group-owners.ts';
+import { demand } from './violation.ts';
 
 export interface Membership {
   readonly client: Client;
@@ -20,8 +21,6 @@ export interface Membership {
   /** The generation of a classic member. Each protocol joins and leaves with the epochs of the consumer protocol. */
   epoch: number;
   assigned: readonly Target[];
-  /** The last JoinGroup of a classic member found an upgraded group. */
-  hasJoinedConsumerGroup?: boolean;
 }
 
 /** Updates the membership. Resolves with the error code, or with undefined if the request has to be repeated. */
@@ -68,7 +67,6 @@ function createConsumerHeartbeat(member: Membership, pattern: string | null): He
   let hasFailed = false;
 
   return async () => {
-    if (member.epoch === JOIN_GROUP_MEMBER_EPOCH) group.mayUpgrade();
     const answer = await client.ask({ group: group.groupId }, 'consumerGroupHeartbeat', 1, {
       groupId: group.groupId,
       memberId: member.memberId,
@@ -134,48 +132,40 @@ function createStreamsHeartbeat(member: Membership): Heartbeat {
 
 /** The member rebalances eagerly. The coordinator can read its subscription and assignments, which a migration requires. */
 function createClassicHeartbeat(member: Membership): Heartbeat {
-  const { client } = member;
-  const { groupId } = member.group;
+  const { client, group } = member;
+  const { groupId } = group;
   member.memberId = '';
-  let isSameCoordinator = (): boolean => true;
 
   return async () => {
     const { memberId, epoch } = member;
-    if (epoch === JOIN_GROUP_MEMBER_EPOCH) {
-      isSameCoordinator = guardCoordinator(member);
-      return joinAndSync(member);
-    }
+    if (epoch === JOIN_GROUP_MEMBER_EPOCH) return joinAndSync(member);
+    if (epoch === LEAVE_GROUP_MEMBER_EPOCH)
+      return (await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] }))?.errorCode;
 
-    const answer =
-      epoch === LEAVE_GROUP_MEMBER_EPOCH
-        ? await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] })
-        : await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
+    const downgrade = group.downgrades.current;
+    const isCoordinator = client.roleGuard({ group: groupId });
+    const answer = await client.ask({ group: groupId }, 'heartbeat', 4, { groupId, memberId, generationId: epoch });
     if (answer?.errorCode !== ErrorCode.NONE) return answer?.errorCode;
 
+    const isRebalancing = downgrade?.group.generation === epoch && downgrade.interruption === undefined;
+    demand(
+      !isRebalancing || !isCoordinator(),
+      () => `${client.name}: ${groupId} confirms a heartbeat of generation ${epoch}, so its downgrade has started no rebalance`,
+    );
+
     // As in Apache Kafka, a coordinator that is loading confirms any heartbeat, even that of a member that it has removed.
-    const mustRejoin = !member.group.hasLease(client) || (!isSameCoordinator() && (await hasMissedDowngrade(member)));
+    const mustRejoin = !group.hasLease(client) || hasMissedDowngrade(member);
     return mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   };
 }
 
 /**
- * A downgrade stores a stable group, and begins its rebalance only in memory. The next coordinator knows nothing of it, as in
- * Apache Kafka. `compat/run cluster lagging` shows that.
+ * The next coordinator knows nothing of the rebalance that a downgrade has begun, as in Apache Kafka. The partitions of the
+ * member that has left would stay without an owner. `compat/run cluster lagging` shows that.
  */
-async function hasMissedDowngrade({ client, group, hasJoinedConsumerGroup }: Membership): Promise<boolean> {
-  if (!hasJoinedConsumerGroup || group.listUnowned().length === 0) return false;
-
-  const { groupId } = group;
-  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const described = await client.ask({ group: groupId }, 'consumerGroupDescribe', 0, request);
-  return described?.groups[0]?.errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
-}
-
-/** A single broker keeps its roles, but loads the group again after a restart. */
-function guardCoordinator({ client, group }: Membership): () => boolean {
-  const { isSingle, brokers } = client.world;
-  const broker = brokers[0]?.broker;
-  return isSingle ? () => brokers[0]?.broker === broker : client.roleGuard({ group: group.groupId });
+function hasMissedDowngrade({ group, epoch }: Membership): boolean {
+  const downgrade = group.downgrades.current;
+  return downgrade?.interruption === 'new coordinator' && downgrade.group.generation === epoch && group.listUnowned().length > 0;
 }
 
 async function joinAndSync(member: Membership): Promise<number | undefined> {
@@ -196,8 +186,6 @@ async function joinAndSync(member: Membership): Promise<number | undefined> {
   if (joined?.errorCode !== ErrorCode.NONE) return joined?.errorCode;
 
   const { generationId, members } = joined;
-  // A consumer group has no leader, because its coordinator assigns the partitions.
-  member.hasJoinedConsumerGroup = joined.leader === '';
   const assignments = members.map(({ memberId }, memberIndex) => {
     const targets = group.targets.filter((_, index) => index % members.length === memberIndex);
     return { memberId, assignment: encodeAssignment(groupByTopic(targets), 0) };

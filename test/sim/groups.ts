@@ -78,6 +78,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   const consumers = new GroupOwners(world, 'consumers', targets);
   const streams = new GroupOwners(world, 'streams', targets);
   const groups = [consumers, streams];
+  world.checkers.push(consumers.downgrades);
 
   let isStopped = false;
   const staying: Promise<void>[] = [];
@@ -125,8 +126,6 @@ async function runMember(client: Client, group: GroupOwners, protocol: Protocol,
   const memberId = `${client.name}-${random.below(2 ** 30)}`;
   const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [] };
   const sendHeartbeat = PROTOCOLS[protocol](member);
-  if (protocol === 'classic') group.classicMembers.add(client);
-  else group.classicMembers.delete(client);
 
   while (!isOver()) {
     const before = member.assigned;
@@ -136,7 +135,7 @@ async function runMember(client: Client, group: GroupOwners, protocol: Protocol,
     if (errorCode === ErrorCode.NONE) {
       // The member uses revoked partitions until its next heartbeat.
       const used = [...new Set([...before, ...member.assigned])];
-      confirmLease(used);
+      confirmLease(member.memberId, member.epoch, used);
       if (used.length > before.length) world.count(`${protocol} member assigned`);
       if (used.length > member.assigned.length) world.count('partition revoked');
 
