@@ -2,7 +2,6 @@
  * A producer that sends many requests at once, and closes its connection in an orderly way. Whatever the requests wait for, the
  * broker has to store all of them in order, and to answer them after a half-close. No other fault may happen meanwhile.
  */
-import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { setProduceQuota } from './admin.ts';
 import type { Client } from './client.ts';
@@ -10,6 +9,7 @@ import type { Target } from './cluster-model.ts';
 import { strike } from './faults.ts';
 import { untilServed } from './fetcher.ts';
 import { MIN_INSYNC_REPLICAS } from './layouts.ts';
+import { findFault } from './leaving-outcomes.ts';
 import { Link } from './link.ts';
 import { draftBatch, requestOf } from './producer.ts';
 import { batchesBetween } from './transaction-log.ts';
@@ -85,33 +85,33 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
   // With tiny reads, followers take seconds for hundreds of batches. If they leave the ISR, acks=all may be refused.
   const hasTinyReads = world.plan.sizes?.maxReadBytes !== undefined || 'replica.fetch.max.bytes' in (world.plan.settings ?? {});
   const hasSlowFollowers = acks === -1 && !world.isSingle && hasTinyReads;
-  let hasLackedReplicas = false;
-  const isExcused = (): boolean => {
-    hasLackedReplicas ||= hasSlowFollowers && partition.isr.length < MIN_INSYNC_REPLICAS;
-    return hasLackedReplicas || partition.leaderEpoch !== leaderEpoch;
+  const excuses = { hasSlowFollowers, hasLackedReplicas: false, hasLostLeadership: false };
+  const mayBeRefused = (): boolean => {
+    excuses.hasLackedReplicas ||= hasSlowFollowers && partition.isr.length < MIN_INSYNC_REPLICAS;
+    // A leader that only gets the next epoch refuses nothing. After two epochs, another broker may have led in between.
+    excuses.hasLostLeadership ||= !partition.isLeader || partition.leaderEpoch > leaderEpoch + 1;
+    return excuses.hasLackedReplicas || excuses.hasLostLeadership;
   };
   const isStored = (): boolean => log.writtenOffset >= firstOffset + sent.length && stored().length >= sent.length;
   await world.within(
     BOUND_MS,
     () => `${what}: ${stored().length} of ${sent.length} records are stored`,
-    () => isExcused() || isStored(),
+    () => mayBeRefused() || isStored(),
   );
   await world.within(
     BOUND_MS,
     () => `${what}: the broker keeps the connection open`,
-    () => !link.isOpen,
+    () => {
+      mayBeRefused();
+      return !link.isOpen;
+    },
   );
-  if (!isExcused()) {
-    demand(stored().join() === sent.join(), () => `${what}: its records are out of order`);
-    const answered = errorCodes.filter(
-      (errorCode) => errorCode === ErrorCode.NONE || (hasSlowFollowers && errorCode === ErrorCode.REQUEST_TIMED_OUT),
-    ).length;
-    demand(
-      acks === 0 || !isHalfClose || answered === count,
-      () => `${what}: ${errorCodes.length} are answered, ${answered} without an error`,
-    );
-    world.count(eventOf(wait));
-  }
+
+  const requests = batches.map(({ records }, at) => ({ values: records.map(({ value }) => value), errorCode: errorCodes[at] }));
+  const fault = findFault({ acks, isHalfClose, requests, storedValues: stored() }, excuses);
+  demand(fault === undefined, () => `${what}: ${fault}`);
+  if (!mayBeRefused()) world.count(eventOf(wait));
+
   // Produce requests do not overlap while any quota is set.
   if (wait === 'a quota') await setProduceQuota(client, undefined);
 }
