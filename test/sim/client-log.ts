@@ -28,6 +28,8 @@ export class StoredLog {
   /** The records by offset. The offsets of markers have no entry. */
   readonly records = new Map<number, StoredRecord>();
   endOffset = 0;
+  /** The leader epoch of the last batch. */
+  leaderEpoch = -1;
   private readonly isCompacted: boolean;
   private readonly spans = new Spans();
 
@@ -49,10 +51,11 @@ export class StoredLog {
     const added: StoredRecord[] = [];
     if (highWatermark <= this.endOffset) return added;
     for (const batch of batchesBetween(log, this.endOffset, highWatermark)) {
+      const leaderEpoch = batch.partitionLeaderEpoch;
+      this.leaderEpoch = leaderEpoch;
       this.spans.take(batch, this.model.name);
       if (batch.isControl) continue;
       const transaction = this.spans.all.findLast(({ producerId }) => batch.isTransactional && producerId === batch.producerId);
-      const leaderEpoch = batch.partitionLeaderEpoch;
       for (const { offset, key, value, timestamp } of decodeBatchRecords(batch))
         added.push({ offset, key: textOf(key), value: textOf(value) ?? '', timestamp, leaderEpoch, transaction });
     }

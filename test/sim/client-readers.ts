@@ -13,61 +13,96 @@ export const readerOptions = (random: SeededRandom, readsCommitted: boolean) =>
     partitionMaxBytes: random.pick([1, 1000, 1_000_000]),
   }) as const;
 
-/** Checks that `polled` has exactly the records from the offset `from` up to its next offset. */
-function checkPolled(
-  { world, name }: ClientProcess,
-  { partition, records, nextPosition }: PollResult,
-  from: number,
-  readsCommitted: boolean,
-): void {
-  const log = world.logOf(partition);
-  // If a leader fails while it deletes records, its successor may still have them. The reset then goes back, as in Java.
-  const isDeleted = from < log.model.deletedTo;
-  // A seek has no leader epoch, so a deposed leader that is cut off answers OFFSET_OUT_OF_RANGE, as in Apache Kafka.
-  const isBeyondDeposedLeader = (): boolean =>
-    world.brokers.some(({ broker }) => {
-      const replica = broker?.services.partitions.find(TOPIC, partition);
-      const epoch = log.records.get(from - 1)?.leaderEpoch ?? -1;
-      return replica?.isLeader === true && replica.leaderEpoch < epoch && replica.log.writtenOffset < from;
-    });
-  const isReset = records.length === 0 && nextPosition.offset < from && (isDeleted || isBeyondDeposedLeader());
-  let position = isReset ? 0 : from;
-  const pass = (to: number): void => {
-    demand(to >= position, () => `${name}: ${log.model.name} goes back from ${position} to ${to}`);
-    log.checkPassed(name, position, to, readsCommitted);
-  };
-  for (const { record, leaderEpoch } of records) {
-    pass(record.offset);
-    log.checkRead(name, record, readsCommitted);
-    const isOfEpoch = leaderEpoch === log.records.get(record.offset)?.leaderEpoch;
-    demand(isOfEpoch, () => `${name}: ${log.model.name} at ${record.offset} is not of leader epoch ${leaderEpoch}`);
-    position = record.offset + 1;
-    world.count('record read');
+/** Where the readers of one process have to go on in a partition. */
+export class ReadPosition {
+  offset = 0;
+  private readonly process: ClientProcess;
+  private readonly partition: number;
+  /** Like Java's consumer, a client never returns to a leader whose epoch is older than one that it has seen. */
+  private newestReadEpoch = -1;
+  /** True from a seek until the next poll, if a deposed leader lacks the offset. */
+  private isBeyondDeposedLeader = false;
+
+  constructor(process: ClientProcess, partition: number) {
+    this.process = process;
+    this.partition = partition;
   }
-  pass(nextPosition.offset);
+
+  /** A seek has no leader epoch, so a deposed leader that is cut off answers OFFSET_OUT_OF_RANGE, as in Apache Kafka. */
+  seek(offset: number): void {
+    const { world } = this.process;
+    const committedEpoch = world.logOf(this.partition).leaderEpoch;
+
+    this.offset = offset;
+    this.isBeyondDeposedLeader = world.brokers.some(({ broker }) => {
+      const replica = broker?.services.partitions.find(TOPIC, this.partition);
+      if (replica?.isLeader !== true || replica.leaderEpoch >= committedEpoch) return false;
+      return replica.leaderEpoch >= this.newestReadEpoch && replica.log.writtenOffset < offset;
+    });
+  }
+
+  /** Checks that a poll has exactly the records from this position up to its next offset, and moves there. */
+  advance({ records, nextPosition }: Pick<PollResult, 'records' | 'nextPosition'>, readsCommitted: boolean): void {
+    const { world, name } = this.process;
+    const log = world.logOf(this.partition);
+    const pass = (to: number): void => {
+      demand(to >= this.offset, () => `${name}: ${log.model.name} goes back from ${this.offset} to ${to}`);
+      log.checkPassed(name, this.offset, to, readsCommitted);
+      this.offset = to;
+    };
+
+    // If a leader fails while it deletes records, its successor may still have them. The reset then goes back, as in Java.
+    const mayReset = this.offset < log.model.deletedTo || this.isBeyondDeposedLeader;
+    if (mayReset && records.length === 0 && nextPosition.offset < this.offset) this.offset = 0;
+    this.isBeyondDeposedLeader = false;
+
+    for (const { record, leaderEpoch } of records) {
+      pass(record.offset);
+      log.checkRead(name, record, readsCommitted);
+      const isOfEpoch = leaderEpoch === log.records.get(record.offset)?.leaderEpoch;
+      demand(isOfEpoch, () => `${name}: ${log.model.name} at ${record.offset} is not of leader epoch ${leaderEpoch}`);
+      this.offset++;
+      this.newestReadEpoch = Math.max(this.newestReadEpoch, leaderEpoch);
+      world.count('record read');
+    }
+    pass(nextPosition.offset);
+  }
+}
+
+const createPositions = (process: ClientProcess): readonly ReadPosition[] =>
+  process.world.logs.map((_, partition) => new ReadPosition(process, partition));
+
+function positionIn(positions: readonly ReadPosition[], partition: number): ReadPosition {
+  const position = positions[partition];
+  demand(position !== undefined, () => `${TOPIC} has no partition ${partition}`);
+  return position;
 }
 
 /** Reads random ranges of offsets until `isOver`, each with a new reader that has to end by itself. */
 export async function readRanges(world: ClientWorld, isOver: () => boolean): Promise<void> {
   const process = new ClientProcess(world, 'range-reader');
   const { random, kafka, name } = process;
+  const positions = createPositions(process);
   while (!isOver()) {
     await process.rest(2000);
     const partition = random.below(world.logs.length);
     const log = world.logOf(partition);
     const endOffset = random.between(0, log.endOffset);
-    let position = random.between(0, endOffset);
+    const position = positionIn(positions, partition);
+    position.seek(random.between(0, endOffset));
     const readsCommitted = random.oneIn(2);
     const reader = new PartitionReader(kafka, readerOptions(random, readsCommitted));
-    process.note(`reads ${log.model.name} from ${position} to ${endOffset}`);
-    reader.assign({ topic: TOPIC, partition, start: { offset: position }, endOffset });
+    process.note(`reads ${log.model.name} from ${position.offset} to ${endOffset}`);
+    reader.assign({ topic: TOPIC, partition, start: { offset: position.offset }, endOffset });
     for await (const polled of reader) {
-      checkPolled(process, polled, position, readsCommitted);
-      position = polled.nextPosition.offset;
+      position.advance(polled, readsCommitted);
       const isWithin = polled.records.every(({ record }) => record.offset < endOffset);
       demand(isWithin, () => `${name}: ${log.model.name} is read beyond ${endOffset}`);
     }
-    demand(position >= endOffset, () => `${name}: ${log.model.name} is read up to ${position}, and not up to ${endOffset}`);
+    demand(
+      position.offset >= endOffset,
+      () => `${name}: ${log.model.name} is read up to ${position.offset}, and not up to ${endOffset}`,
+    );
   }
   await process.exit();
 }
@@ -76,8 +111,7 @@ export class SimulatedReader {
   private readonly process: ClientProcess;
   private readonly reader: PartitionReader;
   private readonly readsCommitted: boolean;
-  /** For each partition, the offset from which the reader must go on. */
-  private readonly positions: number[];
+  private readonly positions: readonly ReadPosition[];
   private readonly reading: Promise<void>;
   private readonly seeking: Promise<void>;
 
@@ -87,7 +121,7 @@ export class SimulatedReader {
     const { random, kafka } = this.process;
     this.readsCommitted = !random.oneIn(4);
     this.reader = new PartitionReader(kafka, readerOptions(random, this.readsCommitted));
-    this.positions = world.logs.map(() => 0);
+    this.positions = createPositions(this.process);
     for (const partition of world.logs.keys()) this.reader.assign({ topic: TOPIC, partition });
     this.reading = world.supervise(this.read());
     this.seeking = random.oneIn(2) ? world.supervise(this.seek(isOver)) : Promise.resolve();
@@ -97,8 +131,7 @@ export class SimulatedReader {
     const { process, positions, readsCommitted } = this;
     const { random } = process;
     for await (const polled of this.reader) {
-      checkPolled(process, polled, positions[polled.partition] ?? 0, readsCommitted);
-      positions[polled.partition] = polled.nextPosition.offset;
+      positionIn(positions, polled.partition).advance(polled, readsCommitted);
       if (random.oneIn(4)) await process.rest(random.oneIn(10) ? 2000 : 50);
     }
   }
@@ -110,15 +143,16 @@ export class SimulatedReader {
     while (!isOver()) {
       await process.rest(2000);
       const place = { topic: TOPIC, partition: random.below(positions.length) };
-      const offset = random.between(0, positions[place.partition] ?? 0);
+      const position = positionIn(positions, place.partition);
+      const offset = random.between(0, position.offset);
       if (random.oneIn(2)) {
         reader.unassign(place);
-        positions[place.partition] = Number.POSITIVE_INFINITY;
+        position.offset = Number.POSITIVE_INFINITY;
         await process.rest(500);
       }
       process.note(`seeks to ${offset} in partition ${place.partition}`);
       reader.assign({ ...place, start: { offset } });
-      positions[place.partition] = offset;
+      position.seek(offset);
       world.count('seek');
     }
   }
@@ -129,8 +163,9 @@ export class SimulatedReader {
     const { world, name } = process;
     await this.seeking;
     await world.progress(
-      () => `${name} is at ${positions.join()} of ${world.logs.map(({ endOffset }) => endOffset).join()}`,
-      () => world.logs.every(({ endOffset }, partition) => positions[partition] === endOffset),
+      () =>
+        `${name} is at ${positions.map(({ offset }) => offset).join()} of ${world.logs.map(({ endOffset }) => endOffset).join()}`,
+      () => world.logs.every(({ endOffset }, partition) => positions[partition]?.offset === endOffset),
     );
     this.reader.close();
     await this.reading;
