@@ -16,6 +16,7 @@ import type { SeededRandom } from './seeded-random.ts';
 import { type Harm, SimulatedNode } from './simulated-node.ts';
 import { Tolerance } from './tolerance.ts';
 import { demand, Violation } from './violation.ts';
+import { noteStep, stopEndlessStep } from './watchdog.ts';
 
 export interface Workload {
   readonly layouts: readonly Layout[];
@@ -127,30 +128,42 @@ export class SimulatedWorld extends Environment {
 
   /** Starts all nodes, and runs the scenario. Rejects with a Violation that contains the seed and the end of the trace. */
   async run(scenario: () => Promise<void>): Promise<this> {
-    const { scheduler, plan } = this;
+    const { plan } = this;
     // In a real node, an unhandled rejection would end the process.
     const uncaught = (error: unknown): void => this.fail(error);
     process.on('unhandledRejection', uncaught);
     setInternalSizes(plan.sizes ?? {});
-    let isOver = false;
     try {
-      for (const node of this.nodes) node.start();
-      void this.supervise(scenario()).finally(() => void (isOver = true));
-      for (let steps = 1; !isOver && this.failure === undefined; steps++) {
-        const isMore = await scheduler.step();
-        this.checkStep();
-        if (steps % THOROUGH_EVERY_STEPS === 0) this.check((checker) => checker.thoroughly?.());
-        demand(isMore || isOver, () => 'deadlock: no events are left, but the scenario has not ended');
-        demand(steps < MAX_STEPS && scheduler.nowMs < MAX_MS, () => 'the scenario does not end');
-      }
-      if (this.failure !== undefined) throw asError(this.failure);
+      await stopEndlessStep(() => this.runSteps(scenario));
       return this;
     } catch (error) {
+      // After a livelock, this ends the loop of steps.
+      this.fail(error);
       const why = error instanceof Violation ? error.message : ((error as Error).stack ?? String(error));
       throw new Violation(`SEED=${plan.seed} fails: ${why}\n${JSON.stringify(plan)}\n${this.trace.last}`, { cause: error });
     } finally {
       setInternalSizes({});
       process.off('unhandledRejection', uncaught);
     }
+  }
+
+  private async runSteps(scenario: () => Promise<void>): Promise<void> {
+    const { scheduler } = this;
+    let isOver = false;
+    for (const node of this.nodes) node.start();
+    void this.supervise(scenario()).finally(() => void (isOver = true));
+
+    for (let steps = 1; !isOver && this.failure === undefined; steps++) {
+      noteStep();
+      const isMore = await scheduler.step();
+      this.checkStep();
+      if (steps % THOROUGH_EVERY_STEPS === 0) this.check((checker) => checker.thoroughly?.());
+      demand(isMore || isOver, () => 'deadlock: no events are left, but the scenario has not ended');
+      demand(
+        steps < MAX_STEPS && scheduler.nowMs < MAX_MS,
+        () => `livelock: the scenario has not ended after ${steps} steps and ${scheduler.nowMs} ms`,
+      );
+    }
+    if (this.failure !== undefined) throw asError(this.failure);
   }
 }
