@@ -1,13 +1,10 @@
-/**
- * Lists the waits of the broker that the simulation has not executed, by V8's coverage. Fails unless each is an exception.
- * `SEED=1 SEEDS=90 node build/compat/searches/reach.js`; by default, up to 3,000 seeds from seed 1 on.
- */
+/** Measures with V8's coverage which waits of the broker this process has executed. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { groupBy } from '../../src/basics/grouped-by.ts';
-import { Checks } from '../checks.ts';
+import type { Checks } from '../checks.ts';
 import { type Exception, EXCEPTIONS } from './unreachable-waits.ts';
 import { findWaits, isReached, type Wait } from './waits.ts';
 
@@ -21,31 +18,43 @@ interface MeasuredWait extends Wait {
 const ROOMS = ['log', 'partition', 'host'];
 const SOURCES = new URL('../../../src/', import.meta.url);
 const COMPILED = new URL('../../src/', import.meta.url);
-const FIRST_SEED = Number(process.env['SEED'] ?? 1);
-const MOST_SEEDS = Number(process.env['SEEDS'] ?? 3000);
-/** As many as CI runs. */
-const SEEDS_PER_MEASUREMENT = 90;
 
-const checks = new Checks();
+export class Reach {
+  private readonly waits = ROOMS.flatMap(listSourceFiles).flatMap(listWaits);
+  private readonly session = new Session();
 
-/** Marks the reached waits. Stops early once only exceptions are left. */
-async function runSeeds(waits: readonly MeasuredWait[]): Promise<void> {
-  const session = new Session();
-  session.connect();
-  await session.post('Profiler.enable');
-  await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-
-  // V8 counts blocks only in code that it compiles from now on.
-  const { simulate } = await import('../../test/sim/simulation.ts');
-  for (let count = 1; count <= MOST_SEEDS && waits.some(isMissed); count++) {
-    const seed = FIRST_SEED + count - 1;
-    await simulate(seed).catch((error: unknown) => checks.broke(`seed ${seed}`, error));
-    if (count % SEEDS_PER_MEASUREMENT !== 0 && count < MOST_SEEDS) continue;
-
-    markReached(waits, (await session.post('Profiler.takePreciseCoverage')).result);
-    console.log(`Waits that seeds ${FIRST_SEED} to ${seed} reach, with exceptions as misses: ${formatShare(waits)}`);
+  /** V8 counts blocks only in code that it compiles from now on. */
+  async start(): Promise<void> {
+    this.session.connect();
+    await this.session.post('Profiler.enable');
+    await this.session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
   }
-  session.disconnect();
+
+  async measure(): Promise<void> {
+    markReached(this.waits, (await this.session.post('Profiler.takePreciseCoverage')).result);
+  }
+
+  /** With exceptions as misses. */
+  get share(): string {
+    return formatShare(this.waits);
+  }
+
+  /** The waits that are neither reached nor exceptions. */
+  listMissed(): readonly string[] {
+    return this.waits.filter(isMissed).map(formatWait);
+  }
+
+  stop(): void {
+    this.session.disconnect();
+  }
+
+  check(checks: Checks): void {
+    checkWaits(checks, this.waits);
+    checkExceptions(checks, this.waits);
+
+    for (const [kind, ofKind] of groupBy(this.waits, (wait) => wait.kind))
+      console.log(`Reached of the kind ${kind}: ${formatShare(ofKind)}`);
+  }
 }
 
 function markReached(waits: readonly MeasuredWait[], scripts: readonly Profiler.ScriptCoverage[]): void {
@@ -84,16 +93,18 @@ function isExcepted(wait: MeasuredWait, { file, functionName = wait.functionName
 
 const isMissed = (wait: MeasuredWait): boolean => !wait.isReached && !EXCEPTIONS.some((exception) => isExcepted(wait, exception));
 
-function checkWaits(waits: readonly MeasuredWait[]): void {
+const formatWait = ({ file, line, kind, functionName }: MeasuredWait): string => `src/${file}:${line} ${kind} in ${functionName}`;
+
+function checkWaits(checks: Checks, waits: readonly MeasuredWait[]): void {
   for (const [file, ofFile] of groupBy(waits, (wait) => wait.file)) {
     const missed = ofFile.filter(isMissed);
     const fault = missed.length === 0 ? undefined : `${missed.length} of ${ofFile.length} waits are neither reached nor listed:`;
     checks.check(`src/${file}`, fault);
-    for (const { line, kind, functionName } of missed) console.log(`    src/${file}:${line} ${kind} in ${functionName}`);
+    for (const wait of missed) console.log(`    ${formatWait(wait)}`);
   }
 }
 
-function checkExceptions(waits: readonly MeasuredWait[]): void {
+function checkExceptions(checks: Checks, waits: readonly MeasuredWait[]): void {
   for (const exception of EXCEPTIONS) {
     const { file, functionName = 'all', reason } = exception;
     const excepted = waits.filter((wait) => isExcepted(wait, exception));
@@ -109,12 +120,3 @@ function formatShare(waits: readonly MeasuredWait[]): string {
   const reachedCount = waits.filter((wait) => wait.isReached).length;
   return `${reachedCount} of ${waits.length} (${((100 * reachedCount) / waits.length).toFixed(1)} %)`;
 }
-
-const allWaits = ROOMS.flatMap(listSourceFiles).flatMap(listWaits);
-await runSeeds(allWaits);
-checkWaits(allWaits);
-checkExceptions(allWaits);
-
-for (const [kind, ofKind] of groupBy(allWaits, (wait) => wait.kind))
-  console.log(`Reached of the kind ${kind}: ${formatShare(ofKind)}`);
-checks.end();
