@@ -1,10 +1,12 @@
-/** Mistakes that the broker has had, and that the simulation has to find. Each replaces text in the compiled code. */
+/** Mistakes that the broker has had or could have, and that the simulation has to find. Each replaces text in the compiled code. */
 
 export interface Mistake {
   /** Only the seeds of this workload run. */
   readonly workload: string;
   /** Set if the search with all kinds of faults takes hundreds of seeds. */
   readonly onlyFault?: string;
+  /** The search starts at a seed that has found the mistake. Its plan stays, even if a change gives it another course. */
+  readonly firstSeed?: number;
   /** Files below `src/`, each with a text that it contains once, and the replacement. */
   readonly changes: readonly (readonly [file: string, text: string, replacement: string])[];
 }
@@ -13,19 +15,23 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'empty-replica-is-elected': {
     workload: 'records',
     onlyFault: 'all nodes stop, and a disk is replaced',
+    firstSeed: 67,
     changes: [['machine/metadata/lost-replicas.js', 'return replicas.length > 1 &&', 'return false &&']],
   },
   'empty-disk-with-old-id-is-elected': {
     workload: 'records',
     onlyFault: 'all nodes stop, and a disk is replaced',
+    firstSeed: 111,
     changes: [['broker/storage/known-directories.js', 'unusedIds.length === 0', 'true']],
   },
   'empty-voter-votes-at-once': {
     workload: 'quorum',
+    firstSeed: 3117,
     changes: [['machine/quorum/empty-voter.js', 'quorum.log.endOffset === 0', 'false']],
   },
   'empty-voters-elect-each-other': {
     workload: 'quorum',
+    firstSeed: 653,
     changes: [['machine/quorum/election.js', '!deferElectionIfVoterMayHaveLog(quorum)', 'true']],
   },
   'leader-with-hanging-sync-stays': {
@@ -57,6 +63,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'waiting-requests-leave-with-producer': {
     workload: 'pipelines',
+    firstSeed: 71,
     changes: [['server/connection.js', 'remainingFrames > 0 || isProduce(this.#nextRequest)', 'false']],
   },
   'half-close-drops-responses': {
@@ -137,5 +144,19 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'stop-drops-dead-letter': {
     workload: 'shares',
     changes: [['host/share/dead-letters.js', 'if (stopSignal.aborted)', 'return false; if (false)']],
+  },
+  'upgrade-forgets-partitions': {
+    workload: 'groups',
+    firstSeed: 75,
+    changes: [['machine/group/consumer/upgrade.js', '[topicId, partitions] of target', '[topicId, partitions] of []']],
+  },
+  'downgrade-starts-no-rebalance': {
+    workload: 'groups',
+    firstSeed: 75,
+    changes: [['machine/group/consumer/fence.js', 'shouldRebalance: true', 'shouldRebalance: false']],
+  },
+  'heartbeat-never-yields': {
+    workload: 'records',
+    changes: [['host/metadata/broker-lifecycle.js', 'async #sendHeartbeat() {', 'async #sendHeartbeat() { for (;;) await 0;']],
   },
 };

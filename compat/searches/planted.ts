@@ -1,5 +1,5 @@
 /**
- * Plants mistakes in a copy of the compiled code, and runs the simulation until it finds each. `SEED` is the first seed.
+ * Plants mistakes in a copy of the compiled code, and runs the simulation until it finds each. `SEED` replaces the first seed.
  * `node build/compat/searches/planted.js [NAME...]`; by default, all of them.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -30,7 +30,7 @@ async function search(name: string, folder: string): Promise<void> {
   const mistake = MISTAKES[name];
   if (mistake === undefined) throw new Error(`unknown mistake ${name}; choose from ${Object.keys(MISTAKES).join()}`);
   const simulateMistake = await planted(mistake, folder);
-  for (let seed = Number(process.env['SEED'] ?? 1), count = 0; count < MOST_SEEDS; seed++) {
+  for (let seed = Number(process.env['SEED'] ?? mistake.firstSeed ?? 1), count = 0; count < MOST_SEEDS; seed++) {
     if (workloadOf(seed) !== mistake.workload) continue;
     count++;
     const finding = await simulateMistake(seed, mistake.onlyFault).then(() => undefined, getErrorMessage);
