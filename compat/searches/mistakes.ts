@@ -1,4 +1,4 @@
-/** Mistakes that the broker has had or could have, and that the simulation has to find. Each replaces text in the compiled code. */
+/** Mistakes that the simulation has to find, most of them former ones. Each replaces text in the compiled code. */
 
 export interface Mistake {
   /** Only the seeds of this workload run. */

@@ -1,7 +1,14 @@
 /** The thread of `watchdog.ts`. */
 import { Session } from 'node:inspector';
 import { parentPort, workerData } from 'node:worker_threads';
-import type { WatchdogData } from './watchdog.ts';
+
+export interface WatchdogData {
+  /** The number of the running step, or 0 outside of a simulation. */
+  readonly step: Int32Array;
+  /** Becomes 1 before the thread ends a step. Its message follows later. */
+  readonly isEnded: Int32Array;
+  readonly maxStepCpuMs: number;
+}
 
 const LOOK_EVERY_MS = 500;
 

@@ -6,14 +6,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { pathOfModule } from '../support/locations.ts';
 import { Violation } from './violation.ts';
-
-export interface WatchdogData {
-  /** The number of the running step, or 0 outside of a simulation. */
-  readonly step: Int32Array;
-  /** Becomes 1 before the thread ends a step. Its message follows later. */
-  readonly isEnded: Int32Array;
-  readonly maxStepCpuMs: number;
-}
+import type { WatchdogData } from './watchdog-thread.ts';
 
 /** The longest steps load code or compress megabytes, which takes less than a tenth of this. */
 const MAX_STEP_CPU_MS = 10_000;
