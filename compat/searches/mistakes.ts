@@ -36,15 +36,18 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'leader-with-hanging-sync-stays': {
     workload: 'records',
+    firstSeed: 287,
     changes: [['machine/quorum/step.js', 'stalledAtMs = isOnlyVoter(quorum)', 'stalledAtMs = true']],
   },
   'stalled-broker-sends-heartbeats': {
     workload: 'records',
+    firstSeed: 287,
     changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isStalled?.() === true', 'false']],
   },
   'each-connection-looks-up-its-name': {
     workload: 'records',
     onlyFault: 'name fails slowly',
+    firstSeed: 44,
     changes: [['client/connections/channel.js', 'resolveHostAddresses(network, clock, address.host)', 'Promise.resolve()']],
   },
   'stop-leaves-topic-id-unsynced': {
@@ -72,6 +75,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'successor-inherits-cleaner-offset': {
     workload: 'topics',
+    firstSeed: 84,
     changes: [
       [
         'log/directories/checkpoints.js',
@@ -83,6 +87,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'successor-counts-as-lost': {
     workload: 'topics',
+    firstSeed: 238,
     changes: [['log/directories/checkpoints.js', 'this.#checkpointedLogs.has(log)', 'false']],
   },
   'successor-inherits-group-offsets': {
@@ -98,6 +103,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'deletion-removes-name-of-successor': {
     workload: 'topics',
+    firstSeed: 337,
     changes: [
       [
         'partition/partitions.js',
@@ -108,6 +114,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'any-topic-takes-restored-logs': {
     workload: 'laboratory',
+    firstSeed: 591,
     changes: [
       ['lab/snapshots/restore.js', 'restoredLogsByTopicId, topicId,', 'restoredLogsByTopicId, topic,'],
       ['partition/partitions.js', 'restoredLogsByTopicId.get(change.topic.id)', 'restoredLogsByTopicId.get(change.topic.name)'],
@@ -115,14 +122,17 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'reset-overtakes-begun-requests': {
     workload: 'laboratory',
+    firstSeed: 41,
     changes: [['lab/snapshots/holding.js', 'partitions.pendingWork.size > 0', 'false']],
   },
   'snapshot-sees-deleted-partitions': {
     workload: 'laboratory',
+    firstSeed: 96,
     changes: [['partition/partitions.js', 'this.findById(partition.topicId, partition.index) === partition', 'true']],
   },
   'snapshot-syncs-deleted-partition': {
     workload: 'laboratory',
+    firstSeed: 63,
     changes: [['lab/snapshots/node-snapshots.js', '!log.isClosed', 'true']],
   },
   'truncation-changes-shared-segment': {
@@ -131,18 +141,22 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'truncation-shows-open-transactions': {
     workload: 'transactions',
+    firstSeed: 112,
     changes: [['log/log-state.js', 'heldLastStableOffset ?? ', '']],
   },
   'stale-read-skips-records': {
     workload: 'records',
+    firstSeed: 58,
     changes: [['log/reading/bounded-read.js', '=> readLog(log, offset,', '=> readLog(log, Math.max(offset, log.startOffset),']],
   },
   'refused-move-ends-broker': {
     workload: 'records',
+    firstSeed: 22,
     changes: [['partition/replica-moves.js', ' || error instanceof RefusedBatch', '']],
   },
   'stop-drops-dead-letter': {
     workload: 'shares',
+    firstSeed: 131,
     changes: [['host/share/dead-letters.js', 'if (stopSignal.aborted)', 'return false; if (false)']],
   },
   'upgrade-forgets-partitions': {
