@@ -37,4 +37,13 @@ export class Checks {
   }
 }
 
+/**
+ * Prints a figure that depends on the load of the machine, such as a wall time, and whether it has met its aim. It is no check,
+ * because a busy machine would fail it.
+ */
+export function reportAim(name: string, value: number, maxValue: number, unit: string): void {
+  const verdict = value <= maxValue ? 'aim met' : 'aim missed, which fails no check';
+  console.log(`${verdict}: ${name}: ${Number(value.toFixed(1))} ${unit}, for an aim of at most ${maxValue} ${unit}`);
+}
+
 const shown = (fault: string): string => fault.trim().split('\n').slice(0, MOST_LINES).join('\n    ');
