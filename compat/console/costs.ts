@@ -1,5 +1,4 @@
 /** Measures how much CPU time the live views of the console cost a busy broker. */
-import { median } from '../bench/samples.ts';
 import { PARTITIONS, startWatched, TOPIC, type WatchedBroker } from './broker.ts';
 import { Load } from './load.ts';
 import { pause } from '../until.ts';
@@ -22,16 +21,19 @@ interface CostOptions {
 }
 
 /**
- * Measures how much more of a CPU core the broker uses while a client reads `path`. The result is the median of several pairs of
- * measurements. A busy broker uses one core, so its throughput decreases by this fraction.
+ * Measures how much more of a CPU core the broker uses while a client reads `path`, in several pairs of measurements. A busy
+ * broker uses one core, so its throughput decreases by this share.
  */
-export async function costOf(path: string, { recordsPerRequest, read = watched, prepare }: CostOptions): Promise<number> {
+export async function measureCostPercents(
+  path: string,
+  { recordsPerRequest, read = watched, prepare }: CostOptions,
+): Promise<number[]> {
   const broker = await startWatched();
   await prepare?.(broker);
   const load = new Load({ port: broker.port, topic: TOPIC, partitions: PARTITIONS, recordsPerSecond: RATE, recordsPerRequest });
   try {
     await read(broker, path, () => pause(WARM_MS));
-    return await addedPart(path, broker, (work) => read(broker, path, work));
+    return await measureAddedPercents(broker, (work) => read(broker, path, work));
   } finally {
     load.stop();
     await broker.stop();
@@ -41,29 +43,25 @@ export async function costOf(path: string, { recordsPerRequest, read = watched, 
 interface Sampling {
   readonly pairs?: number;
   readonly windowMs?: number;
-  /** Asks for another pair after the first `pairs`. */
-  readonly needsMore?: (parts: readonly number[]) => boolean;
 }
 
 /** Measures the broker's part of a core for one window. `waitForEnd` extends the window until it resolves. */
 export type MeasureWindow = (waitForEnd?: () => Promise<unknown>) => Promise<number>;
 
-/** Returns how much more of a core the broker uses while `read` runs `work`, as the median of several pairs of measurements. */
-export async function addedPart(
-  name: string,
+/** Returns how much more of a core the broker uses while `read` runs `work`, for each pair of measurements. */
+export async function measureAddedPercents(
   broker: Pick<WatchedBroker, 'cpuSeconds'>,
   read: (work: MeasureWindow) => Promise<number>,
-  { pairs = PAIRS, windowMs = WINDOW_MS, needsMore = () => false }: Sampling = {},
-): Promise<number> {
+  { pairs = PAIRS, windowMs = WINDOW_MS }: Sampling = {},
+): Promise<number[]> {
   const parts: number[] = [];
   const alone: MeasureWindow = (waitForEnd) => partOfCore(broker, windowMs, waitForEnd);
-  for (let pair = 0; pair < pairs || needsMore(parts); pair++) {
+  for (let pair = 0; pair < pairs; pair++) {
     // Alternates the order of the two measurements, so that other processes on the machine affect both equally.
     const [first, second] = pair % 2 === 0 ? [await alone(), await read(alone)] : [await read(alone), await alone()];
     parts.push(pair % 2 === 0 ? second - first : first - second);
   }
-  console.log(`  ${name}: ${parts.map((part) => `${(part * 100).toFixed(1)} %`).join(', ')}`);
-  return median(parts) ?? Number.NaN;
+  return parts.map((part) => 100 * part);
 }
 
 async function partOfCore(

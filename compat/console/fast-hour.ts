@@ -31,7 +31,8 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
       return;
     }
     const { method, url, headers } = request;
-    const asked = ask(`${controlUrl}${url}`, { method, headers }, (answer) => {
+    // The broker closes an idle connection after some seconds, which a busy machine may notice only after the next request.
+    const asked = ask(`${controlUrl}${url}`, { method, headers, agent: false }, (answer) => {
       response.writeHead(answer.statusCode ?? 500, answer.headers);
       answer.pipe(response);
     });

@@ -19,7 +19,7 @@ import { endChildren, endsWithThis } from '../../test/support/own-children.ts';
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { pause, until } from '../until.ts';
+import { lastAnswer, pause, until } from '../until.ts';
 import { claimsProblem, claimsTopicProblem } from './claims.ts';
 
 const PARTITIONS = 3;
@@ -149,10 +149,11 @@ async function judge(name: string, { library, flow }: Application): Promise<void
   const answers: Explanation[] = [];
   for (let round = 0; round < ROUNDS; round++) answers.push(...(await Promise.all(ways.map((ask) => ask({ group: name })))));
   const topicAnswer = await explainViaKafkaProtocol({ topic: name }, remote);
+  const isProcessing = flow === undefined || (await lastAnswer(() => processed.get(name) !== before, Boolean));
   const faults = [
     ...answers.filter(claimsProblem).map(({ text }) => text),
     ...(claimsTopicProblem(name, topicAnswer) ? [topicAnswer.text] : []),
-    ...(flow !== undefined && processed.get(name) === before ? ['the application has processed no record'] : []),
+    ...(isProcessing ? [] : ['the application has processed no record']),
   ];
   checks.check(`${name} (${library})`, faults.length === 0 ? undefined : faults.join('\n'));
   console.log(`  ${answers.at(-1)?.text}`);

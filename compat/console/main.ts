@@ -4,19 +4,22 @@
  * ONLY=text selects checks by their name.
  */
 import type { Browser } from 'playwright-core';
-import { startBrowser, visit } from '../../test/support/browser.ts';
+import { checkAddedCpuTime } from '../bench/cpu-limit.ts';
 import { median } from '../bench/samples.ts';
-import { Checks } from '../checks.ts';
+import { Checks, reportAim } from '../checks.ts';
 import { PARTITIONS, startWatched, TOPIC, type WatchedBroker } from './broker.ts';
-import { costOf, searched } from './costs.ts';
+import { requireBrowser, visitPatiently } from './browser.ts';
+import { measureCostPercents, searched } from './costs.ts';
 import { startFastHour } from './fast-hour.ts';
 import { Load } from './load.ts';
 import { tasksDuring } from './traced.ts';
 
-const MOST_COST = 0.05;
+const MOST_COST_PERCENT = 5;
 const RECORDS = 1_000_000;
 const SCROLLED = 100_000;
-const LONGEST_MS = 50;
+const TASK_AIM_MS = 50;
+/** On a busy machine, the same task also takes more CPU time. */
+const MOST_TASK_MS = 200;
 const MOST_HEAP_MB = 150;
 
 /** JavaScript expressions that are evaluated in the page. */
@@ -35,18 +38,23 @@ async function check(name: string, look: () => Promise<string | undefined>): Pro
   }
 }
 
-const cheap = async (...given: Parameters<typeof costOf>): Promise<string | undefined> => {
-  const cost = await costOf(...given);
-  return cost <= MOST_COST ? undefined : `the broker takes ${(cost * 100).toFixed(1)} % of a core for it`;
-};
+async function checkCost(view: string, ...options: Parameters<typeof measureCostPercents>): Promise<void> {
+  const name = `the broker's share of a core for ${view}`;
+  if (!fits(name)) return;
+  try {
+    checkAddedCpuTime(checks, name, await measureCostPercents(...options), MOST_COST_PERCENT);
+  } catch (error) {
+    checks.broke(name, error);
+  }
+}
 
-await check('a watched tail is cheap', () =>
-  cheap(`topics/${TOPIC}/messages/live?bytes=base64&maxValueBytes=384`, { recordsPerRequest: 100 }),
-);
-await check('watched requests are cheap', () => cheap('requests/watch', { recordsPerRequest: 5 }));
-await check('a search through a million records is cheap', () =>
-  cheap(`topics/${TOPIC}/messages?from=newest&value=nothing`, { recordsPerRequest: 100, read: searched, prepare: fill }),
-);
+await checkCost('a watched tail', `topics/${TOPIC}/messages/live?bytes=base64&maxValueBytes=384`, { recordsPerRequest: 100 });
+await checkCost('watched requests', 'requests/watch', { recordsPerRequest: 5 });
+await checkCost('a search through a million records', `topics/${TOPIC}/messages?from=newest&value=nothing`, {
+  recordsPerRequest: 100,
+  read: searched,
+  prepare: fill,
+});
 
 async function fill(broker: WatchedBroker): Promise<void> {
   const load = new Load({ port: broker.port, topic: TOPIC, partitions: PARTITIONS, recordsPerRequest: 1000 });
@@ -55,7 +63,7 @@ async function fill(broker: WatchedBroker): Promise<void> {
 }
 
 async function scrolls(browser: Browser, broker: WatchedBroker): Promise<string | undefined> {
-  const { page, complaints } = await visit(browser, `${broker.controlUrl}/topics/${TOPIC}`);
+  const { page, complaints } = await visitPatiently(browser, `${broker.controlUrl}/topics/${TOPIC}`);
   const grid = page.getByRole('grid');
   await grid.getByRole('row').nth(10).waitFor();
   const scroll = async (): Promise<void> => {
@@ -77,8 +85,9 @@ async function scrolls(browser: Browser, broker: WatchedBroker): Promise<string 
   await page.context().close();
   const [before, after] = [first, later].map((tasks) => median(tasks.slice(0, 60)) ?? 0);
   console.log(`  tasks of a frame: ${before?.toFixed(1)} ms at first, ${after?.toFixed(1)} ms among ${SCROLLED} rows`);
-  console.log(`  the longest: ${later[0]?.toFixed(1)} ms; ${String(elements)} elements`);
-  if ((later[0] ?? 0) > LONGEST_MS) return `a task took ${later[0]} ms`;
+  console.log(`  ${String(elements)} elements`);
+  reportAim('the CPU time of the longest task', later[0] ?? Number.NaN, TASK_AIM_MS, 'ms');
+  if ((later[0] ?? 0) > MOST_TASK_MS) return `a task took ${later[0]} ms of CPU time`;
   if ((after ?? 0) > 2 * (before ?? 0) + 1) return `a frame takes ${after} ms among many rows, and ${before} ms among few`;
   if (Number(elements) > 1500) return `${String(elements)} elements are in the page`;
   return complaints.length === 0 ? undefined : complaints.join('\n');
@@ -87,7 +96,7 @@ async function scrolls(browser: Browser, broker: WatchedBroker): Promise<string 
 async function staysSmall(browser: Browser, broker: WatchedBroker): Promise<string | undefined> {
   const hour = await startFastHour(broker.controlUrl);
   try {
-    const { page, complaints } = await visit(browser, `${hour.url}/topics/${TOPIC}?live=yes`);
+    const { page, complaints } = await visitPatiently(browser, `${hour.url}/topics/${TOPIC}?live=yes`);
     const session = await page.context().newCDPSession(page);
     let mostMb = 0;
     const measure = async (): Promise<number> => {
@@ -112,13 +121,9 @@ async function staysSmall(browser: Browser, broker: WatchedBroker): Promise<stri
   }
 }
 
-function noBrowser(): never {
-  throw new Error('Chromium not found');
-}
-
 const names = ['a hundred thousand records scroll', 'an hour of a live tail stays small'] as const;
 if (names.some(fits)) {
-  const browser = await startBrowser({ skip: noBrowser } as Mocha.Context);
+  const browser = await requireBrowser();
   const broker = await startWatched();
   try {
     await fill(broker);

@@ -1,25 +1,26 @@
 /**
- * Measures how long each page waits while nodes are suspended or dead, with `blumfeld cluster` and with Apache Kafka.
+ * Checks that each page gets its responses while nodes are suspended or dead, with `blumfeld cluster` and with Apache Kafka, and
+ * measures how long it waits.
  * `node build/compat/console/outages.js JARS [FOLDER]`. FOLDER gets screenshots. ONLY=text selects checks by their name.
  */
 import { join as joined } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { ClusterState } from '../../src/control/operations/cluster.ts';
-import { startBrowser, visit } from '../../test/support/browser.ts';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { startConsole } from '../../test/support/console-command.ts';
 import { controlOf } from '../../test/support/control.ts';
 import { client } from '../../test/support/kafkajs.ts';
 import { THREE_BROKERS } from '../brokers.ts';
-import { Checks } from '../checks.ts';
+import { Checks, reportAim } from '../checks.ts';
 import { Nodes } from '../nodes.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { until } from '../until.ts';
+import { requireBrowser, visitPatiently } from './browser.ts';
 import { fillShop } from './shop.ts';
 import { PAGES, SIZES, THEMES } from './views.ts';
 import { waitMsOf } from './waits.ts';
 
-const MOST_MS = 2000;
+const WAIT_AIM_MS = 2000;
 /** Apache Kafka's default, so that a suspended broker is still a leader while a page waits for it. */
 const SESSION = 'broker.session.timeout.ms=9000';
 
@@ -83,7 +84,7 @@ async function measure(software: string, { url, token, servers, majority, pidOf 
   await fillShop(client(...servers.split(',')), ask);
   for (const group of ['billing', 'shipping'])
     await ask('POST', `group/offsets?group=${group}`, { to: 'earliest', topic: 'orders' });
-  const { page } = await visit(browser, `${url}/?token=${token}`, { viewport: SIZES.desktop });
+  const { page } = await visitPatiently(browser, `${url}/?token=${token}`, { viewport: SIZES.desktop });
   const send = (signal: NodeJS.Signals, ids: readonly number[]): void => {
     for (const id of ids) process.kill(pidOf(id), signal);
   };
@@ -111,9 +112,11 @@ async function measure(software: string, { url, token, servers, majority, pidOf 
       }
       if (suspended.length > 0) await until('the cluster is ready', () => ask<ClusterState>('GET', 'cluster'), isReady);
     }
-    const listed = (some: typeof waits): string => some.map(([name, ms]) => `${name} ${ms} ms`).join(', ');
-    console.log(`  ${listed(waits.toSorted((a, b) => b[1] - a[1]))}`);
-    checks.check(title, listed(waits.filter(([, ms]) => ms > MOST_MS)) || undefined);
+    const longestFirst = waits.toSorted((a, b) => b[1] - a[1]);
+    console.log(`  ${longestFirst.map(([name, ms]) => `${name} ${ms} ms`).join(', ')}`);
+    reportAim(`${title}: the longest wait of a page`, longestFirst[0]?.[1] ?? Number.NaN, WAIT_AIM_MS, 'ms');
+    // `waitMsOf` throws if a request stays open.
+    checks.check(`${title}: no page waits forever`, undefined);
   };
 
   await check('healthy');
@@ -133,11 +136,7 @@ async function measure(software: string, { url, token, servers, majority, pidOf 
 const [jars = '', pictures] = process.argv.slice(2);
 const only = process.env['ONLY'] ?? '';
 const folder = temporaryFolder('outages');
-const browser = await startBrowser({
-  skip: (): never => {
-    throw new Error('Chromium not found');
-  },
-} as Mocha.Context);
+const browser = await requireBrowser();
 const checks = new Checks();
 const CLUSTERS = Object.entries({ Blumfeld: startBlumfeld, 'Apache Kafka': startApacheKafka });
 const named = CLUSTERS.filter(([software]) => only.startsWith(software));

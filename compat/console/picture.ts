@@ -8,10 +8,11 @@ import { join as joined } from 'node:path';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
-import { startBrowser, visit } from '../../test/support/browser.ts';
+import { visit } from '../../test/support/browser.ts';
 import { controlOf } from '../../test/support/control.ts';
 import { client, join } from '../../test/support/kafkajs.ts';
 import { pause } from '../until.ts';
+import { requireBrowser } from './browser.ts';
 import { startShop } from './shop.ts';
 import { openRecord, PAGES, SIZES, THEMES } from './views.ts';
 
@@ -96,11 +97,7 @@ async function allPictures(browser: Browser, folder: string): Promise<void> {
   }
 }
 
-const browser = await startBrowser({
-  skip: (): never => {
-    throw new Error('Install Chromium, or set CHROMIUM to its path');
-  },
-} as Mocha.Context);
+const browser = await requireBrowser();
 const [folder] = process.argv.slice(2);
 if (folder !== undefined) await allPictures(browser, folder);
 else for (const draw of [readmePictures, clusterPicture, groupPicture]) await draw(browser);

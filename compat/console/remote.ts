@@ -12,7 +12,7 @@ import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client
 import type { ExternalClusterIdentity } from '../../src/control/console-operations.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
-import { startBrowser, visit } from '../../test/support/browser.ts';
+import type { Visit } from '../../test/support/browser.ts';
 import { runClient } from '../../test/support/client-command.ts';
 import { type ConsoleCommand, startConsole } from '../../test/support/console-command.ts';
 import { client, join, type Member } from '../../test/support/kafkajs.ts';
@@ -20,6 +20,7 @@ import { startBlumfeld } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { until } from '../until.ts';
+import { requireBrowser, visitPatiently } from './browser.ts';
 import { PASSWORD, type RemoteCluster, startCurrent, startOlder, startThree } from './remote-clusters.ts';
 import { mayChange, type SeenRequest } from './request-proxy.ts';
 
@@ -28,6 +29,10 @@ const ITEM = 'teapot';
 const COPIED = 50;
 /** Buttons that only a console with --allow-changes may have. */
 const CHANGES = /\b(?:add|alter|change|create|delete|edit|move|produce|register|remove|reset|restore|send|set)\b/i;
+
+/** A page warns of a broker that is silent for about a second, which a healthy one can be on a busy machine. */
+const visitConsole = (browser: Browser, address: string): Promise<Visit> =>
+  visitPatiently(browser, address, { extraHTTPHeaders: { prefer: 'wait=60' } });
 
 /** Fills the cluster with everything that the console shows. */
 async function fill({ ownServers }: RemoteCluster): Promise<Member> {
@@ -70,7 +75,7 @@ async function endsOf({ ownServers }: RemoteCluster): Promise<string> {
 
 /** Follows all links from the first page, and returns what is wrong with the pages. */
 async function crawl(browser: Browser, { url, address }: ConsoleCommand): Promise<string[]> {
-  const { page, complaints } = await visit(browser, address);
+  const { page, complaints } = await visitConsole(browser, address);
   const faults: string[] = [];
   const found = new Set(['/topics']);
   for (const path of found) {
@@ -91,7 +96,7 @@ async function crawl(browser: Browser, { url, address }: ConsoleCommand): Promis
 
 /** Reads messages as people do: searches them, opens one, and follows new ones. */
 async function read(browser: Browser, { url, address }: ConsoleCommand): Promise<readonly string[]> {
-  const { page, complaints } = await visit(browser, address);
+  const { page, complaints } = await visitConsole(browser, address);
   const rows = (text: string) => page.getByRole('grid').getByRole('row', { name: text });
   await page.goto(`${url}/topics/orders?value=%22id%22%3A17%2C`);
   await rows('"id":17,').first().click();
@@ -239,7 +244,7 @@ async function survives(
   { brokers }: RemoteCluster,
   { url, address }: ConsoleCommand,
 ): Promise<string | undefined> {
-  const { page } = await visit(browser, address);
+  const { page } = await visitConsole(browser, address);
   await page.goto(`${url}/topics`);
   const row = page.getByRole('grid').getByRole('row', { name: 'orders' });
   await row.waitFor();
@@ -260,7 +265,7 @@ async function findsOthers(browser: Browser, { servers, login, brokers }: Remote
   try {
     await shown.ask('GET', 'broker');
     await brokers.at(-1)?.kill();
-    const { page } = await visit(browser, shown.address);
+    const { page } = await visitConsole(browser, shown.address);
     await page.getByRole('grid').getByRole('row', { name: 'orders' }).waitFor();
     const problems = await page.getByRole('alert').allInnerTexts();
     await page
@@ -274,10 +279,6 @@ async function findsOthers(browser: Browser, { servers, login, brokers }: Remote
   }
 }
 
-function noBrowser(): never {
-  throw new Error('Chromium not found');
-}
-
 const [current = '', previous = '', old = '', oldest = ''] = process.argv.slice(2);
 const folder = temporaryFolder('remote');
 const at = (name: string): string => joined(folder, name);
@@ -288,7 +289,7 @@ const CLUSTERS: Readonly<Record<string, () => Promise<RemoteCluster>>> = {
   'Apache Kafka 2.1': () => startOlder(at('oldest'), oldest, false),
   'three brokers with SASL and TLS': () => startThree(at('three')),
 };
-const browser = await startBrowser({ skip: noBrowser } as Mocha.Context);
+const browser = await requireBrowser();
 const checks = new Checks();
 try {
   for (const [name, start] of Object.entries(CLUSTERS)) {
