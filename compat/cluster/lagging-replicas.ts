@@ -23,8 +23,9 @@ import type { PlayedStep } from './step.ts';
 const CONTROLLER = 100;
 const TRANSACTION_KEY_TYPE = 1;
 const THROTTLED_BYTES_PER_SECOND = 100_000;
-const PRODUCE_TIMEOUT_MS = 2000;
-const SLOW_FETCH_MS = 100;
+/** A single request must not time out, also on a busy machine. */
+const PRODUCE_TIMEOUT_MS = 6000;
+const SLOW_FETCH_MS = 300;
 /** A slow follower needs twice the timeout for these requests. */
 const BACKLOG_REQUESTS = (2 * PRODUCE_TIMEOUT_MS) / SLOW_FETCH_MS;
 

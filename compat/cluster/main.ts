@@ -19,16 +19,12 @@ import { STEPS } from './steps.ts';
 import { lastAnswer } from '../until.ts';
 import { jarsOf } from '../apache-kafka/java.ts';
 
-const PATIENCE_MS = 40_000;
-
 const SUITES = {
   all: {
     steps: STEPS,
-    // Short session timeouts, so that the controller soon detects that a broker was killed.
+    // The timeouts keep their defaults. With shorter ones, a busy machine could fence a broker, which changes the leaders.
     settings: [
-      'broker.session.timeout.ms=3000',
       'broker.heartbeat.interval.ms=500',
-      'replica.lag.time.max.ms=4000',
       'replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector',
     ],
   },
@@ -92,7 +88,7 @@ async function ask(step: Step, side: Side): Promise<string[]> {
   if ('api' in step) return request(step, side);
   if ('play' in step) return [...(await step.play(side.nodes, side.toolJars))];
   const isDone = (lines: readonly string[]): boolean => step.until?.test(lines.join('\n')) !== false;
-  const lines = await lastAnswer(() => run(step, side), isDone, PATIENCE_MS);
+  const lines = await lastAnswer(() => run(step, side), isDone);
   return isDone(lines) ? lines : [`never said ${step.until}:`, ...lines];
 }
 

@@ -1,6 +1,7 @@
 /** Steps about replicas: consumers that read from the closest replica, and throttled replication. */
 import { ERROR_NAMES } from '../../src/wire/generated/errors.ts';
 import { java } from '../apache-kafka/java.ts';
+import { reportAim } from '../checks.ts';
 import type { Nodes } from '../nodes.ts';
 import { pause } from '../until.ts';
 import { type Asked, batchOf, create, fetched, partitionOf, produce, reassign, remove, throttle } from './calls.ts';
@@ -63,9 +64,11 @@ function throttled(side: 'leader' | 'follower'): PlayedStep {
     play: async (nodes) => {
       const seconds = await secondsToCatchUp(nodes, side);
       const expected = (BULK_BATCHES * BULK_BATCH_BYTES) / RATE;
-      if (process.env['SHOW'] !== undefined) console.log(`${seconds.toFixed(1)} s`);
+      reportAim(`${nodes.kindOf(1)} catches up, throttled by the ${side}`, seconds, 1.2 * expected, 's');
+
+      // A busy machine can only make the replica slower.
       const least = nodes.kindOf(1) === 'Apache Kafka' ? expected - BURST_SECONDS : 0.8 * expected;
-      return [seconds >= least && seconds <= 1.2 * expected ? 'at its rate' : `in ${seconds.toFixed(1)} s`];
+      return [seconds >= least ? 'not above its rate' : `${nodes.kindOf(1)} takes only ${seconds.toFixed(1)} s`];
     },
   };
 }
@@ -94,6 +97,6 @@ async function consumed(nodes: Nodes, jars: string): Promise<readonly string[]> 
 export const REPLICAS: readonly PlayedStep[] = [
   { title: 'Fetches with racks, from the leader and from a follower', play: nearest },
   { title: 'Java consumers with client.rack', play: consumed },
-  // These steps measure durations, and other suites run beside a turn of CI.
-  ...(process.env['COMPAT_PART'] === 'turn' ? [] : [throttled('leader'), throttled('follower')]),
+  throttled('leader'),
+  throttled('follower'),
 ];

@@ -1,13 +1,15 @@
 /**
  * Measures how much CPU time `--like` adds to the requests of current clients. Two brokers, with and without it, get the same
- * requests in alternation. Fails if the difference is more than 3 %.
+ * requests in alternation. Fails if the difference is clearly more than 3 %.
  */
 import { MAIN } from '../../test/support/child-broker.ts';
-import { changeOf, percent } from '../bench/release-report.ts';
+import { checkAddedCpuTime } from '../bench/cpu-limit.ts';
 import { cpuUsEach, loadsOf, withBroker } from '../bench/variants.ts';
+import { Checks } from '../checks.ts';
 
 const ROUNDS = 20;
-const MOST_GROWTH = 0.03;
+const MOST_GROWTH_PERCENT = 3;
+const checks = new Checks();
 
 async function compare(rounds: number): Promise<void> {
   await withBroker({ main: MAIN }, (plain) =>
@@ -26,10 +28,8 @@ async function compare(rounds: number): Promise<void> {
         for (let round = 0; round < rounds; round++)
           for (const side of round % 2 === 0 ? sides : sides.toReversed())
             side.figures.push(await cpuUsEach(side.pid, side.load, measured / ROUNDS));
-        const { ratio, least, most } = changeOf({ name, release: sides[0].figures, current: sides[1].figures });
-        const isTooMuch = least > 1 && ratio > 1 + MOST_GROWTH;
-        if (isTooMuch) process.exitCode = 1;
-        console.log(`${isTooMuch ? 'not ok' : 'ok'} ${name}: ${percent(ratio)} (${percent(least)} to ${percent(most)})`);
+        const percents = sides[1].figures.map((us, round) => 100 * (us / (sides[0].figures[round] ?? Number.NaN) - 1));
+        checkAddedCpuTime(checks, `the growth of "${name}"`, percents, MOST_GROWTH_PERCENT);
       }
     }),
   );
@@ -37,3 +37,4 @@ async function compare(rounds: number): Promise<void> {
 
 const [rounds = ROUNDS] = process.argv.slice(2).map(Number);
 await compare(rounds);
+checks.end();

@@ -15,6 +15,8 @@ import { endsWithThis } from '../../test/support/own-children.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { requestFrame } from '../../test/support/requests.ts';
 import { cpuMsOf } from '../bench/brokers.ts';
+import { checkAddedCpuTime } from '../bench/cpu-limit.ts';
+import { spread } from '../bench/report.ts';
 import { Checks } from '../checks.ts';
 
 const RECORDS = 300;
@@ -98,6 +100,7 @@ const ROUNDS = 15;
 const GROUPS = 40;
 const AT_ONCE = 50;
 const BATCH = 150;
+const MAX_COST_PERCENT = 10;
 
 /** Prints the broker's CPU time for each record with and without validation, in batches of 150 records of 100 bytes. */
 async function cost(checks: Checks): Promise<void> {
@@ -123,12 +126,9 @@ async function cost(checks: Checks): Promise<void> {
     };
     for (let round = 0; round < ROUNDS; round++) for (const name of ['plain', 'checked'] as const) await load(name);
     client.close();
-    // The quickest round is the one that other processes have disturbed least.
-    const plain = Math.min(...times.plain);
-    const checked = Math.min(...times.checked);
-    const ratio = checked / plain;
-    console.log(`CPU time of a record: ${plain.toFixed(0)} ns, with validation ${checked.toFixed(0)} ns`);
-    checks.check('validation costs at most 10 %', ratio <= 1.1 ? undefined : `${((ratio - 1) * 100).toFixed(0)} %`);
+    console.log(`CPU time of a record: ${spread(times.plain)} ns, with validation ${spread(times.checked)} ns`);
+    const percents = times.checked.map((checked, round) => 100 * (checked / (times.plain[round] ?? Number.NaN) - 1));
+    checkAddedCpuTime(checks, 'the CPU time that validation adds', percents, MAX_COST_PERCENT);
   } finally {
     child.process.kill('SIGTERM');
     await child.ended;
@@ -140,7 +140,5 @@ const [python = '', java = ''] = process.argv.slice(2);
 await stream(checks, 'kafkajs', withKafkajs);
 await stream(checks, 'confluent-kafka for Python', withProgram(python));
 await stream(checks, 'Java', withProgram(java));
-// Beside other suites, the ratio varies by more than its limit.
-if (process.env['COMPAT_PART'] === 'turn') console.log('The cost was not measured: run `compat/run schemas validation` alone.');
-else await cost(checks);
+await cost(checks);
 checks.end();

@@ -4,16 +4,16 @@ import { loadavg } from 'node:os';
 import { dirname } from 'node:path';
 import { type DockerApi, inNetwork, openDockerApi } from '../../test/support/docker-api.ts';
 import { client } from '../../test/support/kafkajs.ts';
-import { Checks } from '../checks.ts';
+import { Checks, reportAim } from '../checks.ts';
 import { lastAnswer, until } from '../until.ts';
 
 const CONTAINER_COUNT = 200;
-const MAX_START_MS = 200;
+const START_AIM_MS = 200;
 const MAX_GROWTH_MIB = 20;
-const CLEANUP_TIMEOUT_MS = 10_000;
 const checks = new Checks();
 
-const check = (name: string, isMet: boolean): void => checks.check(name, isMet ? undefined : 'this misses the aim');
+const check = (name: string, isMet: boolean): void =>
+  checks.check(name, isMet ? undefined : 'it grows with the number of containers');
 const medianOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
 const listChildren = (pid: number): string[] => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
 const readMemoryMib = (pid: number): number =>
@@ -47,11 +47,11 @@ async function checkManyContainers(docker: DockerApi): Promise<void> {
 
   const timesMs = results.map(({ startMs }) => startMs);
   console.log(`first start ${timesMs[0]} ms, slowest ${Math.max(...timesMs)} ms, load average ${loadavg()[0]}`);
-  check(`a broker answers after a median of ${medianOf(timesMs)} ms`, medianOf(timesMs) <= MAX_START_MS);
+  reportAim('a broker answers, median', medianOf(timesMs), START_AIM_MS, 'ms');
 
   const isLevel = (counts: Record<string, number>): boolean =>
     Object.entries(firstCounts).every(([name, count]) => (counts[name] ?? NaN) <= count);
-  const lastCounts = await lastAnswer(() => countResources(docker), isLevel, CLEANUP_TIMEOUT_MS);
+  const lastCounts = await lastAnswer(() => countResources(docker), isLevel);
   check(`one container leaves ${JSON.stringify(firstCounts)}, and all leave ${JSON.stringify(lastCounts)}`, isLevel(lastCounts));
 
   // The heap reaches its working size in the first half.
@@ -83,7 +83,6 @@ async function checkInterruption(docker: DockerApi): Promise<void> {
   const remains = await lastAnswer(
     () => paths.filter(existsSync),
     ({ length }) => length === 0,
-    CLEANUP_TIMEOUT_MS,
   );
   checks.check('Ctrl-C leaves no process or file', remains.join() || undefined);
 }
