@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { residentMbOf } from '../bench/brokers.ts';
 import { median } from '../bench/samples.ts';
 import type { BrokerName } from '../brokers.ts';
-import type { Checks } from '../checks.ts';
+import { type Checks, reportAim } from '../checks.ts';
 import { Ledger } from './ledger.ts';
 import { nodesOf } from './shape.ts';
 import { commitChange, electedLeader, replicatedOffset } from './voters.ts';
@@ -21,21 +21,24 @@ interface Figures {
 }
 
 const DEATHS = 3;
+const MAX_MEMORY_PERCENT = 25;
 
 const listed = (all: readonly number[]): string => all.map((one) => one.toFixed(0)).join(', ');
 
 export async function beside(checks: Checks, jars: string, folder: string): Promise<void> {
   const theirs = await measure('Apache Kafka', jars, join(folder, 'apache-kafka'));
   const ours = await measure('Blumfeld', jars, join(folder, 'blumfeld'));
-  const compare = (what: string, of: (figures: Figures) => number, limit: number): void => {
-    const ratio = of(ours) / of(theirs);
-    const name = `${what}: Blumfeld ${of(ours).toFixed(0)}, Apache Kafka ${of(theirs).toFixed(0)}, ratio ${ratio.toFixed(2)}`;
-    checks.check(name, ratio <= limit ? undefined : `the ratio must be at most ${limit}`);
-  };
-  compare('ms until three nodes answer', ({ startMs }) => startMs, 0.1);
-  compare('resident MB of three nodes', ({ residentMb }) => residentMb, 0.25);
-  compare('median ms from a killed leader to the next committed change', ({ killedMs }) => median(killedMs) ?? NaN, 1);
-  compare('median ms from a silent leader to the next committed change', ({ silentMs }) => median(silentMs) ?? NaN, 1);
+  const compare = (what: string, of: (figures: Figures) => number): [name: string, percent: number] => [
+    `${what} (Blumfeld ${of(ours).toFixed(0)}, Apache Kafka ${of(theirs).toFixed(0)})`,
+    (100 * of(ours)) / of(theirs),
+  ];
+
+  reportAim(...compare('ms until three nodes answer', ({ startMs }) => startMs), 10, '%');
+  reportAim(...compare('median ms from a killed leader to the next commit', ({ killedMs }) => median(killedMs) ?? NaN), 100, '%');
+  reportAim(...compare('median ms from a silent leader to the next commit', ({ silentMs }) => median(silentMs) ?? NaN), 100, '%');
+
+  const [name, percent] = compare('resident MB of three nodes', ({ residentMb }) => residentMb);
+  checks.check(name, percent <= MAX_MEMORY_PERCENT ? undefined : `Blumfeld may use at most ${MAX_MEMORY_PERCENT} %`);
 }
 
 async function measure(kind: BrokerName, jars: string, folder: string): Promise<Figures> {

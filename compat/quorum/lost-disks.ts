@@ -28,7 +28,8 @@ export async function lostDisks(checks: Checks, jars: string, folder: string, se
       const round = {
         topic: `round-${index}`,
         end: ENDS[index % 2] ?? 'kill',
-        minInsyncReplicas: 1 + (Math.floor(index / 2) % 2),
+        // Two rounds have both ends and both minimums, and four have all combinations.
+        minInsyncReplicas: 1 + (Math.ceil(index / 2) % 2),
         emptyId: nodes.brokerIds[random.below(nodes.brokerIds.length)] ?? 0,
       };
       const { waited, losses } = await play(round, nodes, admin, jars);

@@ -1,7 +1,7 @@
 /**
  * Runs Blumfeld's brokers and controllers in clusters with nodes of Apache Kafka.
  * `node build/compat/quorum/main.js BROKER-JARS TOOLS-JARS [SCENARIO...]`
- * Runs the scenarios with the given names, or all except `beside`, which needs an idle machine.
+ * Runs the scenarios with the given names, or all except the benchmark `beside`.
  */
 import { join } from 'node:path';
 import { SEED } from '../../test/support/property.ts';
@@ -39,6 +39,7 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
     }),
   replicated: (checks, folder) =>
     replicated(checks, broker, folder, SEED, {
+      isQuick: process.env['COMPAT_PART'] === 'release',
       raisesMetadata: true,
       formatting: ['--release-version', '4.1-IV1'],
     }),

@@ -94,8 +94,9 @@ async function untilRunning(broker: Broker, program: Program, role: Role): Promi
   });
 }
 
-function empty(broker: Broker, way: Way, below: Below): Promise<void> {
-  if (way === 'restore') return broker.restore(SNAPSHOTS[below(SNAPSHOTS.length)] ?? '');
+/** The first tests take the snapshots in turn, so that a short run restores each of them. */
+function empty(broker: Broker, way: Way, testNumber: number, below: Below): Promise<void> {
+  if (way === 'restore') return broker.restore(SNAPSHOTS[testNumber - 1] ?? SNAPSHOTS[below(SNAPSHOTS.length)] ?? '');
   return broker[way]();
 }
 
@@ -137,7 +138,7 @@ export async function runCell({ role, way }: Cell, command: readonly string[], t
       const batches = batchesOf(`test${number}`, below(4) === 0 ? [below(2)] : [0, 1], below);
       const isWatchedLong = !WRITERS.includes(role) && (below(10) === 0 || number === tests);
       const watchMs = isWatchedLong ? LONG_WATCH_MS : below(SHORT_WATCH_MS);
-      await empty(broker, way, below);
+      await empty(broker, way, number, below);
       const begunMs = performance.now();
       const counted = way === 'clear' ? earlier : [];
       const outcome = await TESTS[role]({

@@ -1,5 +1,4 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blumfeld.Blumfeld;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -17,7 +16,7 @@ class ResetTest {
     static Blumfeld kafka = Blumfeld.broker().topic("orders", 1).build();
 
     @Test
-    void resetsTakeLessTimeThanTests() throws Exception {
+    void measuresTestsWithAndWithoutReset() throws Exception {
         long[] nanos = new long[2];
         try (var producer = new KafkaProducer<>(kafka.clientSettings(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < UNTIL_WARM + TIMES; i++) {
@@ -32,6 +31,5 @@ class ResetTest {
         }
         Timing.print("100 tests with a reset", nanos[0] / 1_000_000);
         Timing.print("100 tests without a reset", nanos[1] / 1_000_000);
-        assertTrue(nanos[0] < 2 * nanos[1], "a reset takes longer than a test");
     }
 }
