@@ -31,14 +31,19 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
       return;
     }
     const { method, url, headers } = request;
-    // The broker closes an idle connection after some seconds, which a busy machine may notice only after the next request.
     const asked = ask(`${controlUrl}${url}`, { method, headers, agent: false }, (answer) => {
       response.writeHead(answer.statusCode ?? 500, answer.headers);
       answer.pipe(response);
     });
-    asked.on('error', () => response.destroy());
+    asked.on('error', (error) => {
+      console.log(`  the proxy could not forward ${url}: ${error.message}`);
+      response.destroy();
+    });
     request.pipe(asked);
   });
+  // On a busy machine, the end of an idle connection can cross the next request. So the proxy never ends one of the
+  // page, and reuses none to the broker.
+  server.keepAliveTimeout = 0;
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
