@@ -30,6 +30,7 @@ export function startClient([command = '', ...args]: readonly string[]): Client 
   return {
     run: (program, variant, round, bootstrap, acks = ACKS_ALL) => {
       const name = `${program}-${variant}-${round}${acks === ACKS_ALL ? '' : `-acks-${acks}`}`;
+      results.delete(name);
       child.stdin.write(`${program} ${variant} ${name} ${bootstrap} ${acks}\n`);
       return until(`${name} ends`, () => {
         const end = child.exitCode ?? child.signalCode;

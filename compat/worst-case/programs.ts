@@ -7,6 +7,8 @@ export interface Program {
   readonly failure?: RegExp;
   /** The rounds do not overlap: each would end the other's delay of the metadata, or make the client too slow. */
   readonly isAlone?: true;
+  /** A client on a busy machine can miss its race in every round, unless the delays are longer. */
+  readonly needsFastClient?: true;
   /** How the selection differs from the usual delays. */
   readonly delays?: string;
   /** The delay on which its race depends. `pairs.ts` combines it with each other delay. */
@@ -25,7 +27,13 @@ export const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
       delays: '-coordinators',
       otherAcks: [1, 0],
     },
-    { name: 'transaction-after-run', pairedDelay: 'offsets', failure: /has skipped the record/, delays: '-coordinators' },
+    {
+      name: 'transaction-after-run',
+      pairedDelay: 'offsets',
+      failure: /has skipped the record/,
+      delays: '-coordinators',
+      needsFastClient: true,
+    },
     {
       name: 'reply-before-acknowledgement',
       pairedDelay: 'acknowledgement',
@@ -50,7 +58,7 @@ export const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
     { name: 'watermarks-of-new-topic', failure: /NOT_LEADER_FOR_PARTITION|UNKNOWN_PARTITION/, isAlone: true },
     { name: 'silence-as-end', pairedDelay: 'rebalance', failure: /read 0 of 3 records/, otherAcks: [1, 0] },
     { name: 'order-across-partitions', pairedDelay: 'partitions', failure: /the order is/, otherAcks: [1, 0] },
-    { name: 'partitions-of-new-topic', failure: /the topic has 0 partitions/, isAlone: true },
+    { name: 'partitions-of-new-topic', failure: /the topic has 0 partitions/, isAlone: true, needsFastClient: true },
     { name: 'list-after-deletion', pairedDelay: 'topics', failure: /still listed/, isAlone: true },
     {
       name: 'send-after-assign',
@@ -79,9 +87,9 @@ export const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
     { name: 'config-after-change', pairedDelay: 'configs', failure: /the policy is delete/, isAlone: true },
     { name: 'one-poll', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
     { name: 'one-poll-new-protocol', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
-    { name: 'end-after-commit', failure: /the end is 0/ },
-    { name: 'end-after-acks-1', pairedDelay: 'high-watermark', failure: /the end is 0/ },
-    { name: 'list-after-creation', failure: /being listed is false/, isAlone: true },
+    { name: 'end-after-commit', failure: /the end is 0/, needsFastClient: true },
+    { name: 'end-after-acks-1', pairedDelay: 'high-watermark', failure: /the end is 0/, needsFastClient: true },
+    { name: 'list-after-creation', failure: /being listed is false/, isAlone: true, needsFastClient: true },
     { name: 'count-after-new-partitions', failure: /the count is 1/, isAlone: true },
     { name: 'send-after-seek', pairedDelay: 'high-watermark', failure: /the position is 1/, otherAcks: [1] },
     { name: 'send-after-assignment', failure: /the number of records is 0/, otherAcks: [1, 0] },
