@@ -70,7 +70,7 @@ export function changeOf({ release, current }: Pairs, maxGrowth = MOST_GROWTH): 
   return { ratio, least, most, verdict: verdictOf(least, ratio, most, maxGrowth) };
 }
 
-export const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
+const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
 
 const COUNTS_HEAD = [
   `The counts come from fixed scripts of requests. The comparison fails if a count grew by more than ${MOST_COUNT_GROWTH * 100} %.`,

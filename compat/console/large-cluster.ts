@@ -1,19 +1,22 @@
 /**
- * Shows 5,000 topics and 500 groups of Apache Kafka with `blumfeld console`. Checks its memory, and reports how soon pages appear.
+ * Shows 5,000 topics and 500 groups of Apache Kafka with `blumfeld console`. Checks its memory, and times the pages.
  * `node build/compat/console/large-cluster.js open|watch [JARS]`. Without JARS, the broker is Blumfeld.
  * `open` loads each page several times. `watch` is a benchmark: it keeps each page open, and reports what that costs the broker.
  */
 import type { Browser, Page } from 'playwright-core';
 import { alterGroupOffsets } from '../../src/admin/group-changes.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
+import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
+import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { startConsole } from '../../test/support/console-command.ts';
 import { cpuSecondsOf, residentMbOf } from '../bench/brokers.ts';
 import { median } from '../bench/samples.ts';
-import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
+import { type Broker, FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { Checks, reportAim } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
+import { until } from '../until.ts';
 import { requireBrowser, visitPatiently } from './browser.ts';
 import { measureAddedPercents, type MeasureWindow } from './costs.ts';
 
@@ -40,11 +43,24 @@ const PAGES = [
 
 const topicName = (i: number): string => `topic-${String(i).padStart(4, '0')}`;
 
+async function waitForLogs(kafka: KafkaClient, topics: readonly string[]): Promise<void> {
+  const partitions = topics.map((topic) => ({ topic, partition: 0 }));
+  await until(`the logs up to ${topics.at(-1)} exist`, async () => {
+    const ends = await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP).catch(() => undefined);
+    return ends?.size === partitions.length;
+  });
+}
+
 async function fill(kafka: KafkaClient): Promise<void> {
   for (let first = 0; first < TOPICS; first += TOPICS_AT_ONCE) {
     const topics = Array.from({ length: TOPICS_AT_ONCE }, (_, i) => ({ name: topicName(first + i), partitions: 1 }));
     for (const { name, errorCode } of await createTopics(topics, kafka))
       if (errorCode !== 0) throw new Error(`topic ${name}: error ${errorCode}`);
+    // Apache Kafka confirms topics long before it has their logs. Without this wait, one deadline would have to cover them all.
+    await waitForLogs(
+      kafka,
+      topics.map(({ name }) => name),
+    );
   }
   for (let i = 0; i < GROUPS; i++) {
     const offset = { topic: topicName(i), partition: 0, committedOffset: -1, newOffset: 0 };
@@ -109,11 +125,13 @@ async function openRepeatedly(page: Page, path: string, open: () => Promise<void
   }
 }
 
-async function measure(browser: Browser, jars: string | undefined, folder: string, checks: Checks): Promise<void> {
+async function startBroker(): Promise<Broker> {
   const directory = await newDirectory(folder, FEW_INTERNAL_PARTITIONS);
-  const broker = await (jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: true }));
+  return jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: mode === 'watch' });
+}
+
+async function measure(browser: Browser, broker: Broker, checks: Checks): Promise<void> {
   const servers = broker.address;
-  // Apache Kafka creates the topic of the groups only after the logs of all other topics.
   const kafka = createKafkaClient({ ...loadClientConfig({ servers, file: undefined }, {}), timeoutMs: 300_000 });
   await createTopics([{ name: 'topic-of-small-cluster', partitions: 1 }], kafka);
   await reportFirstPage(browser, servers);
@@ -141,7 +159,6 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
     checks.check(`the console uses ${mb.toFixed(0)} MB`, mb <= MOST_MB ? undefined : `it may use at most ${MOST_MB} MB`);
   } finally {
     await shown.stop();
-    await broker.kill();
   }
 }
 
@@ -150,7 +167,8 @@ const folder = temporaryFolder('large-cluster');
 const browser = await requireBrowser();
 const checks = new Checks();
 try {
-  await measure(browser, jars, folder, checks);
+  const broker = await startBroker();
+  await measure(browser, broker, checks).finally(() => broker.kill());
 } catch (error) {
   checks.broke('the measurements', error);
 } finally {
