@@ -16,7 +16,7 @@ import { median } from '../bench/samples.ts';
 import { type Broker, FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { Checks, reportAim } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { until } from '../until.ts';
+import { lastAnswer, until } from '../until.ts';
 import { requireBrowser, visitPatiently } from './browser.ts';
 import { measureAddedPercents, type MeasureWindow } from './costs.ts';
 
@@ -155,7 +155,11 @@ async function measure(browser: Browser, broker: Broker, checks: Checks): Promis
       // Each wait above throws at its deadline.
       checks.check(`/${path} gets its data each time`, undefined);
     }
-    const mb = residentMbOf(shown.pid);
+    // V8 frees the garbage of the lists only some time after the last one.
+    const mb = await lastAnswer(
+      () => residentMbOf(shown.pid),
+      (residentMb) => residentMb <= MOST_MB,
+    );
     checks.check(`the console uses ${mb.toFixed(0)} MB`, mb <= MOST_MB ? undefined : `it may use at most ${MOST_MB} MB`);
   } finally {
     await shown.stop();
