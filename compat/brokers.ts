@@ -15,7 +15,7 @@ import { freePort } from './free-port.ts';
 import { keepFile, keepStream } from './suite-logs.ts';
 import { lastAnswer } from './until.ts';
 
-const PATIENCE_MS = 90_000;
+const PATIENCE_MS = 300_000;
 const CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
 
 /** The log file of Apache Kafka for all startups. It is in the same folder as the properties file. */

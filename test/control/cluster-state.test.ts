@@ -138,7 +138,7 @@ describe('a request with Prefer: wait', function () {
     await child?.ended;
   });
 
-  /** The signal leaves room for a busy machine and ends before any other timeout. compat/console checks the limit. */
+  /** The signal leaves room for a busy machine and ends before any other timeout. compat/console measures the limit. */
   const get = (address: string, path: string): Promise<Response> =>
     fetch(`${address}/api/${path}`, { headers: { prefer: 'wait=2' }, signal: AbortSignal.timeout(4000) });
 
