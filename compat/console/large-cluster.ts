@@ -172,7 +172,11 @@ const browser = await requireBrowser();
 const checks = new Checks();
 try {
   const broker = await startBroker();
-  await measure(browser, broker, checks).finally(() => broker.kill());
+  try {
+    await measure(browser, broker, checks);
+  } finally {
+    await broker.kill();
+  }
 } catch (error) {
   checks.broke('the measurements', error);
 } finally {
