@@ -11,7 +11,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: ./.github/actions/languages
-      - run: make test test-system
+      - run: make test check test-system
       - name: Check that the tag is the version
         run: test "$(node build/bin/main.cjs --version)" = "blumfeld ${GITHUB_REF_NAME#v}"
       # Ubuntu's mirror has no packages for arm64, so the image takes Debian's.
