@@ -31,13 +31,13 @@ function countBusyCores(suites: readonly Suite[]): number {
 }
 
 /**
- * The targets of make come first, because they find most mistakes and build the packages. Long suites follow, so that short ones
+ * `make release` comes first, because other suites need its packages. Long suites follow, so that short ones
  * fill the end. Those that run alone come last, so that the machine has to become idle only once.
  */
 export function orderSuites(suites: readonly Suite[]): Suite[] {
-  const otherSuites = suites.filter(({ folder }) => folder !== 'make');
+  const otherSuites = suites.filter(({ id }) => id !== PACKAGING_SUITE_ID);
   return [
-    ...suites.filter(({ folder }) => folder === 'make'),
+    ...suites.filter(({ id }) => id === PACKAGING_SUITE_ID),
     ...otherSuites.filter(({ isAlone }) => !isAlone).sort((a, b) => costOf(b).seconds - costOf(a).seconds),
     ...otherSuites.filter(({ isAlone }) => isAlone),
   ];

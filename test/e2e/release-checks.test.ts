@@ -89,7 +89,7 @@ describe('compat/run release', function () {
     commit();
     const secondRun = run('release');
     expect(secondRun).to.include({ status: 0, started: 'all form release reporting' });
-    expect(secondRun.output).to.match(/^3 of 3 suites passed in \d+ min.\nCommit \w{8} can be released.$/m);
+    expect(secondRun.output).to.match(/^3 of 3 suites passed in \d+ min.\nCommit \w{8} can be released if .ci\/run passes/m);
   });
 
   it('goes on after a failure, and names its log', () => {
