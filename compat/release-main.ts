@@ -134,7 +134,8 @@ async function main(names: readonly string[]): Promise<void> {
   if (laterObstacle !== undefined) throw new Error(laterObstacle);
 
   if (failures.length > 0) process.exitCode = 1;
-  else console.log(isWhole ? `Commit ${commit.slice(0, 8)} can be released if .ci/run passes on it, too.` : 'A release needs a run of all suites.');
+  else if (isWhole) console.log(`Commit ${commit.slice(0, 8)} can be released if .ci/run passes on it, too.`);
+  else console.log('A release needs a run of all suites.');
 }
 
 try {
