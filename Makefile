@@ -23,8 +23,8 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
-# Each test file belongs to one target. `compat/run console browser` runs the tests in a browser.
-tests := $(filter-out console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
+# Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
+tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
 costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
 	broker/churn broker/released-directory control/large-answers machine/quorum/simulation
 # Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
@@ -37,16 +37,17 @@ costly += broker/cluster-node/missing-voters broker/cluster-node/quorum-watch br
 	profile/profile-file registry/large-schemas \
 	api/older/releases broker/addresses broker/security/tls-changes broker/storage/remedies end-of-run host/golden-groups \
 	lab/client-errors lab/snapshot-races library/laboratory/time library/runners/fixtures other-kafka/fixture profile/login-rights \
+	api/older/configs broker/golden-directories control/faults control/forks lab/fault-clients \
 	registry/client/schema-registry reporter surface world/node/node-outgoing
 # Long random searches. The written cases of their rules stay in `make test`.
 costly += host/transactions/transaction-steps log/compaction/model log/lifecycle/damaged-files log/random-model \
-	machine/group/%/histories machine/group/group-machine \
+	log/appending/batch-thread machine/group/%/histories machine/group/group-machine \
 	registry/formats/evolution registry/formats/hostile registry/formats/protobuf-properties registry/records/plain-formats \
 	registry/records/random-records wire/compression/codec wire/compression/lz4-hc wire/compression/zstd-frames wire/damage wire/round-trip
 # Features in a cluster. Failovers, elections and lost disks stay in `make test`.
 costly += api/older/clusters broker/cluster-faults broker/share-cluster broker/tls-cluster control/cluster control/cluster-views \
 	broker/cluster-node/combined broker/cluster-node/dynamic-quorum broker/cluster-node/listening broker/cluster-node/replica-watch \
-	broker/cluster-node/several-controllers broker/cluster-node/stored-voters \
+	broker/cluster-node/controller-listener broker/cluster-node/several-controllers broker/cluster-node/stored-voters \
 	library/cluster/cluster-queries library/cluster/cluster-security library/registry-cluster
 # `make test` keeps kafkajs against a broker, and a quick test of each costly room.
 kept := e2e/consume e2e/produce e2e/stop e2e/transactions cli/arguments copy/masks prove/judging/verdict

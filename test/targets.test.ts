@@ -13,11 +13,11 @@ function browserFiles(): string[] {
 }
 
 describe('the test targets', () => {
-  it('run each test file exactly once: in make test, in make test-system or in a browser', () => {
+  it('run each test file exactly once: in make test, make check, make test-system or a browser', () => {
     const all = readdirSync('test', { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.test\.[cm]?tsx?$/.test(name))
       .map((name) => `build/test/${name.replace(/tsx?$/, 'js')}`);
-    expect([...filesOf('test'), ...filesOf('test-system'), ...browserFiles()].sort()).to.deep.equal(all.sort());
+    expect([...['test', 'check', 'test-system'].flatMap(filesOf), ...browserFiles()].sort()).to.deep.equal(all.sort());
   });
 
   it('keep kafkajs against a broker in make test', () => {
