@@ -37,11 +37,15 @@ costly += broker/cluster-node/missing-voters broker/cluster-node/quorum-watch br
 	profile/profile-file registry/large-schemas \
 	api/older/releases broker/addresses broker/security/tls-changes broker/storage/remedies end-of-run host/golden-groups \
 	lab/client-errors lab/snapshot-races library/laboratory/time library/runners/fixtures other-kafka/fixture profile/login-rights \
-	api/older/configs broker/golden-directories control/faults control/forks lab/fault-clients \
+	admin/older-clusters api/older/configs api/older/features broker/golden-directories \
+	client/connections/host-names client/member/assignors client/member/group-member client/partitioner \
+	control/faults control/forks control/groups control/schemas control/waiting \
+	lab/expiring lab/fault-answers lab/fault-clients lab/faults lab/other-groups lab/snapshots library/auto-security library/start-schemas \
+	registry/formats/json-schema registry/formats/protobuf registry/records/codecs \
 	registry/client/schema-registry reporter surface world/node/node-outgoing
 # Long random searches. The written cases of their rules stay in `make test`.
 costly += host/transactions/transaction-steps log/compaction/model log/lifecycle/damaged-files log/random-model \
-	log/appending/batch-thread machine/group/%/histories machine/group/group-machine \
+	lab/snapshot-histories log/appending/batch-thread machine/group/%/histories machine/group/group-machine registry/restarts \
 	registry/formats/evolution registry/formats/hostile registry/formats/protobuf-properties registry/records/plain-formats \
 	registry/records/random-records wire/compression/codec wire/compression/lz4-hc wire/compression/zstd-frames wire/damage wire/round-trip
 # Features in a cluster. Failovers, elections and lost disks stay in `make test`.
