@@ -1,5 +1,7 @@
 /** Checks the request that creates a container. */
+import { basename } from 'node:path';
 import { NodeFiles } from '../world/node/node-files.ts';
+import type { Container } from './container.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import type { ContainerConfig } from './messages.ts';
 
@@ -15,14 +17,26 @@ export function checkContainerConfig(
   const problem = findProblem(config, name, platform);
   if (problem !== undefined) throw new EngineError(400, problem);
 
-  const { NetworkMode, VolumesFrom, PortBindings } = config.HostConfig ?? {};
-  if (NetworkMode?.startsWith('container:')) {
+  if (config.HostConfig?.NetworkMode?.startsWith('container:')) {
     throw createUnsupportedError(`put ${config.Image} into the network of another container`);
   }
-  if (VolumesFrom?.length) throw createUnsupportedError(`apply VolumesFrom to ${config.Image}`);
+}
 
-  const otherPort = Object.keys(PortBindings ?? {}).find((port) => /\/(?!tcp$)/.test(port));
-  if (otherPort !== undefined) throw createUnsupportedError(`publish the port ${otherPort}`);
+/** Those that can change the result of a test. Clients send empty values for all of them. */
+export function* listUnappliedSettings({ config, ports }: Container): Iterable<string> {
+  const { VolumesFrom, RestartPolicy, Memory, NanoCpus, CpuQuota, Tmpfs, Mounts } =
+    config.HostConfig ?? {};
+  const restartPolicy = RestartPolicy?.Name || 'no';
+  const tmpfsMounts = (Mounts ?? []).filter(({ Type }) => Type === 'tmpfs');
+  const tmpfsPaths = [...Object.keys(Tmpfs ?? {}), ...tmpfsMounts.map(({ Target }) => Target)];
+
+  for (const name of ports.unrelayedHostPortByName.keys()) yield `the port ${name}`;
+  if (VolumesFrom?.length) yield 'VolumesFrom';
+  if (restartPolicy !== 'no') yield `the restart policy ${restartPolicy}`;
+  if (Memory) yield 'the memory limit';
+  if (NanoCpus || (CpuQuota ?? 0) > 0) yield 'the CPU limit';
+  for (const path of tmpfsPaths) yield `tmpfs at ${path}`;
+  if (config.User) yield `the user ${config.User}`;
 }
 
 /** What Docker refuses, too. */
@@ -45,9 +59,18 @@ function findProblem(
 
   for (const { Type, Source, BindOptions } of HostConfig?.Mounts ?? []) {
     const needsSource = Type === 'bind' && !BindOptions?.CreateMountpoint;
-    if (needsSource && new NodeFiles().stat(Source ?? '') === undefined) {
+    if (needsSource && isMissingForDocker(Source ?? '')) {
       return `bind source path does not exist: ${Source}`;
     }
   }
   return undefined;
+}
+
+/** Docker would bring its own socket, and as root, it sees paths that this process may not. */
+function isMissingForDocker(path: string): boolean {
+  try {
+    return basename(path) !== 'docker.sock' && new NodeFiles().stat(path) === undefined;
+  } catch {
+    return false;
+  }
 }

@@ -11,6 +11,8 @@ import { RoutedNetwork, type Routes } from './routed-network.ts';
 
 export const LOCAL_HOSTS = ['localhost', '127.0.0.1', '0.0.0.0', '::1'];
 
+const UNRELAYED_NAME_PATTERN = /\/(?:udp|sctp)$/i;
+
 const listLocalRoutes = ({ port }: PortRelay) =>
   LOCAL_HOSTS.map((host) => [`${host}:${port}`, port] as const);
 
@@ -20,6 +22,8 @@ export class ContainerPorts {
   readonly #relayByPort = new Map<number, PortRelay>();
   /** The start script advertises a published port after a restart, too. */
   readonly #formerHostPorts = new Map<number, number>();
+  /** Nothing passes a port such as `8125/udp`, but libraries wait until it has a host port. */
+  readonly unrelayedHostPortByName = new Map<string, number>();
   readonly usesHostNetwork: boolean;
   /** Those of the image and of the container, such as `9092/tcp`. */
   readonly exposedNames: readonly string[];
@@ -32,23 +36,38 @@ export class ContainerPorts {
     if (HostConfig?.NetworkMode === 'none') return;
 
     if (HostConfig?.PublishAllPorts) {
-      for (const name of this.exposedNames) {
-        this.#requestedHostPorts.set(Number.parseInt(name, 10), 0);
-      }
+      for (const name of this.exposedNames) this.#requestHostPorts(name, []);
     }
 
     for (const [name, bindings] of Object.entries(HostConfig?.PortBindings ?? {})) {
       const hostPorts = (bindings ?? []).map(({ HostPort }) => Number.parseInt(HostPort ?? '', 10));
-      const [fixedPort = 0, otherFixedPort] = new Set(hostPorts.filter((port) => port > 0));
-      if (otherFixedPort !== undefined) {
-        throw createUnsupportedError(`publish ${name} on several ports`);
-      }
-      this.#requestedHostPorts.set(Number.parseInt(name, 10), fixedPort);
+      this.#requestHostPorts(name, hostPorts);
     }
+  }
+
+  #requestHostPorts(name: string, hostPorts: readonly number[]): void {
+    const [fixedPort = 0, otherFixedPort] = new Set(hostPorts.filter((port) => port > 0));
+    if (UNRELAYED_NAME_PATTERN.test(name)) {
+      this.unrelayedHostPortByName.set(name, fixedPort);
+      return;
+    }
+
+    if (otherFixedPort !== undefined) {
+      throw createUnsupportedError(`publish ${name} on several ports`);
+    }
+    this.#requestedHostPorts.set(Number.parseInt(name, 10), fixedPort);
   }
 
   async publish(): Promise<void> {
     for (const port of this.#requestedHostPorts.keys()) await this.openRelay(port);
+
+    for (const [name, hostPort] of this.unrelayedHostPortByName) {
+      if (hostPort !== 0) continue;
+
+      const relay = await PortRelay.open(0);
+      this.unrelayedHostPortByName.set(name, relay.port);
+      await relay.close();
+    }
   }
 
   listPublished(): { readonly port: number; readonly hostPort: number }[] {

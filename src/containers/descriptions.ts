@@ -69,6 +69,9 @@ export function summarizePorts(container: Container) {
   for (const { port, hostPort } of ports.listPublished()) {
     hostPortByName.set(`${port}/tcp`, hostPort);
   }
+  for (const [name, hostPort] of ports.unrelayedHostPortByName) {
+    hostPortByName.set(name, hostPort || undefined);
+  }
 
   return [...hostPortByName].map(([name, hostPort]) => ({
     ...(hostPort !== undefined && { IP: '127.0.0.1', PublicPort: hostPort }),

@@ -44,6 +44,11 @@ export type ContainerConfig = Optional<{
     AutoRemove: boolean;
     ReadonlyRootfs: boolean;
     VolumesFrom: readonly string[];
+    RestartPolicy: Optional<{ Name: string }>;
+    Memory: number;
+    NanoCpus: number;
+    CpuQuota: number;
+    Tmpfs: Readonly<Record<string, string>>;
     NetworkMode: string;
     PublishAllPorts: boolean;
     PortBindings: Readonly<Record<string, readonly Optional<{ HostPort: string }>[] | null>>;

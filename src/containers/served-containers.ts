@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { receiveArchive, sendArchive } from './container-archives.ts';
 import { type ServerContext, startContainerBroker } from './container-broker.ts';
+import { listUnappliedSettings } from './container-config.ts';
 import { listVolumeNames } from './container-mounts.ts';
 import { startContainerRegistry } from './container-registry.ts';
 import { attach, reportExit, sendLog } from './container-streams.ts';
@@ -91,6 +92,14 @@ export class ServedContainers {
 
       this.#volumeNames.add(volumeName);
       this.#context.warn(`the volume ${volumeName} starts empty, and is not kept after this run`);
+    }
+
+    // ZooKeeper's container says that it runs nothing at all.
+    const settings = kind === 'zookeeper' ? '' : [...listUnappliedSettings(container)].join(', ');
+    if (settings !== '') {
+      this.#context.warn(
+        `${config.Image} runs without these settings of its container: ${settings}`,
+      );
     }
     return container;
   }

@@ -109,7 +109,9 @@ export const STORIES: Record<string, readonly Step[]> = {
     create('platform&platform=linux'),
     create('bad&platform=no/such/plat/form'),
     create('bad', { WorkingDir: 'relative' }),
-    create('bad', {}, { VolumesFrom: ['kafka'] }, { refusal: 'VolumesFrom' }),
+    create('borrower', {}, { VolumesFrom: ['kafka'] }),
+    ...act('borrower', 'start'),
+    inspect('borrower', 'State', 'HostConfig'),
     post('/containers/create', {}),
     ...['top', 'changes', 'export', 'stats?stream=0'].map((action) =>
       step(`GET /containers/kafka/${action}`, { refusal: action.replace(/\?.*/, '') }),
@@ -255,7 +257,9 @@ export const STORIES: Record<string, readonly Step[]> = {
       inspect(`in-${NetworkMode}`, 'HostConfig', 'NetworkSettings'),
     ]),
     create('bad', {}, { PortBindings: { '9093/tcp': [{ HostPort: 'any' }] } }),
-    create('udp', {}, { PortBindings: { '9093/udp': [{}] } }, { refusal: '9093/udp' }),
+    ...run('udp', { ExposedPorts: { '9093/udp': {} } }, { PortBindings: { '9093/udp': [{ HostIp: '127.0.0.1' }] } }),
+    inspect('udp', 'NetworkSettings'),
+    ...filter('GET /containers/json?', 'name=udp', { only: ['Ports'] }),
     create(
       'mounts',
       {},
