@@ -3,9 +3,11 @@
  * production's. An alias would let one test change or delete the schemas of the next.
  */
 import { createNameLookup, type NameMapping } from '../basics/name-mapping.ts';
+import type { SchemaVersion } from './entities.ts';
 import type { Registry } from './registry.ts';
 import { buildSchemaRecord } from './schemas/registration.ts';
 import { changeConfig } from './schemas/setting-changes.ts';
+import { serializeCopiedSubjectKey } from './state/record-key.ts';
 import type { RegistryState } from './state/registry-state.ts';
 import type { NewRecord } from './topic/schemas-topic.ts';
 
@@ -31,20 +33,47 @@ export function createSubjectCopier(
   };
 }
 
+/** Each version is a change of its own, because all together may exceed the limit for a batch. */
 async function copySubject(registry: Registry, source: string, subject: string): Promise<void> {
-  const initialState = await registry.readState();
-  if (initialState.getVersions(subject).length > 0) return;
+  const changeCount = listMissingVersions(await registry.readState(), source, subject).length;
 
-  // All versions together may exceed the limit for a batch.
-  for (const version of initialState.getVersions(source)) {
+  for (let index = 0; index < changeCount; index++) {
     await registry.applyChange((state) => ({
-      records: [
-        ...buildConfigRecords(state, source, subject),
-        buildSchemaRecord({ ...version, subject }),
-      ],
+      records: buildNextRecords(state, source, subject),
       result: undefined,
     }));
   }
+}
+
+/** None once a copy was complete, because a test may have deleted them on purpose. */
+function listMissingVersions(
+  state: RegistryState,
+  source: string,
+  subject: string,
+): readonly SchemaVersion[] {
+  if (state.hasCopiedSubject(subject)) return [];
+
+  const hasOwnVersion = state
+    .getVersions(subject)
+    .some(({ version, id }) => state.getVersion(source, version)?.id !== id);
+  if (hasOwnVersion) return [];
+
+  return state.getVersions(source).filter(({ version }) => !state.getVersion(subject, version));
+}
+
+function buildNextRecords(state: RegistryState, source: string, subject: string): NewRecord[] {
+  const [version, laterVersion] = listMissingVersions(state, source, subject);
+  if (version === undefined) return [];
+
+  const endRecord = {
+    key: serializeCopiedSubjectKey(subject),
+    value: JSON.stringify({ copiedSubject: subject }),
+  };
+  return [
+    ...buildConfigRecords(state, source, subject),
+    buildSchemaRecord({ ...version, subject }),
+    ...(laterVersion === undefined ? [endRecord] : []),
+  ];
 }
 
 function buildConfigRecords(

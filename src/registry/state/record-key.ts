@@ -34,6 +34,10 @@ export function serializePreResetSchemaKey(id: number, subjects: readonly string
   return JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id, subjectsHash });
 }
 
+/** The key of the NOOP that ends the copy of a subject for a renamed topic. */
+export const serializeCopiedSubjectKey = (subject: string): string =>
+  JSON.stringify({ keytype: 'NOOP', subject, magic: 0, isCopied: true });
+
 export function serializeRecordKey(key: RecordKey): string {
   switch (key.keytype) {
     case 'SCHEMA':

@@ -62,6 +62,7 @@ export class RegistryState {
   readonly #configByScope = new Map<string, RegistryConfig>();
   readonly #modeByScope = new Map<string, RegistryMode>();
   readonly #contexts = new Set<string>();
+  readonly #copiedSubjects = new Set<string>();
   /** The versions that refer to a version, by subject and number. */
   readonly #referrersByVersionKey = new Map<string, Set<SchemaVersion>>();
   /** Keys that other registries have spelled differently, by the usual spelling. */
@@ -116,8 +117,11 @@ export class RegistryState {
     }
   }
 
-  /** The values of NOOPs carry the schemas from before a reset, and the highest ids. */
+  /** NOOPs carry the schemas from before a reset, the highest ids, and the end of a copy. */
   #applyNoop(value: unknown, timestamp: number): void {
+    const copiedSubject = isObject(value) ? asString(value['copiedSubject']) : undefined;
+    if (copiedSubject !== undefined) this.#copiedSubjects.add(copiedSubject);
+
     for (const preResetVersion of parsePreResetSchemaValue(value, timestamp)) {
       const ids = this.#getOrCreateIds(getSubjectContext(preResetVersion.subject));
       ids.addPreResetVersion(preResetVersion);
@@ -236,6 +240,11 @@ export class RegistryState {
   /** All subjects, including those whose versions are all soft-deleted. */
   listSubjects(): readonly string[] {
     return [...this.#versionsBySubject.keys()];
+  }
+
+  /** Whether the subject of a renamed topic has had all versions of production's. */
+  hasCopiedSubject(subject: string): boolean {
+    return this.#copiedSubjects.has(subject);
   }
 
   /** The subject itself, or all subjects of a context. */
