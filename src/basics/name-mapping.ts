@@ -6,9 +6,14 @@ export interface NameMapping {
   readonly to: string;
 }
 
-type NameLookup = (
-  name: string,
-) => { readonly name: string; readonly mapping: NameMapping } | undefined;
+interface MappedName {
+  readonly name: string;
+  readonly mapping: NameMapping;
+  /** The text of each `*` for which `to` has none. */
+  readonly droppedTexts: readonly string[];
+}
+
+type NameLookup = (name: string) => MappedName | undefined;
 
 export const isExactMapping = ({ from }: NameMapping): boolean => !from.includes('*');
 
@@ -20,13 +25,16 @@ export function createNameLookup(mappings: readonly NameMapping[]): NameLookup {
 
   return (name) => {
     const exactMapping = exactMappingByName.get(name);
-    if (exactMapping !== undefined) return { name: exactMapping.to, mapping: exactMapping };
+    if (exactMapping !== undefined) {
+      return { name: exactMapping.to, mapping: exactMapping, droppedTexts: [] };
+    }
 
     for (const mapping of patternMappings) {
       const texts = matchWildcards(mapping.from, name);
       if (texts === undefined) continue;
 
-      return { name: mapping.to.replaceAll('*', () => texts.shift() ?? ''), mapping };
+      const mappedName = mapping.to.replaceAll('*', () => texts.shift() ?? '');
+      return { name: mappedName, mapping, droppedTexts: texts };
     }
     return undefined;
   };

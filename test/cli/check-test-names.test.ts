@@ -103,6 +103,40 @@ describe('blumfeld check --test-name', function () {
     expect([mapped.stdout.trim(), mapped.code]).to.deep.equal(['1', 0]);
   });
 
+  it('says that a name is not checked if a pattern has dropped a word of it', async () => {
+    const script = `
+for (const topic of ['invoices-1798924711215', 'invoices-dlq', 'invoices-1798924711215-retry', 'test-invoices']) await write(topic);
+await (await open('admin')).describeGroups(['billing-audit']);`;
+    const flags = withNames('invoices*=invoices', 'billing*=billing', 'test-*=*');
+
+    const hidden = await check(ADMINISTRATOR, script, flags);
+    expect(hidden.code, hidden.stderr).to.equal(0);
+    expect(hidden.stderr).to.include('Not checked: ');
+    expect(hidden.notChecked).to.include(
+      'whether production has and allows billing-audit, invoices-*-retry, invoices-dlq (a pattern of --test-name has dropped a part that is not random)',
+    );
+
+    const flag = '--test-name billing-audit=billing-audit';
+    expect(hidden.stderr).to.include(flag);
+    const found = await check(ADMINISTRATOR, script, [
+      ...flags,
+      ...splitShellWords(flag),
+      '--test-name',
+      'invoices-dlq=invoices-dlq',
+    ]);
+    expect([found.code, found.lacking]).to.deep.equal([
+      1,
+      ['the topic invoices-dlq', 'WRITE on the topic invoices-dlq', 'DESCRIBE on the group billing-audit'],
+    ]);
+  });
+
+  it('trusts a pattern that drops only random parts, and an exact mapping', async () => {
+    const script = "await write('invoices_' + Date.now() + '-' + crypto.randomUUID()); await write('invoices-sink')";
+    const { code, stderr } = await check(ADMINISTRATOR, script, withNames('invoices*=invoices', 'invoices-sink=invoices'));
+
+    expect([code, stderr.includes('dropped')], stderr).to.deep.equal([0, false]);
+  });
+
   it('leaves a name that --test-only spells out unmapped, and maps one that only its pattern covers', async () => {
     const script = "await write('test-sink'); await asTest(() => read('test-sink', 'test-reader'))";
     const flags = (...patterns: string[]) => [...withNames('test-sink=invoices', 'test-*=*'), '--test-only', patterns.join()];

@@ -1,10 +1,9 @@
 /** Leads to `--test-name` if the tests have used none of production's topics. */
 import type { NameMapping } from '../../basics/name-mapping.ts';
-import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 import type { Comparison } from './comparison.ts';
 import { formatNames } from './coverage.ts';
 import type { Production } from './production.ts';
-import { formatTestNameFlag, listProfileNames, type Renaming } from './test-names.ts';
+import { formatTestNameFlag, listProfileNames, type Renaming, toPattern } from './test-names.ts';
 
 /** Kafka's names of topics have no other characters between their words. */
 const WORD_END_PATTERN = /[._-]/g;
@@ -44,8 +43,6 @@ export function adviseTestNames(
   ];
   return { flags: flags.join(' ') || null, lines };
 }
-
-const toPattern = (name: string): string => replaceRandomParts(name, () => '*');
 
 const formatExample = (name: string): string =>
   `If a name stands for one of production's topics, say which, as in: ${formatTestNameFlag({ from: toPattern(name), to: 'TOPIC' })}`;

@@ -3,6 +3,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { createNameLookup, isExactMapping, type NameMapping } from '../../basics/name-mapping.ts';
 import { appendOmittedCount, formatTruncatedList } from '../../basics/shortened.ts';
 import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
+import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { formatFlag } from './test-only.ts';
@@ -19,6 +20,8 @@ export interface Renaming {
   readonly unusedMappings: readonly NameMapping[];
   /** Such as `test-sink for reports`. */
   readonly descriptions: readonly string[];
+  /** A pattern has dropped more than random parts, so each may be a name of its own. */
+  readonly doubtfulNames: readonly string[];
   toProductionName(name: string): string;
   /** Empty if the tests have used only production's name. */
   listTestNames(resourceType: ResourceType, name: string): readonly string[];
@@ -48,6 +51,10 @@ export function parseTestName(text: string): NameMapping {
 
 export const formatTestNameFlag = ({ from, to }: NameMapping): string =>
   formatFlag('--test-name', `${from}=${to}`);
+
+export const toPattern = (name: string): string => replaceRandomParts(name, () => '*');
+
+const hasFixedPart = (text: string): boolean => /[a-z\d]/i.test(toPattern(text));
 
 /** The names of topics, groups and transactional ids that a profile has in full. */
 export const listProfileNames = ({ topics, groups, acls = [], rights }: Profile): string[] => [
@@ -102,6 +109,7 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
   const findMapping = createNameLookup(mappings);
   const toProductionName = (name: string): string => findMapping(name)?.name || name;
   const usedMappings = new Set<NameMapping>();
+  const doubtfulNames = new Set<string>();
   const testNamesByType = new Map<ResourceType, Map<string, Set<string>>>();
 
   function rename(resourceType: ResourceType, testName: string): string {
@@ -109,6 +117,7 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
     if (!match?.name) return testName;
 
     usedMappings.add(match.mapping);
+    if (match.droppedTexts.some(hasFixedPart)) doubtfulNames.add(toPattern(testName));
     if (match.name !== testName) {
       const testNamesByName = getOrAdd(testNamesByType, resourceType, () => new Map());
       getOrAdd(testNamesByName, match.name, () => new Set()).add(testName);
@@ -136,6 +145,7 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
     usage: { ...usage, rights, configuredTopics, requestedTopics },
     unusedMappings: givenMappings.filter((mapping) => !usedMappings.has(mapping)),
     descriptions: [...new Set(descriptions)],
+    doubtfulNames: [...doubtfulNames].sort(),
     toProductionName,
     listTestNames: (resourceType, name) => [
       ...(testNamesByType.get(resourceType)?.get(name) ?? []),
@@ -146,11 +156,26 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
 export const formatTestNames = ([firstName = '', ...otherNames]: readonly string[]): string =>
   appendOmittedCount(firstName, otherNames.length);
 
-export function* listRenamingNotes({ descriptions, unusedMappings }: Renaming): Iterable<string> {
+export function* listRenamingNotes(renaming: Renaming): Iterable<string> {
+  const { descriptions, doubtfulNames, unusedMappings } = renaming;
+  const [doubtfulName] = doubtfulNames;
+
   if (descriptions.length > 0) {
     yield `The tests used ${formatTruncatedList(descriptions, MAX_LISTED_NAMES)}.`;
+  }
+  if (doubtfulName !== undefined) {
+    const to = doubtfulName.includes('*') ? 'PRODUCTION' : doubtfulName;
+    const flag = formatTestNameFlag({ from: doubtfulName, to });
+    yield `If ${doubtfulName} is a name of its own, a pattern hides it; put ${flag} before the other mappings.`;
   }
   if (unusedMappings.length > 0) {
     yield `No name of this run matched ${unusedMappings.map(formatTestNameFlag).join(' ')}.`;
   }
+}
+
+export function* listUncheckedNames({ doubtfulNames }: Renaming): Iterable<string> {
+  if (doubtfulNames.length === 0) return;
+
+  const names = formatTruncatedList(doubtfulNames, MAX_LISTED_NAMES);
+  yield `whether production has and allows ${names} (a pattern of --test-name has dropped a part that is not random)`;
 }

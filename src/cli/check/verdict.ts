@@ -12,6 +12,7 @@ import {
   applyTestNames,
   formatTestNameFlag,
   listRenamingNotes,
+  listUncheckedNames,
   type Renaming,
 } from './test-names.ts';
 import { createTestOnlyMatcher, formatTestOnlyFlag } from './test-only.ts';
@@ -159,6 +160,7 @@ function collectFindings(
     ],
     checked: [...listChecked(comparison, production)],
     notChecked: [
+      ...listUncheckedNames(renaming),
       ...listUnchecked(comparison, usage, production),
       ...(usage.hasBrokersWithoutTestNames && renaming.descriptions.length > 0
         ? ['the limits and schemas of renamed topics (update the fixtures to this release)']
