@@ -12,7 +12,7 @@ export interface Reread {
   readonly partitionName: string;
   readonly fetchOffset: number;
   readonly committedOffset: number;
-  /** The records that were not committed at the assignments of the run, and may rightly repeat. */
+  /** The records that were not committed at the assignments and the rereads, and may rightly repeat. */
   readonly uncommittedCount: number;
 }
 
@@ -20,7 +20,10 @@ interface ConfirmedCommit extends OffsetAtRequest {
   readonly groupId: string;
 }
 
-/** Returns the first read below a commit that was confirmed before the partition's assignment. */
+/**
+ * Returns the first read below a confirmed commit. The first read after an assignment is compared
+ * with the commits before that assignment, because the former owner may still commit.
+ */
 export function findReread(
   requests: readonly RecordedRequest[],
   readStarts: readonly OffsetAtRequest[],
@@ -30,30 +33,35 @@ export function findReread(
   const commitsByPartition = groupBy(listConfirmedCommits(requests), getPartitionName);
   const endsByPartition = groupBy(inputEnds, getPartitionName);
 
-  const lagByAssignment = new Map<string, number>();
+  const lagByRead = new Map<string, number>();
   let firstReread: Omit<Reread, 'uncommittedCount'> | undefined;
   for (const { requestId, partitionName, offset: fetchOffset } of readStarts) {
     const commits = commitsByPartition.get(partitionName);
     const ends = endsByPartition.get(partitionName);
-    const assignmentId = assignments.findLast(({ id }) => id < requestId)?.id;
-    if (commits === undefined || ends === undefined || assignmentId === undefined) continue;
+    if (commits === undefined || ends === undefined) continue;
 
+    const assignmentId = assignments.findLast(({ id }) => id < requestId)?.id;
+    const followsAssignment =
+      assignmentId !== undefined && !lagByRead.has(`${assignmentId} ${partitionName}`);
+    const cutoffId = followsAssignment ? assignmentId : requestId;
     const findHighestOffset = (offsets: readonly OffsetAtRequest[]): number =>
       offsets
-        .filter((entry) => entry.requestId < assignmentId)
+        .filter((entry) => entry.requestId < cutoffId)
         .reduce((highest, { offset }) => Math.max(highest, offset), 0);
 
     // A fetch names no group, so it has to be below the commits of all of them.
     const commitsPerGroup = [...groupBy(commits, ({ groupId }) => groupId).values()];
     const committedOffset = Math.min(...commitsPerGroup.map(findHighestOffset));
-    const lag = Math.max(0, findHighestOffset(ends) - committedOffset);
-    lagByAssignment.set(`${assignmentId} ${partitionName}`, lag);
-    if (fetchOffset < committedOffset) {
-      firstReread ??= { partitionName, fetchOffset, committedOffset };
+    const isReread = fetchOffset < committedOffset;
+    if (isReread) firstReread ??= { partitionName, fetchOffset, committedOffset };
+
+    if (followsAssignment || isReread) {
+      const lag = Math.max(0, findHighestOffset(ends) - committedOffset);
+      lagByRead.set(`${cutoffId} ${partitionName}`, lag);
     }
   }
 
-  const uncommittedCount = [...lagByAssignment.values()].reduce((sum, lag) => sum + lag, 0);
+  const uncommittedCount = [...lagByRead.values()].reduce((sum, lag) => sum + lag, 0);
   return firstReread && { ...firstReread, uncommittedCount };
 }
 
