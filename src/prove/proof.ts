@@ -17,6 +17,7 @@ import { type ProofEvent, listReachableStrikePoints } from './events/events.ts';
 import type { ExpectedResults } from './comparing/expected.ts';
 import {
   type StrikePlan,
+  buildMistimedStrikePlan,
   buildTopicStrikePlan,
   buildStrikePlans,
   countStrikesOnWrites,
@@ -31,6 +32,7 @@ import { matchesNormalizedName } from './comparing/topic-names.ts';
 import {
   explainMistimedStrikes,
   includesOutage,
+  listMistimedHits,
   type Strike,
   type StrikeHit,
 } from './events/strike.ts';
@@ -170,6 +172,10 @@ async function runStrikePlans(
     await runAttempt({ event, strikes: outageStrikes.map(moveToFirstRequest) });
   }
 
+  for (const { strike } of listMistimedHits(listStrikeHits(attempts))) {
+    await runAttempt(buildMistimedStrikePlan(event, strike));
+  }
+
   const strikesEachTopic =
     event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
   const topics = strikesEachTopic ? listTopicsToStrike(expected) : [];
@@ -222,7 +228,7 @@ async function runStrikePlans(
     return { ...outcome, verdict: 'not-judged', note };
   }
 
-  const mistimingReason = explainMistimedStrikes(attempts.flatMap(({ run }) => run.strikeHits));
+  const mistimingReason = explainMistimedStrikes(listStrikeHits(attempts));
   if (mistimingReason !== undefined) {
     return { ...outcome, verdict: 'not-judged', note: mistimingReason };
   }
@@ -239,8 +245,11 @@ async function runStrikePlans(
 const appendNote = (existingNote: string | undefined, note: string): string =>
   existingNote === undefined ? note : `${existingNote}; ${note}`;
 
+const listStrikeHits = (attempts: readonly Attempt[]): StrikeHit[] =>
+  attempts.flatMap(({ run }) => run.strikeHits);
+
 const listTopicHits = (topic: string, attempts: readonly Attempt[]): StrikeHit[] =>
-  attempts.flatMap(({ run }) => run.strikeHits.filter((strikeHit) => isWriteTo(topic, strikeHit)));
+  listStrikeHits(attempts).filter((strikeHit) => isWriteTo(topic, strikeHit));
 
 const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
   listTopicHits(topic, attempts).length > 0;

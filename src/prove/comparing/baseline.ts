@@ -30,9 +30,11 @@ import {
   describeCommandFailure,
 } from '../reporting/test-output.ts';
 import { runTests } from '../running/tests.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import { detectVaryingFields } from './varying.ts';
 import { buildCallNotes, withExpectedCalls } from './call-baseline.ts';
 import { explainUnusedDependency } from '../events/dependency-calls.ts';
+import { describeCrashes, explainVariationWithCrashes } from './crashes.ts';
 import { runEndpoint } from '../running/endpoint.ts';
 
 export interface Baseline {
@@ -40,6 +42,8 @@ export interface Baseline {
   readonly stats: BaselineStats;
   /** What is not compared, and what the requests show even without an event. */
   readonly notes: readonly string[];
+  /** The first of the notes, if the application has crashed without an event. */
+  readonly crashNote?: string | undefined;
   /** Why there is nothing to compare, so that no event has to happen. */
   readonly inconclusiveReason: string | undefined;
 }
@@ -105,7 +109,9 @@ export async function recordBaseline(
     return expected.outputs.length > 0 && difference.lost.length + difference.wrong.length === 0;
   });
 
+  const crashNote = describeCrashes(runs);
   const notes = [
+    ...(crashNote === undefined ? [] : [crashNote]),
     ...(setup.schemas?.notes ?? []),
     ...(isCalled ? buildCallNotes(expected) : buildComparisonNotes(expected, firstRun, setup)),
     ...setup.describeRecordedRisks(firstRun.requests, {
@@ -115,12 +121,26 @@ export async function recordBaseline(
   ];
   return {
     expected,
-    stats: baselineStats,
+    stats: { ...baselineStats, lacksLastRecord: (outputs) => lacksLastRecord(expected, outputs) },
     notes,
+    crashNote,
     inconclusiveReason:
+      (isCalled ? undefined : explainVariationWithCrashes(runs, expected, setup)) ??
       explainUnusedDependency(baselineStats.dependencyUsages ?? []) ??
       explainNothingToCompare(runs, expected),
   };
+}
+
+function lacksLastRecord(expected: ExpectedResults, outputs: RunResult['outputs']): boolean {
+  const { lost: lostRecords } = compareWithExpected(expected, { outputs }).difference;
+  const lastRecordByTopic = new Map(expected.outputs.map((record) => [record.topic, record]));
+
+  return lostRecords.some(({ topic, key, value }) => {
+    const lastRecord = lastRecordByTopic.get(topic);
+    return (
+      topic !== CHECK_OUTPUT_PSEUDO_TOPIC && lastRecord?.key === key && lastRecord.value === value
+    );
+  });
 }
 
 function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {

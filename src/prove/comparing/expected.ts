@@ -213,7 +213,7 @@ export const collectCallsAndResults = (
   ),
 });
 
-const collectNormalizedResults = (
+export const collectNormalizedResults = (
   run: RunOutputs,
   normalizeTopicName: TopicNameNormalizer,
   retryTopics: readonly string[] = [],
@@ -295,14 +295,21 @@ function findCountOnlyTopics(
 export const toTopicLabel = (topic: string): string =>
   topic === CHECK_OUTPUT_PSEUDO_TOPIC ? '--check' : topic;
 
-/** The topics in which a lost record shows. */
-export const listTopicsCheckedForLoss = ({
-  outputs,
+/** The topics in which one run without an event lacks records of the other. */
+export const listTopicsUncheckedForLoss = ({
   ignoredDifferenceKindsByTopic,
-}: ExpectedResults): [topic: string, count: number][] =>
-  [...countByTopic(outputs)].filter(
-    ([topic]) => ignoredDifferenceKindsByTopic.get(topic)?.has('lost') !== true,
+}: ExpectedResults): string[] =>
+  [...ignoredDifferenceKindsByTopic].flatMap(([topic, kinds]) =>
+    kinds.has('lost') ? [topic] : [],
   );
+
+/** The topics in which a lost record shows. */
+export function listTopicsCheckedForLoss(
+  expected: ExpectedResults,
+): [topic: string, count: number][] {
+  const uncheckedTopics = listTopicsUncheckedForLoss(expected);
+  return [...countByTopic(expected.outputs)].filter(([topic]) => !uncheckedTopics.includes(topic));
+}
 
 /** Names all that a verdict rests on. */
 export function describeComparedData(expected: ExpectedResults): string {

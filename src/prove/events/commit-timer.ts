@@ -12,6 +12,7 @@ import type { Fault } from '../../lab/faults.ts';
 import type { Clock } from '../../world/clock.ts';
 import { fetchEndOffsets } from '../running/lag.ts';
 import { parseCommitRequest } from '../running/requests.ts';
+import { roundTimerInterval } from '../running/run.ts';
 import type { InputRecord } from '../setup.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 
@@ -35,14 +36,22 @@ const POLL_INTERVAL_MS = 50;
 const MAX_REPEATS = 3;
 /** A kill that comes this long after its commit says nothing about the work at that commit. */
 const MAX_KILL_DELAY_MS = 250;
-const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --only';
+export const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --only';
 const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
+const UNSTEADY_TIMER_REASON =
+  "the application's commits did not come at the measured times. Repeat the event with --only";
+/** Two measurements of the same timer differ by less than this. */
+const INTERVAL_PRECISION_MS = 100;
 
 export class CommitTimer {
   /** The current run of the application under test. */
   readonly #trial: ApplicationTrialRun;
   readonly #clock: Clock;
-  readonly #intervalMs: number;
+  #intervalMs: number;
+  /** Whether a second measurement has had the same result. */
+  #isIntervalConfirmed = false;
+  /** The commit that the latest records of the present strike were meant to precede. */
+  #aim: { readonly commitDueMs: number; readonly toleranceMs: number } | undefined;
   /** The index of the first lead time of the next strike: the last one that was too short. */
   #firstLeadTimeIndex = 0;
   /**
@@ -55,6 +64,39 @@ export class CommitTimer {
     this.#trial = trial;
     this.#clock = clock;
     this.#intervalMs = intervalMs;
+  }
+
+  get exists(): boolean {
+    return this.#intervalMs > 0;
+  }
+
+  /**
+   * Measures the interval again, because a pause may have distorted it. `produceUntilCommitted`
+   * produces a record, and ends at its commit.
+   */
+  async measureAgain(produceUntilCommitted: () => Promise<void>): Promise<void> {
+    const { traffic } = this.#trial;
+    await produceUntilCommitted();
+    const previousCommitMs = traffic.lastCommitMs;
+    await produceUntilCommitted();
+
+    const gapMs = traffic.lastCommitMs - previousCommitMs;
+    this.#isIntervalConfirmed = Math.abs(gapMs - this.#intervalMs) < INTERVAL_PRECISION_MS;
+    if (!this.#isIntervalConfirmed)
+      this.#intervalMs = roundTimerInterval(gapMs, INTERVAL_PRECISION_MS);
+  }
+
+  /**
+   * Says why the struck commit proves nothing, if it came so late that the work may have been done.
+   * A client that is late again with a confirmed interval commits only between its batches.
+   */
+  explainLateCommit(commitMs: number): string | undefined {
+    if (this.#aim === undefined || this.#isIntervalConfirmed) return undefined;
+
+    // A correct client leaves the records to a later tick.
+    const { commitDueMs, toleranceMs } = this.#aim;
+    const sinceTickMs = (commitMs - commitDueMs + toleranceMs) % this.#intervalMs;
+    return sinceTickMs > 2 * toleranceMs ? UNSTEADY_TIMER_REASON : undefined;
   }
 
   /** Whether a recent commit of the present process shows when its next one is due. */
@@ -77,6 +119,7 @@ export class CommitTimer {
     const leadTimesMs = this.#listLeadTimesMs(randomFraction);
     const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
 
+    this.#aim = undefined;
     let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
     trial.broker.faults.setRequestFilter(fault, (request) => {
       const commit = trial.traffic.getCommitIfOffsetAdvances(request);
@@ -113,13 +156,15 @@ export class CommitTimer {
 
       const produceAtMs = commitDueMs - leadTimeMs;
       await this.#waitUntil(produceAtMs, fault);
+
+      const toleranceMs = Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
+      if (fault.hits.length === 0) this.#aim = { commitDueMs, toleranceMs };
       chunkStartOffsets = endOffsets;
       this.#firstLeadTimeIndex = Math.max(0, index - 1);
       await trial.produceInput(records);
 
       // Records that came late have not tested this lead time, so it is tried again.
       const latenessMs = Math.max(resumedLateMs, this.#clock.now() - produceAtMs);
-      const toleranceMs = Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
       if (latenessMs > toleranceMs) repeatCount++;
       else index++;
       if (repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;

@@ -184,6 +184,20 @@ export const buildTopicStrikePlan = (
   })),
 });
 
+/** Repeats a strike that has missed its moment, early enough to have most of the input. */
+export const buildMistimedStrikePlan = (event: ProofEvent, strike: Strike): StrikePlan => ({
+  event,
+  strikes: [
+    {
+      ...strike,
+      startWorkFraction: STRIKE_WINDOW_FRACTION / 2,
+      endWorkFraction: STRIKE_WINDOW_FRACTION,
+      isOutage: false,
+      wasMistimed: true,
+    },
+  ],
+});
+
 /** An event that happens before the input, or when the application has caught up, hits no write. */
 export const countStrikesOnWrites = (
   event: ProofEvent,

@@ -55,6 +55,8 @@ export interface Strike {
   readonly isOutage?: boolean;
   /** Whether an earlier run has already struck at its place. */
   readonly isRepetition?: boolean;
+  /** Whether it has missed its moment in an earlier run. */
+  readonly wasMistimed?: boolean;
 }
 
 /** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
@@ -81,17 +83,22 @@ export interface StrikeHit {
 export const includesOutage = (strikeHits: readonly StrikeHit[]): boolean =>
   strikeHits.some(({ strike }) => strike.isOutage === true);
 
-/**
- * Says why these strikes cannot show that an event is survived: all those at one place were
- * misplaced.
- */
-export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
+/** Returns one strike for each place at which all strikes have missed their moment. */
+export function listMistimedHits(strikeHits: readonly StrikeHit[]): StrikeHit[] {
   const coveredPoints = new Set(
     strikeHits
       .filter(({ mistimingReason }) => mistimingReason === undefined)
       .map(({ strike }) => strike.strikePoint),
   );
-  const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.strikePoint));
+  const lastHitByPoint = new Map(strikeHits.map((hit) => [hit.strike.strikePoint, hit]));
+  return [...lastHitByPoint.values()].filter(
+    ({ strike }) => !coveredPoints.has(strike.strikePoint),
+  );
+}
+
+/** Says why these strikes cannot show that an event is survived. */
+export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
+  const [mistimedHit] = listMistimedHits(strikeHits);
   if (mistimedHit === undefined) return undefined;
 
   const strikePointText = mistimedHit.strike.strikePoint.description ?? 'at its place';

@@ -125,8 +125,8 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     ...toReadableDefects(defects),
   };
 
-  const exitJudgement =
-    run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
+  const isJudgedByExit = run.isTest && haltReason === undefined && !isHangingAfterTestsPassed(run);
+  const exitJudgement = isJudgedByExit ? judgeTestExit(run, event) : undefined;
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
 
   const hasCrashed =
@@ -300,10 +300,10 @@ const toReadableDefects = ({
 });
 
 function getHaltReason(
-  { isTest, remainingLag, hasExhaustedRestarts }: RunResult,
+  { isTest, isProducer, remainingLag, hasExhaustedRestarts }: RunResult,
   { hasUnreadableRecord }: ProofEvent,
 ): Judgement['halt'] {
-  if (isTest || remainingLag === undefined) return undefined;
+  if (remainingLag === undefined || (isTest && isProducer !== true)) return undefined;
   if (!hasExhaustedRestarts) return 'stuck';
   return hasUnreadableRecord === true ? 'exits at a bad record' : 'exits again and again';
 }
@@ -314,7 +314,7 @@ function getHaltReason(
  */
 function withoutPendingResults(
   defects: Defects,
-  { remainingLag = new Map() }: RunResult,
+  { remainingLag = new Map(), isProducer }: RunResult,
   expected: ExpectedResults,
   notes: string[],
 ): Defects {
@@ -335,8 +335,9 @@ function withoutPendingResults(
   const pendingResultCount =
     defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
   if (pendingResultCount > 0) {
+    const reason = isProducer === true ? 'the producer has not finished' : 'input is left';
     notes.push(
-      `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`,
+      `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: ${reason}`,
     );
   }
 

@@ -43,7 +43,7 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     );
 
   // Tests that end early write fewer records, which proves nothing about them.
-  if (run.isTest && run.exitCodes.at(-1) !== 0) {
+  if (haltReason === undefined && run.isTest && run.exitCodes.at(-1) !== 0) {
     return isResent
       ? adviseOnResentWrite(run)
       : 'Probably a client gives up after one error: let it try again.';
@@ -175,7 +175,7 @@ export const FLUSH_ADVICE =
   'Flush the producer before the process ends, and exit with an error if a record is left or has failed.';
 
 const STALLED_PROCESS_ADVICE =
-  'The process runs, but no longer works. End it if the consumer or the producer fails for good, so that it is started again.';
+  'The process runs, but no longer works. End it if a Kafka client fails for good, so that it is started again.';
 
 const REASSIGNMENT_ADVICE =
   'After each rebalance, work on all assigned partitions, including new ones and those that were revoked before.';

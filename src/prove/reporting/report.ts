@@ -8,6 +8,8 @@ import {
   describeComparedData,
   type ExpectedResults,
   formatIgnoredFields,
+  listTopicsUncheckedForLoss,
+  toTopicLabel,
 } from '../comparing/expected.ts';
 import { formatLaggingPartitions, sumLag } from '../running/lag.ts';
 import { isAbortMarker } from '../comparing/outputs.ts';
@@ -57,13 +59,21 @@ export function formatProofReport({
   isKnownFailure,
   formatRerunCommand,
 }: ProofResult): string {
-  const { expected, notes, inconclusiveReason } = baseline;
+  const { expected, notes, crashNote, inconclusiveReason } = baseline;
   const eventCountText =
     inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
   const totalSeconds = Math.round(totalMs / MS_PER_SECOND);
   const heading = `${summarizeRecordCounts(expected)}${eventCountText}, ${totalSeconds} s`;
 
-  const lines = ['', heading, ''];
+  // The results of calls are compared by their ids alone.
+  const uncheckedTopics =
+    expected.callResultKinds === undefined ? listTopicsUncheckedForLoss(expected) : [];
+  const uncheckedText =
+    uncheckedTopics.length === 0
+      ? ''
+      : `; losses were not checked in ${uncheckedTopics.map(toTopicLabel).join(', ')}`;
+
+  const lines = ['', `${heading}${uncheckedText}`, '', ...formatRow('EXITED', crashNote ?? '')];
   if (inconclusiveReason === undefined) {
     const ignoredText =
       expected.callResultKinds === undefined
@@ -78,7 +88,7 @@ export function formatProofReport({
   lines.push(
     ...formatRow('strikes', summarizeStrikes(outcomes, seed)),
     ...formatVerdictRows(outcomes, isKnownFailure),
-    ...notes.flatMap((note) => formatRow('note', note)),
+    ...notes.flatMap((note) => (note === crashNote ? [] : formatRow('note', note))),
     ...formatEventNoteRows(outcomes),
   );
 

@@ -71,6 +71,8 @@ export interface BaselineStats {
     rows?: CheckCommandOutput,
     acceptedIds?: readonly string[],
   ): boolean;
+  /** Whether the last record of a topic is missing. Unknown until both runs have ended. */
+  lacksLastRecord?(outputs: readonly OutputRecord[]): boolean;
 }
 
 export interface RunResult {
@@ -281,12 +283,8 @@ function measureTimerIntervalMs(
   commit: RecordedRequest,
   requests: readonly RecordedRequest[],
 ): number {
-  const toIntervalMs = (sinceMs: number): number => {
-    const gapMs = commit.timeMs - sinceMs;
-    return gapMs > TIMED_COMMIT_THRESHOLD_MS
-      ? Math.round(gapMs / MS_PER_SECOND) * MS_PER_SECOND
-      : 0;
-  };
+  const toIntervalMs = (sinceMs: number): number =>
+    roundTimerInterval(commit.timeMs - sinceMs, MS_PER_SECOND);
   const progressIntervalMs = toIntervalMs(previousProgressMs);
 
   // On a busy machine, the input may miss a commit, which then repeats the former offsets.
@@ -298,6 +296,10 @@ function measureTimerIntervalMs(
   const fitsTimer = lastIntervalMs > 0 && progressIntervalMs % lastIntervalMs === 0;
   return fitsTimer ? lastIntervalMs : progressIntervalMs;
 }
+
+/** Returns 0 if two commits with this gap are too close for a timer. */
+export const roundTimerInterval = (gapMs: number, precisionMs: number): number =>
+  gapMs > TIMED_COMMIT_THRESHOLD_MS ? Math.round(gapMs / precisionMs) * precisionMs : 0;
 
 const isAcksAllProduce = (request: RecordedRequest): boolean =>
   request.api === 'Produce' && getProduceFields(request).acks === ACKS_ALL;

@@ -2,7 +2,7 @@
  * Runs a service once. It gets its input in chunks, and each strike of the plan belongs to one of
  * them.
  */
-import { CommitTimer } from '../events/commit-timer.ts';
+import { CommitTimer, MACHINE_BUSY_REASON } from '../events/commit-timer.ts';
 import { carryOutStrike, listReachableStrikePoints } from '../events/events.ts';
 import { produceAroundSteps, reserveLastRecords } from '../events/follow-up.ts';
 import { type InputBatch, setShareGroupToEarliest } from './input.ts';
@@ -16,7 +16,7 @@ import {
   collectRunResult,
 } from './run.ts';
 import type { InputRecord, ProofSetup } from '../setup.ts';
-import type { Strike, StrikeFault } from '../events/strike.ts';
+import type { Strike, StrikeFault, StrikeHit } from '../events/strike.ts';
 import { extractFailureLines } from '../reporting/test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
@@ -50,6 +50,8 @@ const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
 const FIRST_CHUNK_FRACTION = 0.53;
 /** The records whose calls to dependencies are counted one by one. */
 const COUNTED_RECORD_COUNT = 3;
+/** One for the commit at each end of the interval. */
+const TIMER_MEASUREMENT_RECORD_COUNT = 2;
 
 /** Baseline runs have no `plan`, and so no strikes. */
 export async function runService(
@@ -300,20 +302,21 @@ interface StrikeInput {
   readonly timer: CommitTimer;
 }
 
+interface StrikeMoment extends Pick<StrikeHit, 'mistimingReason'> {
+  readonly isHit: boolean;
+  readonly fault?: StrikeFault | undefined;
+}
+
 /** Produces the chunk of a strike, and waits for its moment. */
 async function produceUntilHit(
   trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
-  { strikePoint, randomFraction, topic }: Strike,
+  { strikePoint, randomFraction, topic, wasMistimed }: Strike,
   { chunk, takeNextChunk, takeRest, timer }: StrikeInput,
   installFault: () => StrikeFault | undefined,
-): Promise<{
-  readonly isHit: boolean;
-  readonly fault?: StrikeFault | undefined;
-  readonly mistimingReason?: string | undefined;
-}> {
-  const { commitIntervalMs, timePerRecordMs } = baselineStats;
+): Promise<StrikeMoment> {
+  const { timePerRecordMs } = baselineStats;
   if (strikePoint.dependencyCall !== undefined) {
     const fault = installFault();
     const isHit = (): boolean => fault?.isHit() === true;
@@ -332,9 +335,7 @@ async function produceUntilHit(
   }
 
   if (strikePoint.followsFetch === true) {
-    return {
-      isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction),
-    };
+    return produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction);
   }
 
   if (strikePoint.apis.length === 0) {
@@ -351,16 +352,27 @@ async function produceUntilHit(
 
   const remainingRecords = [...chunk];
   // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
-  const needsCommitTimer =
+  const aimsAtCommit =
     strikePoint.apis === COMMIT_APIS &&
     strikePoint.isAfterBrokerStoresRequest === true &&
     setup.runCheckCommand !== undefined &&
-    trial.dependencies.length === 0 &&
-    commitIntervalMs > 0;
-  if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
-    // One record causes a commit, which shows when the next one is due.
+    trial.dependencies.length === 0;
+  const produceUntilCommitted = async (): Promise<void> => {
     await trial.produceInput(remainingRecords.splice(0, 1));
     await waitUntilCaughtUp(trial, setup, baselineStats, UNTIL_COMMITTED);
+  };
+
+  if (aimsAtCommit && wasMistimed === true) {
+    remainingRecords.push(...takeNextChunk());
+    if (remainingRecords.length > TIMER_MEASUREMENT_RECORD_COUNT) {
+      await timer.measureAgain(produceUntilCommitted);
+    }
+  }
+
+  const needsCommitTimer = aimsAtCommit && timer.exists;
+  // One record causes a commit, which shows when the next one is due.
+  if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
+    await produceUntilCommitted();
   }
 
   const fault = installFault();
@@ -383,28 +395,28 @@ async function produceUntilHit(
     await trial.produceInput(takeRest());
     await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
   }
+
+  const commit = needsCommitTimer ? fault?.brokerFault?.hits[0] : undefined;
+  if (commit !== undefined) mistimingReason ??= timer.explainLateCommit(commit.timeMs);
   return { isHit: isHit(), fault, mistimingReason };
 }
 
-/**
- * Waits until the service has probably begun its first batch, but not its last record. Returns
- * false if it fetches none.
- */
+/** Waits until the service has probably begun its first batch, but not its last record. */
 async function produceAndAwaitProcessing(
   trial: ApplicationTrialRun,
   { clock, stuckTimeoutMs }: ProofSetup,
   { timePerRecordMs }: BaselineStats,
   chunk: readonly InputRecord[],
   randomFraction: number,
-): Promise<boolean> {
+): Promise<StrikeMoment> {
   const getDeliveryTimeMs = trial.traffic.watchNextDelivery();
   const [batch] = await trial.produceInput(chunk);
-  if (batch === undefined) return false;
+  if (batch === undefined) return { isHit: false };
 
   const deadlineMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
   let deliveredMs = getDeliveryTimeMs();
   while (deliveredMs === undefined) {
-    if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
+    if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return { isHit: false };
     await trial.sleep(DELIVERY_POLL_INTERVAL_MS);
     deliveredMs = getDeliveryTimeMs();
   }
@@ -416,7 +428,9 @@ async function produceAndAwaitProcessing(
   const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
   const elapsedMs = Math.max(0, clock.now() - deliveredMs);
   await trial.sleep(Math.max(0, delayMs - elapsedMs));
-  return true;
+
+  const isLate = clock.now() - deliveredMs > delayMs + MAX_DELAY_AFTER_FETCH_MS;
+  return { isHit: true, mistimingReason: isLate ? MACHINE_BUSY_REASON : undefined };
 }
 
 /** Waits until the application reads all partitions, because it may start at their end. */

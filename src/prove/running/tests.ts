@@ -94,12 +94,35 @@ export async function runTests(
     const isProducer = isRelay || (mayBeJob && isJob(trial, setup));
 
     // A command without input has no lag, so an empty map marks it as stuck.
-    const remainingLag = endReason === 'stuck' ? new Map<string, number>() : undefined;
+    const stuckLag = new Map<string, number>();
+    const remainingLag = endReason === 'stuck' ? stuckLag : undefined;
     const run = await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
-    return { ...run, isProducer };
+
+    const hasEndedEarly =
+      endReason === 'done' && baselineStats?.lacksLastRecord?.(run.outputs) === true;
+    if (!hasEndedEarly) return { ...run, isProducer };
+
+    // The restart must not count as a part of the event.
+    const observations = { ...run.observations, signals: [...run.observations.signals] };
+    const isStuck = await writesAfterRestart(trial);
+    return { ...run, isProducer, observations, remainingLag: isStuck ? stuckLag : undefined };
   } finally {
     await trial.close();
   }
+}
+
+/** A relay that hangs is as silent as one that has dropped its records, but still has them. */
+async function writesAfterRestart(trial: ApplicationTrialRun): Promise<boolean> {
+  const { traffic, setup } = trial;
+  setup.reportProgress('waiting whether a new process writes the missing records');
+  await trial.kill();
+  await trial.restartApplication();
+
+  const previousWriteCount = traffic.writeCount;
+  while (traffic.getIdleMs() < setup.stuckTimeoutMs && traffic.writeCount === previousWriteCount) {
+    await trial.sleep(POLL_INTERVAL_MS);
+  }
+  return traffic.writeCount > previousWriteCount;
 }
 
 /**
