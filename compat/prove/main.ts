@@ -78,7 +78,7 @@ async function prove({ command, name, form, mistake }: Variant, run: number, fol
   const { partitions, lines } = ordersOf(run);
   const input = join(folder, 'orders.ndjson');
   writeFileSync(input, lines);
-  const events = mistake?.event ?? CHOSEN_EVENTS[form];
+  const events = mistake?.event ?? process.env['EVENTS'] ?? CHOSEN_EVENTS[form];
   const outage = process.env['OUTAGE'];
   const isSink = form.endsWith('sink');
   const isEndpoint = form.endsWith('endpoint');

@@ -162,4 +162,19 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'Tests passed with requests that Docker refuses or answers differently.',
     tests: [],
   },
+  {
+    ifYou: 'run `prove` on a service with `--input`',
+    wrongResult: 'A service survived rough weather although it stops or loses records when two of its faults meet.',
+    tests: [],
+  },
+  {
+    ifYou: 'prove an application that crashes without any event, and whose number of results varies',
+    wrongResult: 'The records that the crashes had lost were taken for variation, and the proof passed.',
+    tests: [],
+  },
+  {
+    ifYou: 'accept the lost records of a producer that hangs, with `prove --accept`',
+    wrongResult: 'Records that the producer had not sent yet were reported as lost.',
+    tests: [],
+  },
 ];

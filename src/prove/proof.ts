@@ -10,8 +10,16 @@ import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatDuration } from '../basics/duration.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { type Baseline, runApplicationOnce } from './comparing/baseline.ts';
-import { buildRerunPlanWithoutFaults } from './running/control-run.ts';
+import {
+  appendNote,
+  type Attempt,
+  hasFailed,
+  moveToFirstRequest,
+  runAndJudge,
+  summarizeDamage,
+} from './attempt.ts';
+import type { Baseline } from './comparing/baseline.ts';
+import { confirmFailure } from './confirmation.ts';
 import { formatLastStrikeOrRaces } from './judging/evidence.ts';
 import { type ProofEvent, listReachableStrikePoints } from './events/events.ts';
 import type { ExpectedResults } from './comparing/expected.ts';
@@ -27,22 +35,15 @@ import { CHECK_OUTPUT_PSEUDO_TOPIC } from './comparing/rows.ts';
 import type { RunResult } from './running/run.ts';
 import { extractFailureLines } from './reporting/test-output.ts';
 import type { ProofSetup } from './setup.ts';
-import { sortByDistanceToLoss } from './judging/suspects.ts';
 import { matchesNormalizedName } from './comparing/topic-names.ts';
 import {
   explainMistimedStrikes,
   includesOutage,
+  includesWeather,
   listMistimedHits,
-  type Strike,
   type StrikeHit,
 } from './events/strike.ts';
-import {
-  formatDefectCounts,
-  judgeRun,
-  type Judgement,
-  FAULT_NOT_INJECTED_JUDGEMENT,
-  type Verdict,
-} from './judging/verdict.ts';
+import { type Judgement, FAULT_NOT_INJECTED_JUDGEMENT, type Verdict } from './judging/verdict.ts';
 
 /** `--json` prints these fields under the same names, except `writesHit` and `outputLines`. */
 export interface EventOutcome extends Judgement {
@@ -69,9 +70,6 @@ export interface EventOutcome extends Judgement {
   readonly durationMs: number;
 }
 
-/** A failure that has to repeat gets this many further runs. */
-const CONFIRMATION_RUNS = 2;
-
 /** Of several runs, the report shows the one whose verdict comes first here. */
 const VERDICTS_BY_SEVERITY: readonly Verdict[] = [
   'failed',
@@ -94,16 +92,6 @@ const NO_RUN_OUTCOME_DEFAULTS = {
   outputLines: [],
   durationMs: 0,
 };
-
-interface Attempt {
-  readonly plan: StrikePlan;
-  readonly run: RunResult;
-  readonly judgement: Judgement;
-  /** The strike that the report shows in place of the last one. */
-  readonly suspectHit?: StrikeHit | undefined;
-}
-
-const hasFailed = ({ judgement }: Attempt): boolean => judgement.verdict === 'failed';
 
 const sumOverRuns = (attempts: readonly Attempt[], getCount: (run: RunResult) => number): number =>
   attempts.reduce((sum, { run }) => sum + getCount(run), 0);
@@ -242,9 +230,6 @@ async function runStrikePlans(
   return { ...outcome, note: appendNote(outcome.note, [...caveats].join('; ')) };
 }
 
-const appendNote = (existingNote: string | undefined, note: string): string =>
-  existingNote === undefined ? note : `${existingNote}; ${note}`;
-
 const listStrikeHits = (attempts: readonly Attempt[]): StrikeHit[] =>
   attempts.flatMap(({ run }) => run.strikeHits);
 
@@ -276,7 +261,9 @@ function buildOutcome(
     run.strikeHits.length === 1 ? shownHit?.strike.strikePoint.description : undefined;
   const strikeSuffix = strikePointText === undefined ? '' : `; this strike hit ${strikePointText}`;
   const outage = shownHit?.strike.isOutage === true ? event.outage : undefined;
-  const description = outage?.describe(formatDuration(outageMs)) ?? event.description;
+  const overlapDescription = includesWeather(run.strikeHits) ? event.overlapDescription : undefined;
+  const description =
+    outage?.describe(formatDuration(outageMs)) ?? overlapDescription ?? event.description;
 
   return {
     ...judgement,
@@ -324,163 +311,3 @@ const listTopicsToStrike = ({ comparisons, intermediateTopics }: ExpectedResults
     const affectsResults = mode !== 'none' || intermediateTopics.retryTopics.includes(topic);
     return affectsResults ? [topic] : [];
   });
-
-/** Keeps a failure only if the event has caused it. */
-async function confirmFailure(
-  setup: ProofSetup,
-  failure: Attempt,
-  baseline: Baseline,
-): Promise<Attempt> {
-  const { run, judgement, plan } = failure;
-  const markInconclusive = (reason: string): Attempt => ({
-    ...failure,
-    judgement: withoutVerdict(judgement, `${summarizeDamage(judgement)}, but ${reason}`),
-  });
-
-  const controlProblem = await findControlRunProblem(setup, failure, baseline);
-  if (controlProblem !== undefined) return markInconclusive(controlProblem);
-
-  // No further strike hits a service that has stopped, so the last one is the likeliest cause.
-  const suspectHits =
-    judgement.halt === undefined
-      ? sortByDistanceToLoss(run.strikeHits, judgement.lost, setup.input)
-      : run.strikeHits.toReversed();
-  if (run.strikeHits.length > 1) {
-    const singleStrikeAttempt = await isolateFailingStrike(
-      setup,
-      plan.event,
-      suspectHits ?? run.strikeHits,
-      baseline,
-    );
-    if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
-  }
-
-  // A lost or duplicated record may need a rare moment, so it counts at once. Other failures have
-  // to repeat: they may come from a time limit, or from state that the previous run has left.
-  const hasLossOrDuplicate = judgement.lost.length + judgement.doubled.length > 0;
-  let isConfirmed = baseline.stats.kind !== 'tests' && hasLossOrDuplicate;
-  for (let i = 0; i < CONFIRMATION_RUNS && !isConfirmed; i++) {
-    const repeatedAttempt = await runAndJudge(setup, plan, baseline, `${plan.event.name}-again`);
-    isConfirmed = hasFailed(repeatedAttempt);
-  }
-
-  if (!isConfirmed) {
-    return markInconclusive(
-      `not in ${CONFIRMATION_RUNS} more runs with the event at the same request`,
-    );
-  }
-  if (run.strikeHits.length <= 1) return failure;
-
-  const suspectHit = suspectHits?.[0];
-  const shownText = suspectHit === undefined ? 'the last one' : 'the likeliest cause';
-  const note = `a short search found none of the ${run.strikeHits.length} strikes to have this effect alone; ${shownText} is shown`;
-  return {
-    ...failure,
-    suspectHit,
-    judgement: { ...judgement, note: appendNote(judgement.note, note) },
-  };
-}
-
-/** Returns undefined if the control is clean. */
-async function findControlRunProblem(
-  setup: ProofSetup,
-  { run, judgement, plan }: Attempt,
-  { stats, expected }: Baseline,
-): Promise<string | undefined> {
-  const controlPlan = buildRerunPlanWithoutFaults(plan, run);
-
-  // An order that varies by itself does not explain lost or wrong records.
-  const hasOtherDefects = judgement.lost.length + judgement.wrong.length > 0;
-  const unorderedTopics = hasOtherDefects
-    ? new Set(expected.outputCountByTopic.keys())
-    : expected.unorderedTopics;
-
-  const controlRun = await runApplicationOnce(
-    setup,
-    `${plan.event.name}-without`,
-    stats,
-    controlPlan,
-  );
-  const controlJudgement = judgeRun(controlRun, controlPlan.event, {
-    ...expected,
-    unorderedTopics,
-  });
-
-  if (controlJudgement.verdict !== 'failed') return undefined;
-  if (stats.kind === 'tests') return 'the tests now also fail without any event';
-  return (
-    `the same run without the event fails, too: ${summarizeDamage(controlJudgement)}. Probably state is left from an earlier run: keep files in ` +
-    'BLUMFELD_RUN_DIR or BLUMFELD_INSTANCE_DIR, and empty other state with --between. If the results depend on the timing of ' +
-    'the input, pass --compare TOPIC=last or --ignore'
-  );
-}
-
-/** Repeats the strikes of a failed run one at a time, until one fails alone or the time is up. */
-async function isolateFailingStrike(
-  setup: ProofSetup,
-  event: ProofEvent,
-  strikeHits: readonly StrikeHit[],
-  baseline: Baseline,
-): Promise<Attempt | undefined> {
-  const deadlineMs = setup.clock.monotonic() + setup.stuckTimeoutMs;
-  const runName = `${event.name}-alone`;
-
-  for (const { strike } of strikeHits) {
-    if (setup.signal.aborted || setup.clock.monotonic() > deadlineMs) break;
-
-    const plan = { event, strikes: [strike] };
-    const attempt = await runAndJudge(setup, plan, baseline, runName).catch(() => undefined);
-    if (attempt !== undefined && hasFailed(attempt)) return attempt;
-  }
-
-  return undefined;
-}
-
-async function runAndJudge(
-  setup: ProofSetup,
-  plan: StrikePlan,
-  baseline: Baseline,
-  name = plan.event.name,
-): Promise<Attempt> {
-  const { event, strikes } = plan;
-  const { expected, stats } = baseline;
-  const run = await runApplicationOnce(setup, name, stats, plan);
-  const judgement = judgeRun(run, event, expected);
-
-  if (run.strikeHits.length > 0 || strikes.length === 0) {
-    const verification = event.verifyEventOccurred(run);
-    if (verification === true) return { plan, run, judgement };
-    return { plan, run, judgement: withoutVerdict(judgement, verification) };
-  }
-
-  if (judgement.verdict === 'failed') {
-    const note = `${summarizeDamage(judgement)}, although no strike has hit`;
-    return { plan, run, judgement: withoutVerdict(judgement, note) };
-  }
-
-  if (stats.kind === 'service' || strikes.every((strike) => strike.startWorkFraction === 0)) {
-    return { plan, run, judgement: FAULT_NOT_INJECTED_JUDGEMENT };
-  }
-
-  // The command sent fewer, larger requests than before. Its first one is certain to come.
-  return runAndJudge(setup, { event, strikes: strikes.map(moveToFirstRequest) }, baseline, name);
-}
-
-const moveToFirstRequest = (strike: Strike): Strike => ({
-  ...strike,
-  startWorkFraction: 0,
-  randomFraction: 0,
-});
-
-const withoutVerdict = (judgement: Judgement, note: string): Judgement => ({
-  ...judgement,
-  verdict: 'not-judged',
-  note,
-});
-
-function summarizeDamage(judgement: Judgement): string {
-  const haltTexts = judgement.halt === undefined ? [] : [judgement.halt];
-  const damageTexts = [...haltTexts, ...formatDefectCounts(judgement)];
-  if (damageTexts.length > 0) return damageTexts.join(', ');
-  return judgement.note ?? 'it failed';
-}

@@ -14,6 +14,7 @@ async function storeOrder(id) {
   await fetch(`${storeUrl}/orders/${id}`, { method: mistake === 'repeats-insert' ? 'POST' : 'PUT' });
 }
 
+consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1));
 await consumer.connect();
 await consumer.subscribe({ topic: 'orders', fromBeginning: true });
 await consumer.run({

@@ -19,7 +19,12 @@ consumer = Consumer(
 )
 consumer.subscribe(["orders"])
 while True:
-    messages = [message for message in consumer.consume(100, 0.5) if not message.error()]
+    messages = consumer.consume(100, 0.5)
+    for error in [message.error() for message in messages if message.error()]:
+        # The client never asks for them again: see ../FINDINGS.md.
+        if "Failed to fetch committed offsets" in error.str():
+            raise KafkaException(error)
+    messages = [message for message in messages if not message.error()]
     if messages:
         time.sleep(0.5)
     for message in messages:

@@ -205,6 +205,9 @@ def run():
                 batch.append(message)
             elif (message.error().fatal() or message.error().code() == KafkaError._FATAL) and not has("logs-fatal-error"):
                 raise KafkaException(message.error())
+            elif "Failed to fetch committed offsets" in message.error().str():
+                # The client never asks for them again: see ../FINDINGS.md.
+                raise KafkaException(message.error())
             else:
                 print(message.error(), file=sys.stderr)
         if batch:

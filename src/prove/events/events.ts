@@ -10,7 +10,7 @@ import {
 } from './second-instance.ts';
 import type { InputRecord } from '../setup.ts';
 import { restartWithStaleSessions, stopBrokerForOutage } from './stale-sessions.ts';
-import type { Strike, StrikePoint } from './strike.ts';
+import { includesWeather, type Strike, type StrikePoint } from './strike.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 import { createDependencyPoint, expandDependencyPoint } from './dependency-calls.ts';
 
@@ -94,6 +94,11 @@ export interface ProofEvent {
   /** Runs at each strike. */
   onStrike?(context: StrikeContext): Promise<unknown>;
   readonly outage?: EventOutage;
+  /**
+   * Set if each strike at a service has several faults that overlap. It then takes the place of the
+   * description, and `strikePoints` is left to other applications and to `--at`.
+   */
+  readonly overlapDescription?: string;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
   /** What follows the last strike. Each input partition gets a record after each step. */
@@ -428,8 +433,9 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   },
   {
     name: 'rough-weather',
-    description: 'single requests got retriable errors, and answers were late or lost',
-    verifyEventOccurred: verifyRequestHit,
+    description: 'requests got retriable errors, and answers were late or lost',
+    overlapDescription: 'faults of requests and of the cluster overlapped while input arrived',
+    verifyEventOccurred: (run) => includesWeather(run.strikeHits) || verifyRequestHit(run),
     defaultStrikeCount: 5,
     strikePoints: [
       {

@@ -1,6 +1,7 @@
 /** Plans by a seed when a failure event is injected into a run. Each injection is a strike. */
-import { xxh3 } from '../../basics/xxh3.ts';
 import type { Fault } from '../../lab/faults.ts';
+import { createSeededRandom, drawInRounds } from './draws.ts';
+import { drawWeatherFaults } from './weather-faults.ts';
 import { selectStrikeApi, type ProofEvent, listReachableStrikePoints } from './events.ts';
 import { COMMIT_APIS } from '../running/requests.ts';
 import type { BaselineStats } from '../running/run.ts';
@@ -21,9 +22,13 @@ const MIN_RECORDS_PER_STRIKE = 4;
 const MIN_CALLS_PER_STRIKE = 6;
 /** The first and the last chunk of a run. */
 const CHUNKS_WITHOUT_STRIKE = 2;
-
-/** Returns a number from 0 to below 1, which is the same for the same arguments. */
-type SeededRandom = (...seedParts: readonly unknown[]) => number;
+const WEATHER_STRIKE_COUNT = 8;
+/** Some are under way during its faults, and the others test the recovery. */
+const MIN_RECORDS_PER_WEATHER_STRIKE = 5;
+/** The share of the input that a service gets before the first overlapping faults. */
+const WARM_UP_FRACTION = 0.05;
+/** The faults of such a strike have their own places. */
+const WEATHER_POINT: StrikePoint = { apis: [], configureFault: (point) => point.hold() };
 
 /** What happens in one run. */
 export interface StrikePlan {
@@ -37,6 +42,12 @@ export function buildStrikePlans(
   baselineStats: BaselineStats,
   setup: ProofSetup,
 ): StrikePlan[] {
+  const hasOverlappingFaults =
+    event.overlapDescription !== undefined &&
+    baselineStats.kind === 'service' &&
+    setup.strikeAtFraction === undefined;
+  if (hasOverlappingFaults) return buildWeatherPlans(event, baselineStats, setup);
+
   const plans = buildShortStrikePlans(event, baselineStats, setup);
   if (event.outage === undefined || setup.outageMs === 0 || baselineStats.kind === 'tests') {
     return plans;
@@ -63,6 +74,38 @@ export function buildStrikePlans(
   }));
 }
 
+/** A short input gets fewer strikes, or further runs if `--strikes` asks for them. */
+function buildWeatherPlans(
+  event: ProofEvent,
+  baselineStats: BaselineStats,
+  { seed, strikeCount, input }: ProofSetup,
+): StrikePlan[] {
+  const maxStrikesPerRun = Math.max(1, Math.floor(input.length / MIN_RECORDS_PER_WEATHER_STRIKE));
+  const plannedCount = strikeCount ?? Math.min(WEATHER_STRIKE_COUNT, maxStrikesPerRun);
+  const faultsPerStrike = drawWeatherFaults(baselineStats, plannedCount, seed);
+  const getRandomFraction = createSeededRandom(seed, event.name, 'portion');
+
+  return divideAmongRuns(faultsPerStrike, maxStrikesPerRun).map((runFaults) => {
+    const points = runFaults.map(() => WEATHER_POINT);
+    const { strikes } = buildPlan(event, points, WARM_UP_FRACTION, 1, getRandomFraction);
+    return {
+      event,
+      strikes: strikes.map((strike, index) => ({ ...strike, weatherFaults: runFaults[index] })),
+    };
+  });
+}
+
+/** Returns as few runs as possible, with about the same number of strikes. */
+function divideAmongRuns<T>(strikes: readonly T[], maxStrikesPerRun: number): T[][] {
+  const runCount = Math.max(1, Math.ceil(strikes.length / maxStrikesPerRun));
+  const getStartIndex = (runIndex: number): number =>
+    Math.floor((runIndex * strikes.length) / runCount);
+
+  return Array.from({ length: runCount }, (_unused, runIndex) =>
+    strikes.slice(getStartIndex(runIndex), getStartIndex(runIndex + 1)),
+  );
+}
+
 /**
  * Tests and `--at` get one strike for each place, and a new run after a strike that ends the
  * process.
@@ -79,13 +122,9 @@ function buildShortStrikePlans(
     event.defaultStrikeCount === 1;
   if (hasFixedPosition) return buildFixedPlans(event, strikePoints, strikeAtFraction ?? 0.5);
 
-  const getRandomFraction: SeededRandom = (...seedParts) => {
-    const hash = xxh3(Buffer.from([seed, event.name, ...seedParts].join()));
-    return Number(hash % 1000n) / 1000;
-  };
-
+  const getRandomFraction = createSeededRandom(seed, event.name);
   const plannedCount = strikeCount ?? Math.max(event.defaultStrikeCount, strikePoints.length);
-  const plannedPoints = drawStrikePoints(strikePoints, plannedCount, getRandomFraction);
+  const plannedPoints = drawInRounds(strikePoints, plannedCount, getRandomFraction);
 
   // Strikes for which the input is too short get further runs.
   const { calls } = baselineStats;
@@ -98,13 +137,8 @@ function buildShortStrikePlans(
     baselineStats.kind === 'service' || calls !== undefined
       ? Math.max(1, chunkCount - CHUNKS_WITHOUT_STRIKE)
       : Number.POSITIVE_INFINITY;
-  const runCount = Math.max(1, Math.ceil(plannedCount / maxStrikesPerRun));
 
-  return Array.from({ length: runCount }, (_unused, runIndex) => {
-    const startIndex = Math.floor((runIndex * plannedCount) / runCount);
-    const endIndex = Math.floor(((runIndex + 1) * plannedCount) / runCount);
-    const runPoints = plannedPoints.slice(startIndex, endIndex);
-
+  return divideAmongRuns(plannedPoints, maxStrikesPerRun).map((runPoints, runIndex) => {
     const fractionPerStrike = 1 / (runPoints.length + CHUNKS_WITHOUT_STRIKE);
     return buildPlan(event, runPoints, fractionPerStrike, 1 - fractionPerStrike, (index) =>
       getRandomFraction('portion', runIndex, index),
@@ -127,25 +161,6 @@ function buildFixedPlans(
   return pointsPerRun.map((runPoints) =>
     buildPlan(event, runPoints, startFraction, endFraction, () => 0),
   );
-}
-
-/**
- * Draws in shuffled rounds, so that each entry of `strikePoints` has its turn before any has a
- * second one.
- */
-function drawStrikePoints(
-  strikePoints: readonly StrikePoint[],
-  count: number,
-  getRandomFraction: SeededRandom,
-): StrikePoint[] {
-  const roundCount = Math.ceil(count / strikePoints.length);
-  const shuffledRounds = Array.from({ length: roundCount }, (_unused, round) => {
-    const getSortKey = (strikePoint: StrikePoint): number =>
-      getRandomFraction(round, strikePoints.indexOf(strikePoint));
-    return strikePoints.toSorted((a, b) => getSortKey(a) - getSortKey(b));
-  });
-
-  return shuffledRounds.flat().slice(0, count);
 }
 
 function buildPlan(

@@ -8,7 +8,7 @@ import { listGroups } from '../../admin/groups.ts';
 import { abortTransaction, findTransaction } from '../../admin/transactions.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
-import { GROUP_MEMBERSHIP_APIS } from '../running/requests.ts';
+import { GROUP_MEMBERSHIP_APIS, HEARTBEAT_APIS } from '../running/requests.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 
 /**
@@ -40,6 +40,28 @@ export async function listMembers({
       end: () => broker.expel(groupId, memberId),
     })),
   );
+}
+
+/**
+ * Some clients join with a new member id after an error. The group would wait a whole session for
+ * the old one, which is the surplus member that has been silent for the longest time.
+ */
+export function endAbandonedMembers(trial: ApplicationTrialRun, usualCount: number): Promise<void> {
+  return trial.retryWhileRefused(async () => {
+    const members = await listMembers(trial);
+    if (members.length <= usualCount) return;
+
+    const senderIds = trial.traffic.requests
+      .filter(
+        ({ api }) => HEARTBEAT_APIS.includes(api) || api === 'JoinGroup' || api === 'SyncGroup',
+      )
+      .map(({ request }) => (request as { readonly memberId?: string } | undefined)?.memberId);
+    // A member that no request names is still waiting for its id.
+    const knownMembers = members
+      .filter(({ memberId }) => senderIds.includes(memberId))
+      .sort((a, b) => senderIds.lastIndexOf(a.memberId) - senderIds.lastIndexOf(b.memberId));
+    for (const member of knownMembers.slice(0, members.length - usualCount)) await member.end();
+  });
 }
 
 async function listOpenTransactions(kafka: Kafka): Promise<Session[]> {

@@ -1,6 +1,7 @@
 /** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
 import type { FaultFrequency, FaultHit, FaultPoint } from '../../lab/faults/fault.ts';
 import type { Fault } from '../../lab/faults.ts';
+import type { WeatherFault } from './weather-faults.ts';
 
 /** How often the application calls a service of `--dependency` without an event. */
 export interface DependencyUsage {
@@ -57,6 +58,8 @@ export interface Strike {
   readonly isRepetition?: boolean;
   /** Whether it has missed its moment in an earlier run. */
   readonly wasMistimed?: boolean;
+  /** Faults that overlap. They take the place of the fault of `strikePoint`. */
+  readonly weatherFaults?: readonly WeatherFault[] | undefined;
 }
 
 /** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
@@ -66,6 +69,14 @@ export interface StrikeFault {
   /** Lets the held request continue. */
   readonly release: () => void;
   readonly remove: () => void;
+}
+
+/** One of the overlapping faults of a strike, when it began to act. */
+export interface WeatherHit {
+  readonly fault: WeatherFault;
+  readonly timeMs: number;
+  /** The first request of a fault that has an API. */
+  readonly hit?: FaultHit;
 }
 
 /** A strike that has hit its place. */
@@ -78,10 +89,14 @@ export interface StrikeHit {
   readonly lastInputIndex?: number;
   /** Why it has not come at the planned moment of the work, and what to do. */
   readonly mistimingReason?: string | undefined;
+  readonly weatherHits?: readonly WeatherHit[];
 }
 
 export const includesOutage = (strikeHits: readonly StrikeHit[]): boolean =>
   strikeHits.some(({ strike }) => strike.isOutage === true);
+
+export const includesWeather = (strikeHits: readonly StrikeHit[]): boolean =>
+  strikeHits.some(({ weatherHits }) => weatherHits !== undefined);
 
 /** Returns one strike for each place at which all strikes have missed their moment. */
 export function listMistimedHits(strikeHits: readonly StrikeHit[]): StrikeHit[] {

@@ -5,6 +5,7 @@
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../../lab/faults/fault.ts';
 import type { RatedRace } from '../../lab/worst-case/races.ts';
+import { describeWeatherFault } from '../events/weather-faults.ts';
 import { COMMIT_APIS, parseCommitRequest } from '../running/requests.ts';
 import type { RunResult } from '../running/run.ts';
 
@@ -42,7 +43,10 @@ export function findSuspectRaces({ observations: { races = [] } }: RunResult): R
     .slice(0, MAX_REPORTED_RACES);
 }
 
-/** Shows a run's last strike, or else its races: requests that ran into an injected delay. */
+/**
+ * Shows a run's last strike, by its faults if it has several. Otherwise, it shows the races:
+ * requests that ran into an injected delay.
+ */
 export function formatLastStrikeOrRaces(run: RunResult): string[] {
   const { requests, strikeHits } = run;
   if (strikeHits.length === 0) {
@@ -51,7 +55,14 @@ export function formatLastStrikeOrRaces(run: RunResult): string[] {
     );
   }
 
-  const { hit, timeMs = 0, strike } = strikeHits.at(-1) ?? {};
+  const { hit, timeMs = 0, strike, weatherHits } = strikeHits.at(-1) ?? {};
+  if (weatherHits !== undefined) {
+    return weatherHits.map(
+      (weatherHit) =>
+        `${formatTimeOfDay(weatherHit.timeMs)}  ${describeWeatherFault(weatherHit.fault)}`,
+    );
+  }
+
   const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
   const hitRequest = findRequestHitByFault(reportedRequests, hit);
   const strikeIndex =

@@ -6,7 +6,7 @@ import {
   OFFSET_COMMIT_APIS,
   parseCommitRequest,
 } from '../running/requests.ts';
-import type { OffsetAtRequest } from '../running/traffic.ts';
+import type { OffsetAtRequest, ReadStart } from '../running/traffic.ts';
 
 export interface Reread {
   readonly partitionName: string;
@@ -26,7 +26,7 @@ interface ConfirmedCommit extends OffsetAtRequest {
  */
 export function findReread(
   requests: readonly RecordedRequest[],
-  readStarts: readonly OffsetAtRequest[],
+  readStarts: readonly ReadStart[],
   inputEnds: readonly OffsetAtRequest[],
 ): Reread | undefined {
   const assignments = requests.filter(showsAssignment);
@@ -35,7 +35,7 @@ export function findReread(
 
   const lagByRead = new Map<string, number>();
   let firstReread: Omit<Reread, 'uncommittedCount'> | undefined;
-  for (const { requestId, partitionName, offset: fetchOffset } of readStarts) {
+  for (const { requestId, partitionName, offset: fetchOffset, continuesRead } of readStarts) {
     const commits = commitsByPartition.get(partitionName);
     const ends = endsByPartition.get(partitionName);
     if (commits === undefined || ends === undefined) continue;
@@ -43,6 +43,8 @@ export function findReread(
     const assignmentId = assignments.findLast(({ id }) => id < requestId)?.id;
     const followsAssignment =
       assignmentId !== undefined && !lagByRead.has(`${assignmentId} ${partitionName}`);
+    if (continuesRead === true && !followsAssignment) continue;
+
     const cutoffId = followsAssignment ? assignmentId : requestId;
     const findHighestOffset = (offsets: readonly OffsetAtRequest[]): number =>
       offsets

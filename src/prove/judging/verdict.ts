@@ -21,7 +21,7 @@ import { explainUncomparedValues } from '../comparing/nothing-compared.ts';
 import { formatRecordIfCheckCommandRow, CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
 import type { RunResult } from '../running/run.ts';
 import { findIntermediateTopics, hasDeadLetterRetryOrErrorName } from '../comparing/side-topics.ts';
-import { includesOutage } from '../events/strike.ts';
+import { includesOutage, includesWeather } from '../events/strike.ts';
 import {
   reportsRefusedWrite,
   haveTestsPassed,
@@ -77,8 +77,8 @@ export const FAULT_NOT_INJECTED_JUDGEMENT: Judgement = {
 };
 
 /**
- * Compares one run. `proof.ts` keeps its verdict only with the evidence of the event, and a failure
- * only if a control run after it is clean.
+ * Compares one run. `attempt.ts` keeps its verdict only with the evidence of the event, and
+ * `confirmation.ts` keeps a failure only if a control run after it is clean.
  */
 export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedResults): Judgement {
   const { retryTopics, reorderingTopics } = findIntermediateTopics(run, expected.inputCountByTopic);
@@ -98,8 +98,10 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   }
 
   const strikeCount = run.strikeHits.length;
-  // A write that fails for a whole outage is as final as a refused one.
-  const hasFailedWrites = event.outage?.failsWrites === true && includesOutage(run.strikeHits);
+  // A write that fails for longer than its retries last is as final as a refused one.
+  const hasFailedWrites =
+    (event.outage?.failsWrites === true && includesOutage(run.strikeHits)) ||
+    includesWeather(run.strikeHits);
   const judgedEvent: ProofEvent = hasFailedWrites
     ? { ...event, requiresAppToReportError: true }
     : event;

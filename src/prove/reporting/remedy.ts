@@ -16,7 +16,7 @@ import {
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
 import type { RunResult } from '../running/run.ts';
 import { findTopicsWrittenAndRead } from '../comparing/side-topics.ts';
-import { includesOutage } from '../events/strike.ts';
+import { includesOutage, includesWeather } from '../events/strike.ts';
 import { matchesNormalizedName } from '../comparing/topic-names.ts';
 import type { Judgement } from '../judging/verdict.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
@@ -177,6 +177,9 @@ export const FLUSH_ADVICE =
 const STALLED_PROCESS_ADVICE =
   'The process runs, but no longer works. End it if a Kafka client fails for good, so that it is started again.';
 
+const CLIENT_DEFECT_ADVICE =
+  "If the application handles each error that it gets, look for these faults in its client's bug reports, and try the latest release.";
+
 const REASSIGNMENT_ADVICE =
   'After each rebalance, work on all assigned partitions, including new ones and those that were revoked before.';
 
@@ -195,6 +198,7 @@ function adviseOnHalt(event: ProofEvent, run: RunResult): string {
     return 'Each new process ends, too. What it printed probably names the cause.';
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
+  if (includesWeather(run.strikeHits)) return `${STALLED_PROCESS_ADVICE} ${CLIENT_DEFECT_ADVICE}`;
   if (name === 'second-instance') return `${STALLED_PROCESS_ADVICE} ${REASSIGNMENT_ADVICE}`;
   if (isDependencyEvent(event)) {
     return 'Probably the application keeps a broken connection, or its consumer has stopped at the error. Connect again, or end the process.';
@@ -286,7 +290,10 @@ function adviseOnLostRecords(event: ProofEvent, run: RunResult): string {
       'Retry until the write succeeds, end the process before the commit, or write the record to a dead-letter topic.'
     );
   }
-  return 'Handle the errors of each write before the commit: probably one was ignored, or came too late.';
+
+  const errorAdvice =
+    'Handle the errors of each write before the commit: probably one was ignored, or came too late.';
+  return includesWeather(run.strikeHits) ? `${errorAdvice} ${CLIENT_DEFECT_ADVICE}` : errorAdvice;
 }
 
 function adviseOnWrongRecords(

@@ -30,8 +30,10 @@ export function buildRerunPlanWithoutFaults(
       followUpSteps: (event.followUpSteps ?? []).map(() => waitForService),
       ...(forbidsApplicationErrorExit && { forbidsApplicationErrorExit }),
     },
-    strikes: strikes
-      .slice(0, attemptedStrikeCount)
-      .map((strike) => ({ ...strike, strikePoint: withHarmlessFault(strike.strikePoint) })),
+    strikes: strikes.slice(0, attemptedStrikeCount).map((strike) => ({
+      ...strike,
+      strikePoint: withHarmlessFault(strike.strikePoint),
+      weatherFaults: strike.weatherFaults && [],
+    })),
   };
 }

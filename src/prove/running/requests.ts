@@ -13,13 +13,17 @@ export const COMMIT_APIS: readonly string[] = [
   'ShareFetch',
 ];
 
-/** The requests with which group members stay in their groups. */
-export const GROUP_MEMBERSHIP_APIS: readonly string[] = [
-  'JoinGroup',
+/** In the newer protocols, a member also joins with its heartbeat. */
+const JOINING_HEARTBEAT_APIS = [
   'ConsumerGroupHeartbeat',
   'ShareGroupHeartbeat',
   'StreamsGroupHeartbeat',
 ];
+
+export const HEARTBEAT_APIS: readonly string[] = ['Heartbeat', ...JOINING_HEARTBEAT_APIS];
+
+/** The requests with which group members stay in their groups. */
+export const GROUP_MEMBERSHIP_APIS: readonly string[] = ['JoinGroup', ...JOINING_HEARTBEAT_APIS];
 
 /** The part of a recorded request that shows what the application does. */
 export type ObservedRequest = Pick<

@@ -17,6 +17,7 @@ import {
 } from './run.ts';
 import type { InputRecord, ProofSetup } from '../setup.ts';
 import type { Strike, StrikeFault, StrikeHit } from '../events/strike.ts';
+import { produceInputInRoughWeather } from '../events/weather.ts';
 import { extractFailureLines } from '../reporting/test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
@@ -88,6 +89,8 @@ export async function runService(
     const startedMs = clock.monotonic();
     if (plan === undefined || baselineStats === undefined) {
       await produceBaselineInput(trial, setup, baselineStats, input);
+    } else if (plan.strikes.some(({ weatherFaults }) => weatherFaults !== undefined)) {
+      await produceInputInRoughWeather(trial, baselineStats, plan.strikes, input);
     } else {
       await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
     }

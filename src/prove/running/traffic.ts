@@ -47,6 +47,11 @@ export interface OffsetAtRequest {
   readonly offset: number;
 }
 
+export interface ReadStart extends OffsetAtRequest {
+  /** Whether only the connection is new, so that the offset is not below that of the last fetch. */
+  readonly continuesRead?: boolean;
+}
+
 const isFetch = ({ api }: RecordedRequest): boolean => api === 'Fetch' || api === 'ShareFetch';
 
 function hasDeliveredRecords({ response, responseBytes }: RecordedRequest): boolean {
@@ -69,8 +74,10 @@ export class TrafficMonitor {
   longestPauseMs = 0;
   /** Partitions that the application has read since it started, as `topic-partition`. */
   readonly fetchedPartitions = new Set<string>();
+  /** The offset of the latest fetch for each of them. */
+  readonly fetchOffsetByPartition = new Map<string, number | undefined>();
   /** The fetches with which a connection has begun to read a partition, or has gone back in it. */
-  readonly readStarts: OffsetAtRequest[] = [];
+  readonly readStarts: ReadStart[] = [];
   /** The commits with a higher offset than those before. */
   readonly commits: RecordedRequest[] = [];
   /** The time of the last one of the present process, or 0. */
@@ -111,6 +118,7 @@ export class TrafficMonitor {
   onRestart(): void {
     this.processNewRequests();
     this.fetchedPartitions.clear();
+    this.fetchOffsetByPartition.clear();
     this.isConnected = false;
     this.lastCommitMs = 0;
     this.#commitCountAtRestart = this.commits.length;
@@ -213,9 +221,12 @@ export class TrafficMonitor {
             requestId: id,
             partitionName: partitionLabel,
             offset: fetchOffset,
+            continuesRead:
+              fetchOffset >= (this.fetchOffsetByPartition.get(partitionLabel) ?? Infinity),
           });
         }
         this.fetchedPartitions.add(partitionLabel);
+        this.fetchOffsetByPartition.set(partitionLabel, fetchOffset);
         this.#fetchOffsets.set(key, fetchOffset);
       }
     }

@@ -448,6 +448,14 @@ export class ApplicationTrialRun {
     for (const groupId of lag.groupIds) await this.broker.expel(groupId);
   }
 
+  rebalanceAllGroups(): Promise<void> {
+    return this.retryWhileRefused(async () => {
+      for (const { groupId, state } of await listGroups(this.kafka)) {
+        if (state !== 'Empty') await this.broker.rebalance(groupId);
+      }
+    });
+  }
+
   /**
    * `shouldProduce` selects partitions. Returns the batches in the order in which they were
    * written.

@@ -31,6 +31,11 @@ describe('A read below a commit', () => {
     expect(findIn([commit(3, 83)], at(2, 0), at(5, 0))).to.deep.equal(replay);
   });
 
+  it('is none if a new connection only continues a read that began before a late commit', () => {
+    const reconnect = { ...at(6, 0), continuesRead: true };
+    expect(findIn([assignment(1), commit(3, 2)], at(2, 0), reconnect)).to.equal(undefined);
+  });
+
   it('is none if the consumer returns to its commit, or if the former owner commits late', () => {
     expect(findIn([assignment(1), commit(3, 83)], at(2, 0), at(5, 83))).to.equal(undefined);
     expect(findIn([assignment(1), commit(3, 40), assignment(4), commit(5, 83)], at(2, 0), at(6, 40))).to.equal(undefined);

@@ -1,0 +1,258 @@
+/**
+ * The faults of `rough-weather` for a service, and the choice of those that meet in one strike. A
+ * cluster causes each of them when a leader or a coordinator moves, or when its network is bad.
+ */
+import type { FaultFrequency, FaultPoint, FaultScope } from '../../lab/faults/fault.ts';
+import type { BaselineStats } from '../running/run.ts';
+import { createSeededRandom, drawInRounds, type SeededRandom } from './draws.ts';
+
+export const LATENCY_MS = 20;
+/** Far below the default timeouts of clients, even if several faults follow each other. */
+const MAX_DURATION_MS = 2000;
+const MIN_DURATION_MS = 150;
+const MAX_START_DELAY_MS = 1000;
+/** The first records of the strike are still under way then, or wait for a retry. */
+const MAX_CHANGE_DELAY_MS = 400;
+/** The other faults of their kind last. */
+const SINGLE_REQUEST_FRACTION = 0.5;
+/** The other faults begin with their strike. */
+const LATE_START_FRACTION = 0.2;
+/**
+ * The share of the APIs that get a fault in one strike. Many faults at once make some applications
+ * exit, and a restart would hide a client that is stuck.
+ */
+const API_FRACTIONS = [0.3, 0.5, 0.7];
+
+export interface RequestFault {
+  readonly kind: 'request';
+  readonly api: string;
+  readonly effect: Effect;
+  /** From then on, it waits for a request. */
+  readonly startDelayMs: number;
+  /** Counts from its first request. 0 for a fault that hits only this one. */
+  readonly durationMs: number;
+}
+
+export interface ClusterChange {
+  readonly kind: 'rebalance' | 'expiry' | 'restart';
+  readonly startDelayMs: number;
+}
+
+export type WeatherFault = RequestFault | ClusterChange | { readonly kind: 'latency' };
+
+interface Effect {
+  /** Follows the name of the API. */
+  readonly text: string;
+  readonly scope?: FaultScope;
+  /** Whether the duration is the delay of a single request. */
+  readonly isDelay?: true;
+  /** Whether it never lasts beyond its first request. */
+  readonly isSingle?: true;
+  configureFault(point: FaultPoint, durationMs: number): FaultFrequency;
+}
+
+const refuseWith = (error: string): Effect => ({
+  text: `got ${error}`,
+  configureFault: (point) => point.error(error),
+});
+
+const failAfterStoring = (error: string): Effect => ({
+  text: `was stored, but got ${error}`,
+  configureFault: (point) => point.after().error(error),
+});
+
+const LOST_REQUEST: Effect = {
+  text: 'was lost with its connection',
+  configureFault: (point) => point.disconnect(),
+};
+
+const LOST_RESPONSE: Effect = {
+  text: 'lost its response with its connection',
+  configureFault: (point) => point.after().disconnect(),
+};
+
+const LATE_RESPONSE: Effect = {
+  text: 'had its response delayed',
+  isDelay: true,
+  configureFault: (point, durationMs) => point.after().delay(durationMs),
+};
+
+const LATE_REQUEST: Effect = {
+  text: 'was delayed on its way',
+  isDelay: true,
+  configureFault: (point, durationMs) => point.delay(durationMs),
+};
+
+const NETWORK_EFFECTS = [LOST_REQUEST, LOST_RESPONSE, LATE_RESPONSE];
+
+/** The other partitions of the request succeed. Each topic has a partition 0. */
+const ONE_MOVED_LEADER: Effect = {
+  ...refuseWith('NOT_LEADER_OR_FOLLOWER'),
+  text: 'got NOT_LEADER_OR_FOLLOWER for partition 0',
+  scope: { partition: 0 },
+};
+
+const LEADER_EFFECTS = [...NETWORK_EFFECTS, refuseWith('NOT_LEADER_OR_FOLLOWER')];
+const COORDINATOR_ERRORS = ['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'].map(refuseWith);
+const LOADING_ERROR = refuseWith('COORDINATOR_LOAD_IN_PROGRESS');
+const COORDINATOR_EFFECTS = [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS, LOADING_ERROR];
+const TRANSACTION_EFFECTS = [...COORDINATOR_EFFECTS, refuseWith('CONCURRENT_TRANSACTIONS')];
+
+/** Each broken connection uses up one of a record's five deliveries, after which Kafka drops it. */
+const SHARE_EFFECTS = NETWORK_EFFECTS.map((effect): Effect => ({ ...effect, isSingle: true }));
+
+const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
+  ApiVersions: [LOST_REQUEST, LATE_RESPONSE],
+  Metadata: [LOST_REQUEST, LATE_RESPONSE, refuseWith('LEADER_NOT_AVAILABLE')],
+  Produce: [
+    ...LEADER_EFFECTS,
+    ONE_MOVED_LEADER,
+    LATE_REQUEST,
+    ...['KAFKA_STORAGE_ERROR', 'NOT_ENOUGH_REPLICAS'].map(refuseWith),
+    ...['NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT'].map(failAfterStoring),
+  ],
+  Fetch: [
+    ...LEADER_EFFECTS,
+    ONE_MOVED_LEADER,
+    ...['KAFKA_STORAGE_ERROR', 'UNKNOWN_LEADER_EPOCH'].map(refuseWith),
+    // The client's next session is a new one.
+    { ...refuseWith('FETCH_SESSION_ID_NOT_FOUND'), isSingle: true },
+  ],
+  ListOffsets: LEADER_EFFECTS,
+  OffsetForLeaderEpoch: [...LEADER_EFFECTS, refuseWith('UNKNOWN_LEADER_EPOCH')],
+
+  FindCoordinator: [LOST_REQUEST, LATE_RESPONSE, refuseWith('COORDINATOR_NOT_AVAILABLE')],
+  // A lost response leaves a member id that nobody knows, for which the group waits a whole session.
+  JoinGroup: COORDINATOR_EFFECTS.filter((effect) => effect !== LOST_RESPONSE),
+  // A loading coordinator asks for another join here, and accepts each Heartbeat.
+  SyncGroup: [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS, refuseWith('REBALANCE_IN_PROGRESS')],
+  Heartbeat: [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS],
+  ConsumerGroupHeartbeat: COORDINATOR_EFFECTS,
+  ShareGroupHeartbeat: COORDINATOR_EFFECTS,
+  StreamsGroupHeartbeat: COORDINATOR_EFFECTS,
+  OffsetFetch: COORDINATOR_EFFECTS,
+  OffsetCommit: [
+    ...COORDINATOR_EFFECTS,
+    LATE_REQUEST,
+    failAfterStoring('COORDINATOR_NOT_AVAILABLE'),
+  ],
+  ShareFetch: SHARE_EFFECTS,
+  ShareAcknowledge: SHARE_EFFECTS,
+
+  InitProducerId: [...NETWORK_EFFECTS, LOADING_ERROR],
+  AddPartitionsToTxn: TRANSACTION_EFFECTS,
+  AddOffsetsToTxn: TRANSACTION_EFFECTS,
+  TxnOffsetCommit: COORDINATOR_EFFECTS,
+  EndTxn: COORDINATOR_EFFECTS,
+};
+
+/** Clients send it only after a leader has changed, which no run without an event shows. */
+const API_AFTER_RESTART = 'OffsetForLeaderEpoch';
+
+/** A member sends them only when it joins. */
+const APIS_OF_REBALANCE = ['JoinGroup', 'SyncGroup', 'OffsetFetch'];
+/** Clients retry them quickly, so a second fault in the same strike can meet the retry. */
+const APIS_WITH_TWO_FAULTS = ['Metadata', 'Produce', 'Fetch', 'OffsetFetch', 'OffsetCommit'];
+
+/** Undefined leaves the cluster as it is. */
+const CHANGES_WITH_MEMBERS = [
+  ...['rebalance', 'rebalance', 'rebalance', 'rebalance', 'expiry', 'restart'],
+  ...[undefined, undefined],
+] as const;
+const CHANGES_WITHOUT_MEMBERS = ['restart', undefined, undefined, undefined] as const;
+
+export const changesGroup = (kind: WeatherFault['kind'] | undefined): boolean =>
+  kind === 'rebalance' || kind === 'expiry';
+
+/** The APIs that can get a fault. */
+export const listWeatherApis = ({
+  requestCountByApi,
+}: Pick<BaselineStats, 'requestCountByApi'>): string[] =>
+  Object.keys(EFFECTS_BY_API).filter(
+    (api) => requestCountByApi.has(api) || api === API_AFTER_RESTART,
+  );
+
+/** Returns the faults of each strike. Writes always get one. */
+export function drawWeatherFaults(
+  baselineStats: Pick<BaselineStats, 'requestCountByApi' | 'hasMembers'>,
+  strikeCount: number,
+  seed: number,
+): WeatherFault[][] {
+  const createRandom = (...seedParts: readonly unknown[]): SeededRandom =>
+    createSeededRandom(seed, 'rough-weather', ...seedParts);
+
+  const changeKinds = baselineStats.hasMembers ? CHANGES_WITH_MEMBERS : CHANGES_WITHOUT_MEMBERS;
+  const changes = drawInRounds(
+    changeKinds.map((kind) => ({ kind })),
+    strikeCount,
+    createRandom('change'),
+  );
+  const apiFractions = drawInRounds(API_FRACTIONS, strikeCount, createRandom('fraction'));
+
+  const apis = listWeatherApis(baselineStats);
+  const remainingEffectsByApi = new Map(
+    apis.map((api) => [
+      api,
+      drawInRounds(EFFECTS_BY_API[api] ?? [], 2 * strikeCount, createRandom(api)),
+    ]),
+  );
+
+  return changes.map(({ kind }, strikeIndex) => {
+    const getRandomFraction = createRandom('strike', strikeIndex);
+    const isChosen = (api: string, drawIndex: number): boolean => {
+      if (api === API_AFTER_RESTART) return kind === 'restart';
+      if (APIS_OF_REBALANCE.includes(api) && !changesGroup(kind)) return false;
+      if (api === 'Produce' && drawIndex < apis.length) return true;
+      return getRandomFraction(drawIndex) < (apiFractions[strikeIndex] ?? 0);
+    };
+
+    const secondApis = apis.filter((api) => APIS_WITH_TWO_FAULTS.includes(api));
+    const struckApis = [...apis, ...secondApis].filter(isChosen);
+    const requestFaults = struckApis.flatMap((api, faultIndex) => {
+      const effect = remainingEffectsByApi.get(api)?.shift();
+      const getFaultFraction = createRandom('fault', strikeIndex, faultIndex);
+      return effect === undefined ? [] : [drawRequestFault(api, effect, getFaultFraction)];
+    });
+
+    const startDelayMs = Math.round(MAX_CHANGE_DELAY_MS * getRandomFraction('change'));
+    const clusterChanges = kind === undefined ? [] : [{ kind, startDelayMs }];
+    return [{ kind: 'latency' }, ...clusterChanges, ...requestFaults];
+  });
+}
+
+function drawRequestFault(
+  api: string,
+  effect: Effect,
+  getRandomFraction: SeededRandom,
+): RequestFault {
+  const lasts =
+    effect.isDelay === true ||
+    (effect.isSingle !== true && getRandomFraction('lasts') >= SINGLE_REQUEST_FRACTION);
+  // Each doubling of the duration is as likely as the one before.
+  const durationMs =
+    MIN_DURATION_MS * (MAX_DURATION_MS / MIN_DURATION_MS) ** getRandomFraction('duration');
+
+  const startsLate = getRandomFraction('late') < LATE_START_FRACTION;
+  const startDelayMs = startsLate ? MAX_START_DELAY_MS * getRandomFraction('start') : 0;
+  return {
+    kind: 'request',
+    api,
+    effect,
+    startDelayMs: Math.round(startDelayMs),
+    durationMs: lasts ? Math.round(durationMs) : 0,
+  };
+}
+
+const TEXT_BY_KIND = {
+  latency: `each response took ${LATENCY_MS} ms longer`,
+  rebalance: 'the group began a rebalance',
+  expiry: 'the group removed its members',
+  restart: 'the broker restarted',
+};
+
+export function describeWeatherFault(fault: WeatherFault): string {
+  if (fault.kind !== 'request') return TEXT_BY_KIND[fault.kind];
+
+  const { api, effect, durationMs } = fault;
+  return `${api} ${effect.text}, ${durationMs === 0 ? 'once' : `for ${durationMs} ms`}`;
+}

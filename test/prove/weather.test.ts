@@ -1,0 +1,152 @@
+/** Proves services with `rough-weather`, whose faults overlap. `compat/prove` does so with other clients. */
+import { expect } from 'chai';
+import { Faults } from '../../src/lab/faults.ts';
+import { type Baseline, recordBaseline } from '../../src/prove/comparing/baseline.ts';
+import { PROOF_EVENTS, type ProofEvent } from '../../src/prove/events/events.ts';
+import { buildStrikePlans } from '../../src/prove/events/plan.ts';
+import { endAbandonedMembers } from '../../src/prove/events/stale-sessions.ts';
+import { describeWeatherFault, drawWeatherFaults, type WeatherFault } from '../../src/prove/events/weather-faults.ts';
+import { runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
+import type { BaselineStats } from '../../src/prove/running/run.ts';
+import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
+import type { ProofSetup } from '../../src/prove/setup.ts';
+import { SERVER_APIS } from '../../src/wire/generated/server-apis.ts';
+import { eventually } from '../support/kafkajs.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
+import { setupWith } from '../support/proof-setup.ts';
+import { SEED, THOROUGH } from '../support/property.ts';
+
+const thorough = THOROUGH ? it : it.skip;
+const WEATHER = PROOF_EVENTS.find(({ name }) => name === 'rough-weather') as ProofEvent;
+
+const listOrders = (count: number) =>
+  Array.from({ length: count }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
+
+function createService(variant: string, ...flags: string[]): ProofSetup {
+  const brokerFlags = ['--topic', 'orders:2', '--topic', 'results', '--override', 'group.initial.rebalance.delay.ms=0'];
+  const command = [process.execPath, 'test/fixtures/prove/recovery.mjs', variant];
+  return { ...setupWith(...brokerFlags, ...flags, '--', ...command), input: listOrders(12) };
+}
+
+const statsOf = (...apis: readonly string[]) =>
+  ({ kind: 'service', hasMembers: true, requestCountByApi: new Map(apis.map((api) => [api, 1])) }) as unknown as BaselineStats;
+
+describe(`The plan of rough weather (SEED=${SEED})`, () => {
+  const stats = statsOf('Produce', 'Fetch', 'Heartbeat', 'OffsetCommit');
+  const describePlan = (seed: number) => drawWeatherFaults(stats, 8, seed).map((faults) => faults.map(describeWeatherFault));
+
+  it('is the same for the same seed, and differs for another one', () => {
+    expect(describePlan(SEED)).to.deep.equal(describePlan(SEED));
+    expect(describePlan(SEED)).not.to.deep.equal(describePlan(SEED + 1));
+  });
+
+  it('lets a fault of writes meet each change of the cluster, and spares unused APIs', () => {
+    const strikes = drawWeatherFaults(stats, 8, SEED);
+    const listApis = (faults: readonly WeatherFault[]) =>
+      faults.flatMap((fault) => (fault.kind === 'request' ? [fault.api] : []));
+
+    expect(strikes.filter((faults) => listApis(faults).includes('Produce'))).to.have.length(8);
+    expect(strikes.flat().map(({ kind }) => kind)).to.include.members(['rebalance', 'expiry', 'restart']);
+    expect([...stats.requestCountByApi.keys(), 'OffsetForLeaderEpoch']).to.include.members(listApis(strikes.flat()));
+  });
+
+  it('has only faults that the laboratory accepts', () => {
+    const allStats = statsOf(...Object.values(SERVER_APIS).map(({ name }) => name));
+    const faults = new Faults();
+    const requestFaults = drawWeatherFaults(allStats, 100, SEED)
+      .flat()
+      .filter((fault) => fault.kind === 'request');
+
+    for (const { api, effect, durationMs } of requestFaults)
+      effect.configureFault(faults.on(api, effect.scope), durationMs).once();
+    expect(faults.list()).to.have.length(requestFaults.length).and.to.have.length.above(500);
+  });
+
+  it('fits a short input, unless --strikes asks for more runs', () => {
+    const countStrikes = (setup: ProofSetup) => buildStrikePlans(WEATHER, stats, setup).map(({ strikes }) => strikes.length);
+
+    expect(countStrikes({ ...createService('right'), input: listOrders(60) })).to.deep.equal([8]);
+    expect(countStrikes(createService('right'))).to.deep.equal([2]);
+    expect(countStrikes(createService('right', '--strikes', '5'))).to.deep.equal([1, 2, 2]);
+  });
+
+  it('has single faults for --at and for applications without input', () => {
+    const plans = [
+      ...buildStrikePlans(WEATHER, stats, createService('right', '--at', '0.5')),
+      ...buildStrikePlans(WEATHER, { ...stats, kind: 'job' }, createService('right')),
+    ];
+    expect(plans.flatMap(({ strikes }) => strikes.map(({ weatherFaults }) => weatherFaults))).to.deep.equal(
+      Array(10).fill(undefined),
+    );
+  });
+});
+
+describe('Rough weather', function () {
+  this.timeout(300_000);
+
+  let baseline: Baseline;
+  /** Its first strike has a rebalance, a refusal of one OffsetFetch, and a single further fault. */
+  let seed = 0;
+
+  before(async () => {
+    baseline = await recordBaseline(createService('right'), undefined);
+
+    const fits = (): boolean => {
+      const texts = drawWeatherFaults(baseline.stats, 1, seed)[0]?.map(describeWeatherFault);
+      return /^each [^;]*;the group began a rebalance;Produce got [^;]*once;OffsetFetch got \w+, once$/.test(
+        String(texts?.join(';')),
+      );
+    };
+    while (!fits()) seed++;
+  });
+
+  const prove = (variant: string, strikeCount = 1) =>
+    runAndJudgeFaultScenario({ ...createService(variant), seed, strikeCount, stuckTimeoutMs: 20_000 }, WEATHER, baseline);
+  const withoutTimes = (evidence: readonly string[]): string => evidence.map((line) => line.replace(/^\S+ +/, '')).join('; ');
+
+  it('finds a loss that needs two faults, and names only these', async () => {
+    const [right, wrong] = await Promise.all([prove('right'), prove('skips-after-refused-offsets')]);
+
+    expect(right.verdict, right.note).to.be.oneOf(['survived', 'twice']);
+    expect([wrong.verdict, wrong.lost.length], wrong.note).to.deep.equal(['failed', 1]);
+    expect(withoutTimes(wrong.evidence)).to.match(/^the group began a rebalance; OffsetFetch got \w+, once$/);
+  });
+
+  thorough('finds a service that stays stuck until the next rebalance', async () => {
+    const { verdict, halt, evidence, note } = await prove('pauses-after-refused-offsets', 2);
+
+    expect([verdict, halt], note).to.deep.equal(['failed', 'stuck']);
+    expect(withoutTimes(evidence)).to.include('OffsetFetch got');
+  });
+
+  it('removes only the member id that a client has abandoned', async () => {
+    const trial = await ApplicationTrialRun.open(createService('right'), 'abandoned');
+    const [first, second] = [1, 2].map(() => new PlainClient(address(trial.broker.bootstrapServers))) as [
+      PlainClient,
+      PlainClient,
+    ];
+    try {
+      const groupId = 'shop';
+      await trial.commitInitialOffsets([{ groupId, topic: 'orders' }]);
+      const protocols = [{ name: 'fixed', metadata: Buffer.alloc(0) }];
+      const join = { groupId, memberId: '', sessionTimeoutMs: 300_000, protocolType: 'plain', protocols };
+      const { memberId, generationId } = await first.call('joinGroup', join, 0, 'member');
+      await first.call('syncGroup', { groupId, memberId, generationId, assignments: [] }, 0, 'member');
+
+      await endAbandonedMembers(trial, 1);
+      const joinPromise = second.call('joinGroup', join, 0, 'member');
+      await eventually(
+        () => trial.listGroupMembers(),
+        ({ length }) => length === 2,
+      );
+      await endAbandonedMembers(trial, 1);
+
+      const response = await joinPromise;
+      expect(response.members.map((member) => member.memberId)).to.deep.equal([response.memberId]);
+    } finally {
+      first.close();
+      second.close();
+      await trial.close();
+    }
+  });
+});
