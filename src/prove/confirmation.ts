@@ -11,6 +11,7 @@ import { type Baseline, runApplicationOnce } from './comparing/baseline.ts';
 import type { ProofEvent } from './events/events.ts';
 import type { StrikePlan } from './events/plan.ts';
 import { includesWeather, type Strike, type StrikeHit } from './events/strike.ts';
+import { describeWeatherFault } from './events/weather-faults.ts';
 import { findFewerFaults } from './judging/fewer-faults.ts';
 import { sortByDistanceToLoss } from './judging/suspects.ts';
 import { judgeRun } from './judging/verdict.ts';
@@ -70,9 +71,14 @@ export async function confirmFailure(
   }
 
   if (!isConfirmed) {
-    return markInconclusive(
-      `not in ${CONFIRMATION_RUNS} more runs with the event at the same request`,
+    const faultTexts = suspectHits?.[0]?.weatherHits?.map(({ fault }) =>
+      describeWeatherFault(fault),
     );
+    const repetitionText =
+      faultTexts === undefined
+        ? 'the event at the same request'
+        : `the same faults. The likeliest strike had these: ${faultTexts.join('; ')}`;
+    return markInconclusive(`not in ${CONFIRMATION_RUNS} more runs with ${repetitionText}`);
   }
   if (run.strikeHits.length <= 1) return failure;
 

@@ -82,8 +82,9 @@ export class CommitTimer {
 
     const gapMs = traffic.lastCommitMs - previousCommitMs;
     this.#isIntervalConfirmed = Math.abs(gapMs - this.#intervalMs) < INTERVAL_PRECISION_MS;
-    if (!this.#isIntervalConfirmed)
-      this.#intervalMs = roundTimerInterval(gapMs, INTERVAL_PRECISION_MS);
+    if (this.#isIntervalConfirmed) return;
+
+    this.#intervalMs = roundTimerInterval(gapMs, INTERVAL_PRECISION_MS);
   }
 
   /**

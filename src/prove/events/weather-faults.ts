@@ -3,7 +3,6 @@
  * cluster causes each of them when a leader or a coordinator moves, or when its network is bad.
  */
 import type { FaultFrequency, FaultPoint, FaultScope } from '../../lab/faults/fault.ts';
-import type { BaselineStats } from '../running/run.ts';
 import { createSeededRandom, drawInRounds, type SeededRandom } from './draws.ts';
 
 export const LATENCY_MS = 20;
@@ -22,6 +21,12 @@ const LATE_START_FRACTION = 0.2;
  * exit, and a restart would hide a client that is stuck.
  */
 const API_FRACTIONS = [0.3, 0.5, 0.7];
+
+/** What the runs without an event have shown. */
+interface ServiceTraits {
+  readonly requestCountByApi: ReadonlyMap<string, number>;
+  readonly hasMembers: boolean;
+}
 
 export interface RequestFault {
   readonly kind: 'request';
@@ -103,7 +108,8 @@ const SHARE_EFFECTS = NETWORK_EFFECTS.map((effect): Effect => ({ ...effect, isSi
 
 const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
   ApiVersions: [LOST_REQUEST, LATE_RESPONSE],
-  Metadata: [LOST_REQUEST, LATE_RESPONSE, refuseWith('LEADER_NOT_AVAILABLE')],
+  // An error would apply to a whole topic, which a cluster does only while it creates the topic.
+  Metadata: [LOST_REQUEST, LATE_RESPONSE],
   Produce: [
     ...LEADER_EFFECTS,
     ONE_MOVED_LEADER,
@@ -165,23 +171,21 @@ export const changesGroup = (kind: WeatherFault['kind'] | undefined): boolean =>
   kind === 'rebalance' || kind === 'expiry';
 
 /** The APIs that can get a fault. */
-export const listWeatherApis = ({
-  requestCountByApi,
-}: Pick<BaselineStats, 'requestCountByApi'>): string[] =>
+export const listWeatherApis = ({ requestCountByApi }: ServiceTraits): string[] =>
   Object.keys(EFFECTS_BY_API).filter(
     (api) => requestCountByApi.has(api) || api === API_AFTER_RESTART,
   );
 
 /** Returns the faults of each strike. Writes always get one. */
 export function drawWeatherFaults(
-  baselineStats: Pick<BaselineStats, 'requestCountByApi' | 'hasMembers'>,
+  traits: ServiceTraits,
   strikeCount: number,
   seed: number,
 ): WeatherFault[][] {
   const createRandom = (...seedParts: readonly unknown[]): SeededRandom =>
     createSeededRandom(seed, 'rough-weather', ...seedParts);
 
-  const changeKinds = baselineStats.hasMembers ? CHANGES_WITH_MEMBERS : CHANGES_WITHOUT_MEMBERS;
+  const changeKinds = traits.hasMembers ? CHANGES_WITH_MEMBERS : CHANGES_WITHOUT_MEMBERS;
   const changes = drawInRounds(
     changeKinds.map((kind) => ({ kind })),
     strikeCount,
@@ -189,7 +193,7 @@ export function drawWeatherFaults(
   );
   const apiFractions = drawInRounds(API_FRACTIONS, strikeCount, createRandom('fraction'));
 
-  const apis = listWeatherApis(baselineStats);
+  const apis = listWeatherApis(traits);
   const remainingEffectsByApi = new Map(
     apis.map((api) => [
       api,

@@ -5,8 +5,9 @@
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Fault } from '../../lab/faults.ts';
 import { buildInputBatches } from '../running/input.ts';
-import { HEARTBEAT_APIS } from '../running/requests.ts';
+import { HEARTBEAT_APIS, parseCommitRequest } from '../running/requests.ts';
 import type { BaselineStats } from '../running/run.ts';
+import type { OffsetAtRequest } from '../running/traffic.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 import { waitUntilCaughtUp } from '../running/waiting.ts';
 import type { InputRecord } from '../setup.ts';
@@ -39,8 +40,9 @@ const BURST_GAP_MS = 15;
 /** The other records of a strike are spread over this time. */
 const FLOW_MS = 1500;
 const MAX_PORTION_COUNT = 50;
-/** A service that has fetched all input, and has then been idle for this time, has recovered. */
 const RECOVERED_IDLE_MS = 200;
+/** A slower commit timer would take most of a strike's time, so writes have to show a recovery. */
+const MAX_AWAITED_COMMIT_MS = 2000;
 
 interface Step {
   readonly delayMs: number;
@@ -64,8 +66,7 @@ export async function produceInputInRoughWeather(
   };
 
   const firstRecords = takeUpTo(strikes[0]?.startWorkFraction ?? 0);
-  await trial.produceInput(firstRecords);
-  if (firstRecords.length > 0) await waitUntilRecovered(trial, baselineStats);
+  if (firstRecords.length > 0) await testRecovery(trial, baselineStats, firstRecords);
 
   for (const [index, strike] of strikes.entries()) {
     trial.attemptedStrikeCount++;
@@ -107,23 +108,36 @@ async function divideRecords(
   return { earlyRecords, lastRecords };
 }
 
-/** Returns false if the service has stalled. */
-function waitUntilRecovered(
+/** Produces these records, and waits for their work. Returns false if the service has stalled. */
+async function testRecovery(
   trial: ApplicationTrialRun,
   baselineStats: BaselineStats,
+  records: readonly InputRecord[],
 ): Promise<boolean> {
-  const { traffic, setup } = trial;
-  const hasFetchedAllInput = (): boolean =>
-    trial.inputEnds.every(
-      ({ partitionName, offset }) =>
-        (traffic.fetchOffsetByPartition.get(partitionName) ?? 0) >= offset,
-    );
+  const { traffic, setup, inputEnds } = trial;
+  const { subscriptions, commitIntervalMs, longestPauseMs } = baselineStats;
+  const previousCommitCount = traffic.commits.length;
+  const previousEndCount = inputEnds.length;
+  await trial.produceInput(records);
 
-  // A commit on a timer would take most of the time of a strike.
-  const minIdleMs = Math.max(RECOVERED_IDLE_MS, 2 * baselineStats.longestPauseMs);
-  const hasWorkedOffInput = (): boolean =>
-    traffic.getIdleMs() > minIdleMs && trial.hasWrittenSinceInput && hasFetchedAllInput();
-  return waitUntilCaughtUp(trial, setup, baselineStats, hasWorkedOffInput);
+  const isCommitted = ({ partitionName, offset }: OffsetAtRequest): boolean =>
+    traffic.commits
+      .slice(previousCommitCount)
+      .some((commit) => (parseCommitRequest(commit).offsets.get(partitionName) ?? 0) >= offset);
+  const isFetched = ({ partitionName, offset }: OffsetAtRequest): boolean =>
+    (traffic.fetchOffsetByPartition.get(partitionName) ?? 0) >= offset;
+
+  // A client also fetches for a partition whose work hangs, so only a commit shows the recovery.
+  const commitsSoon = subscriptions.length > 0 && commitIntervalMs <= MAX_AWAITED_COMMIT_MS;
+  const minIdleMs = Math.max(RECOVERED_IDLE_MS, commitsSoon ? 0 : 2 * longestPauseMs);
+  const hasRecovered = (): boolean => {
+    if (traffic.getIdleMs() < minIdleMs || !inputEnds.every(isFetched)) return false;
+    return commitsSoon
+      ? inputEnds.slice(previousEndCount).every(isCommitted)
+      : trial.hasWrittenSinceInput;
+  };
+
+  return waitUntilCaughtUp(trial, setup, baselineStats, hasRecovered);
 }
 
 /** One strike, from its first fault until the service has recovered. */
@@ -156,15 +170,17 @@ class WeatherStrike {
     await trial.outage.during(() => this.#inject(earlyRecords));
     this.#recordStrikeHit(lastInputIndex);
 
-    await trial.produceInput(lastRecords);
-    const hasRecovered = await this.#waitForRecovery(memberCount);
+    const recoveryPromise = testRecovery(trial, this.#baselineStats, lastRecords);
+    const hasRecovered = await this.#endAbandonedMembersUntil(recoveryPromise, memberCount);
     for (const fault of latencyFaults) fault.remove();
     return hasRecovered;
   }
 
-  async #waitForRecovery(memberCount: number): Promise<boolean> {
+  async #endAbandonedMembersUntil(
+    recoveryPromise: Promise<boolean>,
+    memberCount: number,
+  ): Promise<boolean> {
     const trial = this.#trial;
-    const recoveryPromise = waitUntilRecovered(trial, this.#baselineStats);
 
     for (;;) {
       const hasRecovered = await Promise.race([
