@@ -14,7 +14,7 @@ import { includesWeather, type Strike, type StrikeHit } from './events/strike.ts
 import { describeWeatherFault } from './events/weather-faults.ts';
 import { findFewerFaults } from './judging/fewer-faults.ts';
 import { sortByDistanceToLoss } from './judging/suspects.ts';
-import { judgeRun } from './judging/verdict.ts';
+import { type Judgement, judgeRun } from './judging/verdict.ts';
 import { buildRerunPlanWithoutFaults } from './running/control-run.ts';
 import type { ProofSetup } from './setup.ts';
 
@@ -27,20 +27,31 @@ const CONFIRMATION_RUNS = 2;
 const FAULT_SEARCH_TIME_FACTOR = 4;
 const SEARCH_STUCK_TIMEOUT_FACTOR = 1 / 5;
 
+/** A failure that is none, because the order of these topics has also varied in the control run. */
+export interface VaryingOrder {
+  readonly topics: readonly string[];
+  readonly unorderedBaseline: Baseline;
+}
+
 /** Keeps a failure only if the event has caused it. */
 export async function confirmFailure(
   setup: ProofSetup,
   failure: Attempt,
   baseline: Baseline,
-): Promise<Attempt> {
+): Promise<Attempt | VaryingOrder> {
   const { run, judgement, plan } = failure;
   const markInconclusive = (reason: string): Attempt => ({
     ...failure,
     judgement: withoutVerdict(judgement, `${summarizeDamage(judgement)}, but ${reason}`),
   });
 
-  const controlProblem = await findControlRunProblem(setup, failure, baseline);
-  if (controlProblem !== undefined) return markInconclusive(controlProblem);
+  const controlJudgement = await runControl(setup, failure, baseline);
+  if (controlJudgement.order.length > 0) {
+    return confirmWithoutOrder(setup, failure, baseline, controlJudgement);
+  }
+  if (controlJudgement.verdict === 'failed') {
+    return markInconclusive(explainFailedControl(controlJudgement, baseline));
+  }
 
   // No further strike hits a service that has stopped, so the last one is the likeliest cause.
   const suspectHits =
@@ -92,32 +103,38 @@ export async function confirmFailure(
   };
 }
 
-/** Returns undefined if the control is clean. */
-async function findControlRunProblem(
+/** A failure with another defect stays one, because a loss may not come again. */
+function confirmWithoutOrder(
   setup: ProofSetup,
-  { run, judgement, plan }: Attempt,
+  failure: Attempt,
+  baseline: Baseline,
+  controlJudgement: Judgement,
+): Promise<Attempt | VaryingOrder> | VaryingOrder {
+  const topics = [...new Set(controlJudgement.order.map(({ topic }) => topic))];
+  const unorderedTopics = new Set([...baseline.expected.unorderedTopics, ...topics]);
+  const unorderedBaseline = { ...baseline, expected: { ...baseline.expected, unorderedTopics } };
+
+  const judgement = judgeRun(failure.run, failure.plan.event, unorderedBaseline.expected);
+  if (judgement.verdict !== 'failed') return { topics, unorderedBaseline };
+  return confirmFailure(setup, { ...failure, judgement }, unorderedBaseline);
+}
+
+async function runControl(
+  setup: ProofSetup,
+  { run, plan }: Attempt,
   { stats, expected }: Baseline,
-): Promise<string | undefined> {
+): Promise<Judgement> {
   const controlPlan = buildRerunPlanWithoutFaults(plan, run);
-
-  // An order that varies by itself does not explain lost or wrong records.
-  const hasOtherDefects = judgement.lost.length + judgement.wrong.length > 0;
-  const unorderedTopics = hasOtherDefects
-    ? new Set(expected.outputCountByTopic.keys())
-    : expected.unorderedTopics;
-
   const controlRun = await runApplicationOnce(
     setup,
     `${plan.event.name}-without`,
     stats,
     controlPlan,
   );
-  const controlJudgement = judgeRun(controlRun, controlPlan.event, {
-    ...expected,
-    unorderedTopics,
-  });
+  return judgeRun(controlRun, controlPlan.event, expected);
+}
 
-  if (controlJudgement.verdict !== 'failed') return undefined;
+function explainFailedControl(controlJudgement: Judgement, { stats }: Baseline): string {
   if (stats.kind === 'tests') return 'the tests now also fail without any event';
   return (
     `the same run without the event fails, too: ${summarizeDamage(controlJudgement)}. Probably state is left from an earlier run: keep files in ` +

@@ -230,6 +230,26 @@ describe('Proving an application', () => {
     expect(note).to.include('the likeliest cause is shown');
   });
 
+  it('stops checking an order that also varies in the control run, and still finds a loss there', async () => {
+    const baseline = await recordBaseline(setupFor(bill, { idempotent: true }), false);
+    const swapsTwo: Handle = (payload, producer) => {
+      const order = String(payload.message.value);
+      const value = Buffer.from({ 0: '3', 3: '0' }[order] ?? order);
+      return bill({ ...payload, message: { ...payload.message, value } }, producer);
+    };
+    const careless: Handle = (payload, producer) => swapsTwo(payload, producer).catch(() => undefined);
+
+    const [right, wrong] = await Promise.all([
+      runAndJudgeFaultScenario(setupFor(swapsTwo, { idempotent: true }), eventNamed('lost-answer'), baseline),
+      runAndJudgeFaultScenario(setupFor(careless, { idempotent: true }), eventNamed('refused-write'), baseline),
+    ]);
+    expect([right.verdict, right.note]).to.deep.equal([
+      'survived',
+      'order is not checked in invoices, because it also varies without the event',
+    ]);
+    expect([wrong.verdict, wrong.lost.length, wrong.order.length]).to.deep.equal(['failed', 1, 0]);
+  });
+
   it('does not judge the events that an interruption cuts short', async () => {
     const interruption = new AbortController();
     const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };

@@ -49,7 +49,7 @@ describe('A service that writes another number of records in each run', () => {
     const { lines, exitCode } = await prove(createSetup('crashes', '--at', '0.1'), findEvent('lost-answer'));
 
     expect(exitCode).to.equal(2);
-    expect(lines[1]).to.match(/^ {2}EXITED +the application exited 3 times without any event, with exit code 7/);
+    expect(lines[1]).to.match(/^ {2}EXITED +the application exited 3 times in the two runs without an event, with exit code 7/);
     expect(lines.join('\n')).to.include('out of paper').and.not.to.include('--ignore');
   });
 

@@ -27,7 +27,7 @@ export function describeCrashes(runs: BaselineRuns): string | undefined {
   const lines = extractFailureLines(firstCrash.outputTail);
   const outputHeading = lines.length === 0 ? '' : '. It printed:';
   return [
-    `the application exited ${formatCountWithNoun(crashes.length, 'time')} without any event, with exit code ${exitCodesText}${outputHeading}`,
+    `the application exited ${formatCountWithNoun(crashes.length, 'time')} in the two runs without an event, with exit code ${exitCodesText}${outputHeading}`,
     ...lines,
   ].join('\n    ');
 }
