@@ -8,6 +8,7 @@ import {
   withoutVerdict,
 } from './attempt.ts';
 import { type Baseline, runApplicationOnce } from './comparing/baseline.ts';
+import { type ControlVariation, findControlVariation } from './comparing/control-variation.ts';
 import type { ProofEvent } from './events/events.ts';
 import type { StrikePlan } from './events/plan.ts';
 import { includesWeather, type Strike, type StrikeHit } from './events/strike.ts';
@@ -27,18 +28,12 @@ const CONFIRMATION_RUNS = 2;
 const FAULT_SEARCH_TIME_FACTOR = 4;
 const SEARCH_STUCK_TIMEOUT_FACTOR = 1 / 5;
 
-/** A failure that is none, because the order of these topics has also varied in the control run. */
-export interface VaryingOrder {
-  readonly topics: readonly string[];
-  readonly unorderedBaseline: Baseline;
-}
-
-/** Keeps a failure only if the event has caused it. */
+/** Keeps a failure only if the event has caused it. Returns the variation if that was its cause. */
 export async function confirmFailure(
   setup: ProofSetup,
   failure: Attempt,
   baseline: Baseline,
-): Promise<Attempt | VaryingOrder> {
+): Promise<Attempt | ControlVariation> {
   const { run, judgement, plan } = failure;
   const markInconclusive = (reason: string): Attempt => ({
     ...failure,
@@ -46,9 +41,15 @@ export async function confirmFailure(
   });
 
   const controlJudgement = await runControl(setup, failure, baseline);
-  if (controlJudgement.order.length > 0) {
-    return confirmWithoutOrder(setup, failure, baseline, controlJudgement);
+  const variation = findControlVariation(baseline, controlJudgement);
+  if (variation !== undefined) {
+    // Another defect remains a failure, because a loss may not come again.
+    const { relaxedBaseline } = variation;
+    const relaxedJudgement = judgeRun(run, plan.event, relaxedBaseline.expected);
+    if (relaxedJudgement.verdict !== 'failed') return variation;
+    return confirmFailure(setup, { ...failure, judgement: relaxedJudgement }, relaxedBaseline);
   }
+
   if (controlJudgement.verdict === 'failed') {
     return markInconclusive(explainFailedControl(controlJudgement, baseline));
   }
@@ -101,22 +102,6 @@ export async function confirmFailure(
     suspectHit,
     judgement: { ...judgement, note: appendNote(judgement.note, note) },
   };
-}
-
-/** A failure with another defect stays one, because a loss may not come again. */
-function confirmWithoutOrder(
-  setup: ProofSetup,
-  failure: Attempt,
-  baseline: Baseline,
-  controlJudgement: Judgement,
-): Promise<Attempt | VaryingOrder> | VaryingOrder {
-  const topics = [...new Set(controlJudgement.order.map(({ topic }) => topic))];
-  const unorderedTopics = new Set([...baseline.expected.unorderedTopics, ...topics]);
-  const unorderedBaseline = { ...baseline, expected: { ...baseline.expected, unorderedTopics } };
-
-  const judgement = judgeRun(failure.run, failure.plan.event, unorderedBaseline.expected);
-  if (judgement.verdict !== 'failed') return { topics, unorderedBaseline };
-  return confirmFailure(setup, { ...failure, judgement }, unorderedBaseline);
 }
 
 async function runControl(

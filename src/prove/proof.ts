@@ -19,7 +19,7 @@ import {
   summarizeDamage,
 } from './attempt.ts';
 import type { Baseline } from './comparing/baseline.ts';
-import { confirmFailure, type VaryingOrder } from './confirmation.ts';
+import { confirmFailure } from './confirmation.ts';
 import { formatLastStrikeOrRaces } from './judging/evidence.ts';
 import { type ProofEvent, listReachableStrikePoints } from './events/events.ts';
 import type { ExpectedResults } from './comparing/expected.ts';
@@ -196,8 +196,10 @@ async function runStrikePlans(
   const reportedAttempt = hasFailed(worstAttempt)
     ? await confirmFailure({ ...setup, reportProgress }, worstAttempt, baseline)
     : worstAttempt;
-  if ('unorderedBaseline' in reportedAttempt) {
-    return runWithoutOrder(setup, event, reportedAttempt);
+  if ('relaxedBaseline' in reportedAttempt) {
+    // The seeming failure may have ended the event early, so all its strikes are repeated.
+    const repeatedOutcome = await runStrikePlans(setup, event, reportedAttempt.relaxedBaseline);
+    return { ...repeatedOutcome, note: appendNote(repeatedOutcome.note, reportedAttempt.note) };
   }
 
   const outcome = buildOutcome(event, reportedAttempt, attempts, setup);
@@ -232,18 +234,6 @@ async function runStrikePlans(
 
   if (caveats.size === 0) return outcome;
   return { ...outcome, note: appendNote(outcome.note, [...caveats].join('; ')) };
-}
-
-/** The failure may have ended the event early, so all its strikes are repeated. */
-async function runWithoutOrder(
-  setup: ProofSetup,
-  event: ProofEvent,
-  { topics, unorderedBaseline }: VaryingOrder,
-): Promise<Partial<EventOutcome>> {
-  const outcome = await runStrikePlans(setup, event, unorderedBaseline);
-
-  const note = `order is not checked in ${topics.join(', ')}, because it also varies without the event`;
-  return { ...outcome, note: appendNote(outcome.note, note) };
 }
 
 const listStrikeHits = (attempts: readonly Attempt[]): StrikeHit[] =>

@@ -250,6 +250,25 @@ describe('Proving an application', () => {
     expect([wrong.verdict, wrong.lost.length, wrong.order.length]).to.deep.equal(['failed', 1, 0]);
   });
 
+  it('compares only last values if a state store writes more updates in the control run', async () => {
+    const baseline = await recordBaseline(setupFor(bill, { idempotent: true }), false);
+    const updatesTwice: Handle = async (payload, producer) => {
+      await bill({ ...payload, message: { ...payload.message, value: Buffer.from(`draft ${payload.message.value}`) } }, producer);
+      await bill(payload, producer);
+    };
+
+    const outcomes = [true, false].map((hasStateTopics) => {
+      const stats = { ...baseline.stats, hasStateTopics };
+      return runAndJudgeFaultScenario(setupFor(updatesTwice, { idempotent: true }), eventNamed('lost-answer'), {
+        ...baseline,
+        stats,
+      });
+    });
+    const [stateful, stateless] = await Promise.all(outcomes);
+    expect([stateful?.verdict, stateful?.compared]).to.deep.equal(['survived', '3 last values of invoices']);
+    expect(stateless?.verdict).to.equal('not-judged');
+  });
+
   it('does not judge the events that an interruption cuts short', async () => {
     const interruption = new AbortController();
     const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };
