@@ -253,7 +253,10 @@ describe('Proving an application', () => {
   it('compares only last values if a state store writes more updates in the control run', async () => {
     const baseline = await recordBaseline(setupFor(bill, { idempotent: true }), false);
     const updatesTwice: Handle = async (payload, producer) => {
-      await bill({ ...payload, message: { ...payload.message, value: Buffer.from(`draft ${payload.message.value}`) } }, producer);
+      await bill(
+        { ...payload, message: { ...payload.message, value: Buffer.from(`draft ${String(payload.message.value)}`) } },
+        producer,
+      );
       await bill(payload, producer);
     };
 

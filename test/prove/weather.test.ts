@@ -89,13 +89,17 @@ describe('Rough weather', function () {
   let seed = 0;
 
   before(async () => {
-    baseline = await recordBaseline(createService('right'), undefined);
+    // Other faults could take the place of the rebalance.
+    const recorded = await recordBaseline(createService('right'), undefined);
+    const { requestCountByApi } = statsOf('Produce', 'OffsetFetch');
+    baseline = { ...recorded, stats: { ...recorded.stats, requestCountByApi } };
 
     const fits = (): boolean => {
-      const texts = drawWeatherFaults(baseline.stats, 1, seed)[0]?.map(describeWeatherFault);
-      return /^each [^;]*;the group began a rebalance;Produce got [^;]*once;OffsetFetch got \w+, once$/.test(
-        String(texts?.join(';')),
-      );
+      const [faults = []] = drawWeatherFaults(baseline.stats, 1, seed);
+      if (faults.some((fault) => fault.kind === 'request' && fault.startDelayMs > 0)) return false;
+
+      const texts = faults.map(describeWeatherFault);
+      return /^each [^;]*;the group began a rebalance;Produce got [^;]*once;OffsetFetch got \w+, once$/.test(texts.join(';'));
     };
     while (!fits()) seed++;
   });
