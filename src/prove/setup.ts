@@ -97,6 +97,8 @@ export interface ProofSetup {
   readonly unorderedTopics: ReadonlySet<string>;
   /** The topics of `--compare`. */
   readonly comparisonModeByTopic: ReadonlyMap<string, ComparisonMode>;
+  /** The events of `--without`, whose faults `rough-weather` leaves out, too. */
+  readonly excludedEventNames: readonly string[];
   /** Determines the plan of strikes. */
   readonly seed: number;
   /**

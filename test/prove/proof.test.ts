@@ -43,6 +43,7 @@ function setupFor(
     seed: 1,
     strikeCount: undefined,
     strikeAtFraction: 0.5,
+    excludedEventNames: [],
     outageMs: 0,
     settleTimeMs: 100,
     stuckTimeoutMs: 30_000,

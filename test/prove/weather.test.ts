@@ -1,5 +1,8 @@
 /** Proves services with `rough-weather`, whose faults overlap. `compat/prove` does so with other clients. */
 import { expect } from 'chai';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { parseProveOptions } from '../../src/cli/prove/options.ts';
+import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { Faults } from '../../src/lab/faults.ts';
 import { type Baseline, recordBaseline } from '../../src/prove/comparing/baseline.ts';
 import { PROOF_EVENTS, type ProofEvent } from '../../src/prove/events/events.ts';
@@ -11,6 +14,7 @@ import type { BaselineStats } from '../../src/prove/running/run.ts';
 import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { SERVER_APIS } from '../../src/wire/generated/server-apis.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { setupWith } from '../support/proof-setup.ts';
@@ -81,6 +85,43 @@ describe(`The plan of rough weather (SEED=${SEED})`, () => {
   });
 });
 
+describe('Rough weather with --without', () => {
+  const stats = statsOf('Metadata', 'Produce', 'Fetch', 'Heartbeat', 'OffsetCommit');
+  const describePlan = (...flags: string[]): string =>
+    buildStrikePlans(WEATHER, stats, createService('right', '--strikes', '40', ...flags))
+      .flatMap(({ strikes }) => strikes.flatMap(({ weatherFaults = [] }) => weatherFaults.map(describeWeatherFault)))
+      .join('\n');
+
+  const textsByEvent = {
+    'session-ends': ['removed its members'],
+    'second-instance': ['began a rebalance'],
+    'lost-answer': ['Produce lost its response', 'Produce was stored', 'Produce was lost', 'Metadata was lost', 'restarted'],
+    'leader-dies': ['Produce was lost'],
+    'broker-restarts': ['restarted', 'Produce was lost', 'OffsetCommit was lost'],
+  };
+  const allTexts = [...new Set(Object.values(textsByEvent).flat()), 'Produce got', 'OffsetCommit lost its response'];
+
+  for (const [event, texts] of Object.entries(textsByEvent))
+    it(`lacks only the faults of ${event}`, () => {
+      const planText = describePlan('--without', event);
+      expect(allTexts.filter((text) => !planText.includes(text))).to.have.members(texts);
+    });
+
+  it('keeps all faults for --only, and if the event has none of them', () => {
+    expect(describePlan('--only', 'rough-weather', '--without', 'killed')).to.equal(describePlan());
+  });
+
+  it('prints a command that repeats the same faults', () => {
+    const args = ['--without', 'killed,session-ends', '--without', 'lost-answer', '--', 'app'];
+    const options = parseProveOptions(parseArguments('prove', PROVE_COMMAND, args), {}, new NodeFiles());
+
+    expect(options.formatRerunCommand('rough-weather')).to.equal(
+      'blumfeld prove --only rough-weather --without session-ends --without lost-answer -- app',
+    );
+    expect(options.formatRerunCommand('deployed')).to.equal('blumfeld prove --only deployed -- app');
+  });
+});
+
 describe('Rough weather', function () {
   this.timeout(300_000);
 
@@ -114,6 +155,12 @@ describe('Rough weather', function () {
     expect(right.verdict, right.note).to.be.oneOf(['survived', 'twice']);
     expect([wrong.verdict, wrong.lost.length], wrong.note).to.deep.equal(['failed', 1]);
     expect(withoutTimes(wrong.evidence)).to.match(/^the group began a rebalance; OffsetFetch got \w+, once$/);
+  });
+
+  it('names the events whose faults it has left out', async () => {
+    const setup = { ...createService('right', '--without', 'killed,session-ends'), seed, strikeCount: 1 };
+    const { note } = await runAndJudgeFaultScenario(setup, WEATHER, baseline);
+    expect(note).to.include('the faults of session-ends were left out');
   });
 
   thorough('finds a service that stays stuck until the next rebalance', async () => {

@@ -3,6 +3,7 @@ import { parseDurationMs } from '../../basics/duration.ts';
 import type { Environment } from '../../basics/environment.ts';
 import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/judging/accepted.ts';
 import { PROOF_EVENTS, type ProofEvent } from '../../prove/events/events.ts';
+import { sharesFaultsWithWeather } from '../../prove/events/weather-faults.ts';
 import {
   type InputRecord,
   type InputSchemas,
@@ -176,6 +177,8 @@ export interface ProveOptions extends RunOptions {
   readonly events: readonly ProofEvent[];
   /** Whether `--only` names the events. */
   readonly hasExplicitEvents: boolean;
+  /** The events of `--without`. `--only` excludes no faults, or it could not repeat a failure. */
+  readonly excludedEventNames: readonly string[];
   readonly beforeEachRunCommand: string | undefined;
   readonly checkCommand: string | undefined;
   readonly callerCommand: string | undefined;
@@ -233,7 +236,11 @@ export function parseProveOptions(
     dependencies.flatMap(({ directVariables }) => Object.values(directVariables).map(String)),
   );
 
-  const events = selectEvents(values.only, values.without, dependencies.length > 0);
+  const { events, excludedEventNames } = selectEvents(
+    values.only,
+    values.without,
+    dependencies.length > 0,
+  );
   const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
   const input = withTimestamps(inputRecords, new NodeClock().now());
 
@@ -261,6 +268,7 @@ export function parseProveOptions(
     ),
     events: input.length > 0 ? events : dropEventsNeedingInput(events, values.only.length > 0),
     hasExplicitEvents: values.only.length > 0,
+    excludedEventNames,
     beforeEachRunCommand: values.between,
     checkCommand: values.check,
     callerCommand: values.caller,
@@ -283,7 +291,10 @@ export function parseProveOptions(
     acceptedFailures:
       values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
     formatRerunCommand(event) {
-      const flags = ['--only', event, ...toRerunArgs(givenFlags)];
+      const omittedNames =
+        event === 'rough-weather' ? excludedEventNames.filter(sharesFaultsWithWeather) : [];
+      const withoutFlags = omittedNames.flatMap((name) => ['--without', name]);
+      const flags = ['--only', event, ...withoutFlags, ...toRerunArgs(givenFlags)];
       return formatShellCommand(
         'blumfeld',
         'prove',
@@ -310,7 +321,7 @@ function selectEvents(
   onlyValues: readonly string[],
   withoutValues: readonly string[],
   hasDependency: boolean,
-): readonly ProofEvent[] {
+): Pick<ProveOptions, 'events' | 'excludedEventNames'> {
   const names = ALL_EVENTS.map(({ name }) => name);
   const parseEventNames = (texts: readonly string[], flag: string): readonly string[] =>
     texts
@@ -329,9 +340,10 @@ function selectEvents(
     throw new Error(`--only ${dependencyEvent.name} needs --dependency VARIABLE`);
   }
 
-  return (hasDependency ? ALL_EVENTS : PROOF_EVENTS).filter(
+  const events = (hasDependency ? ALL_EVENTS : PROOF_EVENTS).filter(
     ({ name }) => includedNames.includes(name) && !excludedNames.includes(name),
   );
+  return { events, excludedEventNames: [...new Set(excludedNames)] };
 }
 
 /** Leaves out the events that need the input of a service. */

@@ -99,6 +99,7 @@ export function createProofSetup(
     seed,
     strikeCount,
     strikeAtFraction,
+    excludedEventNames: options.excludedEventNames,
     outageMs: options.outageMs,
     settleTimeMs: SETTLE_TIME_MS,
     stuckTimeoutMs: STUCK_TIMEOUT_MS,

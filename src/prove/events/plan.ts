@@ -78,11 +78,11 @@ export function buildStrikePlans(
 function buildWeatherPlans(
   event: ProofEvent,
   baselineStats: BaselineStats,
-  { seed, strikeCount, input }: ProofSetup,
+  { seed, strikeCount, input, excludedEventNames }: ProofSetup,
 ): StrikePlan[] {
   const maxStrikesPerRun = Math.max(1, Math.floor(input.length / MIN_RECORDS_PER_WEATHER_STRIKE));
   const plannedCount = strikeCount ?? Math.min(WEATHER_STRIKE_COUNT, maxStrikesPerRun);
-  const faultsPerStrike = drawWeatherFaults(baselineStats, plannedCount, seed);
+  const faultsPerStrike = drawWeatherFaults(baselineStats, plannedCount, seed, excludedEventNames);
   const getRandomFraction = createSeededRandom(seed, event.name, 'portion');
 
   return divideAmongRuns(faultsPerStrike, maxStrikesPerRun).map((runFaults) => {

@@ -3,6 +3,7 @@
  * cluster causes each of them when a leader or a coordinator moves, or when its network is bad.
  */
 import type { FaultFrequency, FaultPoint, FaultScope } from '../../lab/faults/fault.ts';
+import { COMMIT_APIS } from '../running/requests.ts';
 import { createSeededRandom, drawInRounds, type SeededRandom } from './draws.ts';
 
 export const LATENCY_MS = 20;
@@ -53,6 +54,9 @@ interface Effect {
   readonly isDelay?: true;
   /** Whether it never lasts beyond its first request. */
   readonly isSingle?: true;
+  readonly breaksConnection?: true;
+  /** Whether the broker carries out the request, which seems to have failed. */
+  readonly hidesSuccess?: true;
   configureFault(point: FaultPoint, durationMs: number): FaultFrequency;
 }
 
@@ -63,16 +67,20 @@ const refuseWith = (error: string): Effect => ({
 
 const failAfterStoring = (error: string): Effect => ({
   text: `was stored, but got ${error}`,
+  hidesSuccess: true,
   configureFault: (point) => point.after().error(error),
 });
 
 const LOST_REQUEST: Effect = {
   text: 'was lost with its connection',
+  breaksConnection: true,
   configureFault: (point) => point.disconnect(),
 };
 
 const LOST_RESPONSE: Effect = {
   text: 'lost its response with its connection',
+  breaksConnection: true,
+  hidesSuccess: true,
   configureFault: (point) => point.after().disconnect(),
 };
 
@@ -167,6 +175,36 @@ const CHANGES_WITH_MEMBERS = [
 ] as const;
 const CHANGES_WITHOUT_MEMBERS = ['restart', undefined, undefined, undefined] as const;
 
+/** The faults that do to a service what another event does. */
+interface SharedFaults {
+  readonly change?: ClusterChange['kind'];
+  includesEffect?(api: string, effect: Effect): boolean;
+}
+
+const losesRequest = ({ breaksConnection, hidesSuccess }: Effect): boolean =>
+  breaksConnection === true && hidesSuccess !== true;
+
+const SHARED_FAULTS_BY_EVENT: Readonly<Record<string, SharedFaults>> = {
+  'session-ends': { change: 'expiry' },
+  'second-instance': { change: 'rebalance' },
+  // A connection that breaks at another request also loses the responses to its pending writes.
+  // Commits keep their faults, because they also lose responses if no faults overlap.
+  'lost-answer': {
+    change: 'restart',
+    includesEffect: (api, { breaksConnection, hidesSuccess }) =>
+      !COMMIT_APIS.includes(api) && (breaksConnection === true || hidesSuccess === true),
+  },
+  'leader-dies': { includesEffect: (api, effect) => api === 'Produce' && losesRequest(effect) },
+  'broker-restarts': {
+    change: 'restart',
+    includesEffect: (api, effect) =>
+      ['Produce', ...COMMIT_APIS].includes(api) && losesRequest(effect),
+  },
+};
+
+export const sharesFaultsWithWeather = (eventName: string): boolean =>
+  eventName in SHARED_FAULTS_BY_EVENT;
+
 export const changesGroup = (kind: WeatherFault['kind'] | undefined): boolean =>
   kind === 'rebalance' || kind === 'expiry';
 
@@ -181,13 +219,21 @@ export function drawWeatherFaults(
   traits: ServiceTraits,
   strikeCount: number,
   seed: number,
+  excludedEventNames: readonly string[] = [],
 ): WeatherFault[][] {
+  const exclusions = excludedEventNames.flatMap((name) => SHARED_FAULTS_BY_EVENT[name] ?? []);
+  const excludedChanges = exclusions.map(({ change }) => change);
+  const listEffects = (api: string): Effect[] =>
+    (EFFECTS_BY_API[api] ?? []).filter(
+      (effect) => !exclusions.some((exclusion) => exclusion.includesEffect?.(api, effect)),
+    );
+
   const createRandom = (...seedParts: readonly unknown[]): SeededRandom =>
     createSeededRandom(seed, 'rough-weather', ...seedParts);
 
   const changeKinds = traits.hasMembers ? CHANGES_WITH_MEMBERS : CHANGES_WITHOUT_MEMBERS;
   const changes = drawInRounds(
-    changeKinds.map((kind) => ({ kind })),
+    changeKinds.map((kind) => ({ kind: excludedChanges.includes(kind) ? undefined : kind })),
     strikeCount,
     createRandom('change'),
   );
@@ -195,10 +241,7 @@ export function drawWeatherFaults(
 
   const apis = listWeatherApis(traits);
   const remainingEffectsByApi = new Map(
-    apis.map((api) => [
-      api,
-      drawInRounds(EFFECTS_BY_API[api] ?? [], 2 * strikeCount, createRandom(api)),
-    ]),
+    apis.map((api) => [api, drawInRounds(listEffects(api), 2 * strikeCount, createRandom(api))]),
   );
 
   return changes.map(({ kind }, strikeIndex) => {

@@ -19,6 +19,7 @@ import {
   LATENCY_MS,
   listWeatherApis,
   type RequestFault,
+  sharesFaultsWithWeather,
   type WeatherFault,
 } from './weather-faults.ts';
 
@@ -55,8 +56,15 @@ export async function produceInputInRoughWeather(
   strikes: readonly Strike[],
   input: readonly InputRecord[],
 ): Promise<void> {
-  const { clock, strikeCount } = trial.setup;
+  const { clock, strikeCount, excludedEventNames } = trial.setup;
   const deadlineMs = clock.monotonic() + TIME_PER_STRIKE_MS * strikes.length;
+
+  const omittedNames = excludedEventNames.filter(sharesFaultsWithWeather);
+  if (omittedNames.length > 0) {
+    trial.observations.caveats.push(
+      `the faults of ${omittedNames.join(', ')} were left out, because of --without`,
+    );
+  }
 
   let takenCount = 0;
   const takeUpTo = (fraction: number): readonly InputRecord[] => {
