@@ -75,7 +75,9 @@ export async function confirmFailure(
 
   // A lost or duplicated record may need a rare moment, so it counts at once. Other failures have
   // to repeat: they may come from a time limit, or from state that the previous run has left.
-  const hasLossOrDuplicate = judgement.lost.length + judgement.doubled.length > 0;
+  // A duplicate that at-least-once allows is no failure, and so confirms none.
+  const hasForbiddenDuplicate = baseline.expected.isExactlyOnce && judgement.doubled.length > 0;
+  const hasLossOrDuplicate = judgement.lost.length > 0 || hasForbiddenDuplicate;
   let isConfirmed = baseline.stats.kind !== 'tests' && hasLossOrDuplicate;
   for (let i = 0; i < CONFIRMATION_RUNS && !isConfirmed; i++) {
     const repeatedAttempt = await runAndJudge(setup, plan, baseline, `${plan.event.name}-again`);
