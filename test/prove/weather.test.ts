@@ -163,6 +163,20 @@ describe('Rough weather', function () {
     expect(note).to.include('the faults of session-ends were left out');
   });
 
+  it('says so if no record has followed the faults', async () => {
+    const notes = [1, 2].map(async (count) => {
+      const setup = { ...createService('right'), input: listOrders(count) };
+      const recorded = await recordBaseline(setup, undefined);
+      const stats = { ...recorded.stats, requestCountByApi: baseline.stats.requestCountByApi };
+      const { note = '' } = await runAndJudgeFaultScenario({ ...setup, seed }, WEATHER, { ...recorded, stats });
+      return note;
+    });
+
+    const [noteForOne, noteForTwo] = await Promise.all(notes);
+    expect(noteForOne).to.include('the recovery was not tested');
+    expect(noteForTwo).not.to.include('the recovery was not tested');
+  });
+
   thorough('finds a service that stays stuck until the next rebalance', async () => {
     const { verdict, halt, evidence, note } = await prove('pauses-after-refused-offsets', 2);
 

@@ -178,6 +178,12 @@ class WeatherStrike {
     await trial.outage.during(() => this.#inject(earlyRecords));
     this.#recordStrikeHit(lastInputIndex);
 
+    if (lastRecords.length === 0) {
+      trial.observations.caveats.push(
+        'no record was left to follow the faults, so the recovery was not tested. Give it more input',
+      );
+    }
+
     const recoveryPromise = testRecovery(trial, this.#baselineStats, lastRecords);
     const hasRecovered = await this.#endAbandonedMembersUntil(recoveryPromise, memberCount);
     for (const fault of latencyFaults) fault.remove();
