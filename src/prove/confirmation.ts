@@ -47,7 +47,12 @@ export async function confirmFailure(
     const { relaxedBaseline } = variation;
     const relaxedJudgement = judgeRun(run, plan.event, relaxedBaseline.expected);
     if (relaxedJudgement.verdict !== 'failed') return variation;
-    return confirmFailure(setup, { ...failure, judgement: relaxedJudgement }, relaxedBaseline);
+
+    const relaxedFailure = { ...failure, judgement: relaxedJudgement };
+    const result = await confirmFailure(setup, relaxedFailure, relaxedBaseline);
+    return 'relaxedBaseline' in result
+      ? { ...result, note: appendNote(result.note, variation.note) }
+      : withNote(result, variation.note);
   }
 
   if (controlJudgement.verdict === 'failed') {
@@ -99,12 +104,13 @@ export async function confirmFailure(
   const suspectHit = suspectHits?.[0];
   const shownText = suspectHit === undefined ? 'the last one' : 'the likeliest cause';
   const note = `a short search found none of the ${run.strikeHits.length} strikes to have this effect alone; ${shownText} is shown`;
-  return {
-    ...failure,
-    suspectHit,
-    judgement: { ...judgement, note: appendNote(judgement.note, note) },
-  };
+  return withNote({ ...failure, suspectHit }, note);
 }
+
+const withNote = (attempt: Attempt, note: string): Attempt => ({
+  ...attempt,
+  judgement: { ...attempt.judgement, note: appendNote(attempt.judgement.note, note) },
+});
 
 async function runControl(
   setup: ProofSetup,
@@ -200,8 +206,7 @@ async function isolateFailingFaults(
     : smallestAttempt;
   if (finalAttempt === undefined) return undefined;
 
-  const note = appendNote(finalAttempt.judgement.note, searchNote);
-  return { ...finalAttempt, judgement: { ...finalAttempt.judgement, note } };
+  return withNote(finalAttempt, searchNote);
 }
 
 /** Returns undefined if the run passes, or has no verdict. */

@@ -40,6 +40,20 @@ describe('The confirmation of a failure', () => {
     return ((await confirmFailure(setup, failure, { ...baseline, expected, stats })) as Attempt).judgement;
   }
 
+  it('says that only last values are compared, also if a loss remains', async () => {
+    const loss = { outputs: cleanRun.outputs.slice(0, -1) };
+    const withoutFirstUpdate = { outputs: baseline.expected.outputs.slice(1) };
+    const {
+      verdict,
+      lost,
+      wrong,
+      note = '',
+    } = await confirm(loss, withoutFirstUpdate, { ...baseline.stats, hasStateTopics: true });
+
+    expect([verdict, lost.length, wrong.length]).to.deep.equal(['failed', 1, 0]);
+    expect(note).to.include('only the last values of results are compared');
+  });
+
   it('rests on a doubled result only with a promise of exactly-once', async () => {
     const stall = { outputs: [...cleanRun.outputs, ...cleanRun.outputs.slice(-1)], remainingLag: new Map([['orders-0', 1]]) };
     const { verdict, note } = await confirm(stall, { isExactlyOnce: false });
