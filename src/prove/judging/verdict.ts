@@ -21,7 +21,7 @@ import { explainUncomparedValues } from '../comparing/nothing-compared.ts';
 import { formatRecordIfCheckCommandRow, CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
 import type { RunResult } from '../running/run.ts';
 import { findIntermediateTopics, hasDeadLetterRetryOrErrorName } from '../comparing/side-topics.ts';
-import { includesOutage, includesWeather } from '../events/strike.ts';
+import { includesOutage } from '../events/strike.ts';
 import {
   reportsRefusedWrite,
   haveTestsPassed,
@@ -29,6 +29,7 @@ import {
   describeCommandFailure,
 } from '../reporting/test-output.ts';
 import { mergeFieldPaths } from '../comparing/varying.ts';
+import { mayWeatherHaveFailedWrite } from './failed-writes.ts';
 
 /**
  * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event cannot
@@ -101,7 +102,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   // A write that fails for longer than its retries last is as final as a refused one.
   const hasFailedWrites =
     (event.outage?.failsWrites === true && includesOutage(run.strikeHits)) ||
-    includesWeather(run.strikeHits);
+    mayWeatherHaveFailedWrite(run, expected);
   const judgedEvent: ProofEvent = hasFailedWrites
     ? { ...event, requiresAppToReportError: true }
     : event;

@@ -7,6 +7,7 @@ import { type ComparisonOptions, deriveExpectedResults } from '../../../src/prov
 import { buildComparisonNotes } from '../../../src/prove/reporting/notes.ts';
 import { explainNothingToCompare } from '../../../src/prove/comparing/nothing-compared.ts';
 import { createEmptyObservations } from '../../../src/prove/events/observed.ts';
+import { describeWeatherFault, drawWeatherFaults } from '../../../src/prove/events/weather-faults.ts';
 import { type EventOutcome, selectFailureOutputLines } from '../../../src/prove/proof.ts';
 import { suggestRemedy } from '../../../src/prove/reporting/remedy.ts';
 import { describeOutcomeImpact, getProofExitCode, formatProofReport } from '../../../src/prove/reporting/report.ts';
@@ -79,6 +80,43 @@ function proofOf(first: Partial<RunResult>, second = first, choices: Partial<Com
     formatProofReport({ baseline, outcomes, totalMs: 0, seed: 1, isKnownFailure: () => false, formatRerunCommand: () => '' });
   return { ...baseline, after, report };
 }
+
+describe('A dead letter in rough weather', () => {
+  const requestCountByApi = new Map(['Metadata', 'Produce', 'Fetch', 'OffsetCommit'].map((api) => [api, 1]));
+  const faults = drawWeatherFaults({ requestCountByApi, hasMembers: true }, 40, 1).flat();
+  const deadLetters = records([4], 'orders-dlq');
+
+  function hitBy(text: string, { fetchConnectionId = 2, transactionalId = null as string | null } = {}): Partial<RunResult> {
+    const fault = faults.find((one) => describeWeatherFault(one).includes(text));
+    return {
+      strikeHits: [{ strike: {}, weatherHits: [{ fault }] }],
+      requests: [
+        { api: 'Produce', connectionId: 1, topics: ['invoices'], request: { transactionalId } },
+        { api: 'Fetch', connectionId: fetchConnectionId, topics: ['orders'] },
+      ],
+    } as unknown as RunResult;
+  }
+  const judge = (weather: Partial<RunResult>) =>
+    proofOf(written(records(ORDERS))).after('rough-weather', { ...written(records(except(4)), deadLetters), ...weather }).verdict;
+
+  it('replaces a result if a write may have failed', () => {
+    for (const text of ['Produce got', 'Produce lost', 'Metadata was lost', 'restarted'])
+      expect(judge(hitBy(text)), text).to.equal('survived');
+    expect(judge(hitBy('Fetch was lost', { fetchConnectionId: 1 }))).to.equal('survived');
+    expect(judge(hitBy('removed its members', { transactionalId: 'billing' }))).to.equal('survived');
+  });
+
+  it('replaces none after other faults', () => {
+    for (const text of ['each response', 'rebalance', 'Produce was delayed', 'OffsetCommit got', 'Fetch was lost'])
+      expect(judge(hitBy(text)), text).to.equal('failed');
+  });
+
+  it('replaces no row of a sink that writes nothing else to the broker', () => {
+    const rows = (orders: readonly number[]) => printed(orders.map((order) => `order-${order}`));
+    const run = { ...rows(except(4)), ...written(deadLetters), ...hitBy('restarted') };
+    expect(proofOf(rows(ORDERS)).after('rough-weather', run).lost).to.have.length(1);
+  });
+});
 
 describe('An application with nothing to compare', () => {
   it('is not judged if it writes nothing, or only what it writes at its start', () => {

@@ -1,0 +1,43 @@
+/** Decides whether overlapping faults have given a service a reason for dead letters. */
+import type { ExpectedResults } from '../comparing/expected.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
+import type { WeatherFault } from '../events/weather-faults.ts';
+import { getProduceFields } from '../running/requests.ts';
+import type { RunResult } from '../running/run.ts';
+
+/** A write can also fail in the client, at one of the requests that prepare it. */
+const APIS_OF_WRITE = ['Produce', 'ApiVersions', 'Metadata', 'InitProducerId'];
+
+export function mayWeatherHaveFailedWrite(
+  { strikeHits, requests }: RunResult,
+  { outputCountByTopic }: ExpectedResults,
+): boolean {
+  const faults = strikeHits.flatMap(({ weatherHits = [] }) =>
+    weatherHits.map(({ fault }) => fault),
+  );
+  // No fault of the broker reaches the database of a sink.
+  const writesRecords = [...outputCountByTopic.keys()].some(
+    (topic) => topic !== CHECK_OUTPUT_PSEUDO_TOPIC,
+  );
+  if (faults.length === 0 || !writesRecords) return false;
+
+  const writes = requests.filter(({ api }) => api === 'Produce');
+  const usesTransactions = writes.some(
+    (write) => typeof getProduceFields(write).transactionalId === 'string',
+  );
+  const writeConnectionIds = new Set(writes.map(({ connectionId }) => connectionId));
+  const sharesConnectionWithWrites = (api: string): boolean =>
+    requests.some((request) => request.api === api && writeConnectionIds.has(request.connectionId));
+
+  const mayFailWrite = (fault: WeatherFault): boolean => {
+    if (fault.kind === 'latency') return false;
+    // A transaction also depends on its coordinator, and on the generation of the group.
+    if (fault.kind !== 'request') return fault.kind === 'restart' || usesTransactions;
+
+    const { api, effect } = fault;
+    if (effect.isDelay === true) return false;
+    if (usesTransactions || APIS_OF_WRITE.includes(api)) return true;
+    return effect.breaksConnection === true && sharesConnectionWithWrites(api);
+  };
+  return faults.some(mayFailWrite);
+}
