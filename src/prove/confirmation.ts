@@ -1,4 +1,5 @@
 /** Repeats a failed run, to show that its event is the cause, and to find the strike or the faults. */
+import { formatCountWithNoun } from '../basics/plural.ts';
 import {
   appendNote,
   type Attempt,
@@ -186,20 +187,24 @@ async function isolateFailingFaults(
   const { strike, weatherHits = [] } = strikeHit;
   const runName = `${event.name}-fewer`;
   let smallestAttempt = strikeAttempt;
+  let unjudgedRunCount = 0;
   const failsWith = async (weatherFaults: Strike['weatherFaults']): Promise<boolean> => {
     const plan = { event, strikes: [{ ...strike, weatherFaults }] };
-    const attempt = await findFailure(searchSetup, plan, baseline, runName);
-    smallestAttempt = attempt ?? smallestAttempt;
-    return attempt !== undefined;
+    const attempt = await runAndJudge(searchSetup, plan, baseline, runName).catch(() => undefined);
+    if (attempt === undefined || attempt.judgement.verdict === 'not-judged') {
+      unjudgedRunCount++;
+      return false;
+    }
+
+    if (hasFailed(attempt)) smallestAttempt = attempt;
+    return hasFailed(attempt);
   };
 
   const activeFaults = (strike.weatherFaults ?? []).filter((fault) =>
     weatherHits.some((weatherHit) => weatherHit.fault === fault),
   );
   await findFewerFaults(activeFaults, failsWith, isOutOfTime);
-  const searchNote = isOutOfTime()
-    ? 'these faults are enough for the failure; the search for fewer ones ran out of time'
-    : 'these faults are enough for the failure, and no run with fewer ones has failed';
+  const searchNote = describeFaultSearch(isOutOfTime(), unjudgedRunCount);
 
   const finalAttempt = isStuck
     ? await findFailure(setup, smallestAttempt.plan, baseline, runName)
@@ -207,6 +212,13 @@ async function isolateFailingFaults(
   if (finalAttempt === undefined) return undefined;
 
   return withNote(finalAttempt, searchNote);
+}
+
+function describeFaultSearch(isOutOfTime: boolean, unjudgedRunCount: number): string {
+  const finding = 'these faults are enough for the failure';
+  if (isOutOfTime) return `${finding}; the search for fewer ones ran out of time`;
+  if (unjudgedRunCount === 0) return `${finding}, and no run with fewer ones has failed`;
+  return `${finding}; ${formatCountWithNoun(unjudgedRunCount, 'run')} with fewer ones could not be judged`;
 }
 
 /** Returns undefined if the run passes, or has no verdict. */

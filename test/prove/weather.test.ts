@@ -177,6 +177,18 @@ describe('Rough weather', function () {
     expect(noteForTwo).not.to.include('the recovery was not tested');
   });
 
+  it('does not count a run with fewer faults as passed if it has no verdict', async () => {
+    const setup = { ...createService('skips-after-refused-offsets'), seed, strikeCount: 1, stuckTimeoutMs: 20_000 };
+    const prepareRun: ProofSetup['prepareRun'] = (name) =>
+      name.endsWith('-fewer') ? Promise.reject(new Error('--between has failed')) : setup.prepareRun(name);
+    const { verdict, note } = await runAndJudgeFaultScenario({ ...setup, prepareRun }, WEATHER, baseline);
+
+    expect(verdict, note).to.equal('failed');
+    expect(note)
+      .to.match(/\d runs with fewer ones could not be judged/)
+      .and.not.to.include('no run with fewer');
+  });
+
   thorough('finds a service that stays stuck until the next rebalance', async () => {
     const { verdict, halt, evidence, note } = await prove('pauses-after-refused-offsets', 2);
 
