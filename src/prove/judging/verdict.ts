@@ -317,10 +317,11 @@ function getHaltReason(
  */
 function withoutPendingResults(
   defects: Defects,
-  { remainingLag = new Map(), isProducer }: RunResult,
+  run: RunResult,
   expected: ExpectedResults,
   notes: string[],
 ): Defects {
+  const { remainingLag = new Map() } = run;
   const uncommittedCount =
     remainingLag.size === 0 ? Infinity : sumLag({ lagByPartition: remainingLag });
   if (uncommittedCount === 0) return defects;
@@ -338,13 +339,21 @@ function withoutPendingResults(
   const pendingResultCount =
     defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
   if (pendingResultCount > 0) {
-    const reason = isProducer === true ? 'the producer has not finished' : 'input is left';
+    const reason = explainPendingResults(run);
     notes.push(
       `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: ${reason}`,
     );
   }
 
   return { ...defects, lost: lostRecords, wrong: wrongRecords };
+}
+
+function explainPendingResults({ isProducer, isTest, hasExhaustedRestarts }: RunResult): string {
+  if (isProducer !== true) return 'input is left';
+  if (isTest || hasExhaustedRestarts) return 'the producer has not finished';
+
+  // A producer without state starts over in both cases, so nothing tells them apart.
+  return 'a new process wrote again, so the producer hangs, or it has dropped them and starts over because it keeps no state';
 }
 
 /** Leaves out the last values that count the unreadable records, too. */

@@ -118,6 +118,22 @@ describe('A dead letter in rough weather', () => {
   });
 });
 
+describe('A silent producer that lacks its last records', () => {
+  const explain = (parts: Partial<RunResult>) => {
+    const run = { ...written(records(except(11, 12))), isProducer: true, remainingLag: new Map(), ...parts };
+    return proofOf(written(records(ORDERS)), undefined, { input: [] }).after('lost-answer', run).note;
+  };
+
+  it('may have dropped them, although a new process writes again', () => {
+    expect(explain({})).to.match(/^2 results are missing.*hangs, or it has dropped them/);
+  });
+
+  it('has not finished if it should end, or keeps exiting', () => {
+    expect(explain({ isTest: true })).to.include('has not finished');
+    expect(explain({ hasExhaustedRestarts: true })).to.include('has not finished');
+  });
+});
+
 describe('An application with nothing to compare', () => {
   it('is not judged if it writes nothing, or only what it writes at its start', () => {
     expect(proofOf({}).inconclusiveReason).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
