@@ -382,10 +382,11 @@ async function produceTombstones(
   }
   if (tombstones.length === 0) return warn('The input has no keys, so no tombstone was written');
 
-  await warnUnlessCompacted(client, options.topic);
   const records = hasChosenPartitions(options)
     ? tombstones
     : await assignTombstonesToPartitions(client, options.topic, tombstones);
+  if (records.length === 0) return;
+
   const sender = await RecordSender.open(client, options);
   try {
     await sender.send(records);
@@ -393,6 +394,8 @@ async function produceTombstones(
   } finally {
     await sender.close();
   }
+
+  await warnUnlessCompacted(client, options.topic);
 }
 
 /** Suggests a similar topic, because most brokers create a topic even for a misspelt name. */

@@ -27,6 +27,11 @@ describe('blumfeld produce --tombstone', function () {
     expect(await listTombstones('plain')).to.deep.equal(['a@0']);
   });
 
+  it('does not warn about compaction if it writes nothing', async () => {
+    const { stderr } = await run('produce plain --tombstone typo');
+    expect(stderr).to.include('get no tombstone: typo').and.not.include('cleanup.policy');
+  });
+
   it('encodes the key', async () => {
     await runQuietly('produce longs --key-format long --key 198 --partition 2 v');
     await runQuietly('produce longs --key-format long --key 198 --tombstone');
