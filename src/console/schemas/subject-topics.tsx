@@ -21,6 +21,7 @@ interface SearchState {
   readonly uses: readonly SubjectUsage[];
   readonly searchedCount: number;
   readonly topicCount: number;
+  readonly isDone?: boolean;
   readonly error?: Error;
 }
 
@@ -31,7 +32,8 @@ export function SubjectTopics({
 }: {
   readonly version: VersionDescription;
 }): JSX.Element {
-  const [{ uses, searchedCount, topicCount, error }, setSearch] = useState(INITIAL_SEARCH_STATE);
+  const [{ uses, searchedCount, topicCount, isDone = false, error }, setSearch] =
+    useState(INITIAL_SEARCH_STATE);
 
   useEffect(() => {
     const abortController = new AbortController();
@@ -43,7 +45,7 @@ export function SubjectTopics({
     return () => abortController.abort();
   }, [subject]);
 
-  const isDone = topicCount > 0 && searchedCount === Math.min(topicCount, MAX_TOPICS);
+  const isSearching = !isDone && error === undefined;
   return (
     <>
       {error !== undefined && <ErrorAlert error={error} />}
@@ -57,7 +59,7 @@ export function SubjectTopics({
       />
       <footer class="foot">
         <span>
-          {isDone ? 'Searched' : 'Searching'} the newest {SAMPLED_RECORD_COUNT} records of{' '}
+          {isSearching ? 'Searching' : 'Searched'} the newest {SAMPLED_RECORD_COUNT} records of{' '}
           {formatCountWithNoun(searchedCount, 'topic')}
           {searchedCount < topicCount && ` of ${formatNumber(topicCount)}`}
         </span>
@@ -90,6 +92,8 @@ async function searchTopics(
       searchedCount: previousState.searchedCount + usesPerTopic.length,
     }));
   }
+
+  updateState((previousState) => ({ ...previousState, isDone: true }));
 }
 
 const COLUMNS: readonly Column<SubjectUsage>[] = [

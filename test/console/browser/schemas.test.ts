@@ -84,6 +84,29 @@ describe('schemas in the console', function () {
     await page.context().close();
   });
 
+  it('end the search for their topics if the broker has none', async () => {
+    // A broker with its own registry always has the topic `_schemas`.
+    await using emptyBroker = await Broker.start({ port: 0, control: { schemaRegistry: broker.schemaRegistryUrl } });
+
+    const { page, complaints } = await visit(browser, `${emptyBroker.controlUrl}/schemas/money/topics`);
+    await page.getByText('No topic uses this subject').waitFor();
+    expect(await page.getByText('Searching').count()).to.equal(0);
+    expect(complaints).to.deep.equal([]);
+    await page.context().close();
+  });
+
+  it('end the search for their topics if a request fails', async () => {
+    const { page } = await open('/schemas/money');
+    await page.route(/topic-names/, (route) =>
+      route.fulfill({ status: 503, json: { error: { code: 'unavailable', message: 'no list of topics' } } }),
+    );
+    await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Topics' }).click();
+
+    await page.getByText('no list of topics').waitFor();
+    expect(await page.getByText(/Searching|No topic uses/).count()).to.equal(0);
+    await page.context().close();
+  });
+
   it('are checked while they are written, and then registered', async () => {
     const { page, complaints } = await open('/schemas/wide-value');
     await page.getByRole('button', { name: 'Register a version' }).click();
