@@ -105,7 +105,7 @@ export async function signIn(token: string): Promise<void> {
     throw new ControlError(
       response.status,
       'unauthorized',
-      'Wrong token: use the one that the running broker printed at startup',
+      'Wrong token: use the one that Blumfeld printed at its last startup',
     );
   }
 }

@@ -35,6 +35,7 @@ export function createConsoleHandler(
     const externalKafka = { allowsChanges, clusters: clusterLabels };
     const handler = createControlHandler({
       ...commonOptions,
+      access: { ...commonOptions.access, tokenSource: 'the address that blumfeld console prints' },
       brokers: [createExternalControlledBroker(kafka, byteRate)],
       isCluster: false,
       externalKafka,

@@ -17,8 +17,11 @@ export interface AccessPolicy {
   readonly allowedHostNames: readonly string[];
   /** Whether clients of the broker must authenticate. If so, reading needs the token, too. */
   readonly isSecured: boolean;
+  /** Where users find the token, if no broker has printed it. */
+  readonly tokenSource?: string;
 }
 
+const BROKER_TOKEN_SOURCE = 'the ready line of the broker';
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
 /** A Host header: an IPv6 address in brackets or another name, with an optional port. */
 const HOST_HEADER_PATTERN = /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i;
@@ -66,9 +69,11 @@ function hasValidToken({ headers }: HttpRequest, { token }: AccessPolicy): boole
 
 export function requireToken(request: HttpRequest, access: AccessPolicy): void {
   if (hasValidToken(request, access)) return;
+
+  const { tokenSource = BROKER_TOKEN_SOURCE } = access;
   throw new Failure(
     'unauthorized',
-    'this request needs the token, in the header "Authorization: Bearer TOKEN"; the ready line of the broker contains it, and each startup creates a new one',
+    `this request needs the token, in the header "Authorization: Bearer TOKEN"; ${tokenSource} contains it, and each startup creates a new one`,
   );
 }
 
@@ -80,12 +85,12 @@ export function handleTokenSignIn(
   { headers }: HttpRequest,
   path: string,
   query: URLSearchParams,
-  { token }: AccessPolicy,
+  { token, tokenSource = BROKER_TOKEN_SOURCE }: AccessPolicy,
 ): HttpResponse {
   if (!isSameSecret(query.get('token') ?? '', token)) {
     throw new Failure(
       'unauthorized',
-      'the token in this address is wrong or from an earlier startup; the ready line of the broker contains the current one',
+      `the token in this address is wrong or from an earlier startup; ${tokenSource} contains the current one`,
     );
   }
 

@@ -19,7 +19,7 @@ describe('blumfeld console', function () {
   let broker: Broker;
   let shown: ConsoleCommand;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, requests: true, topics: { orders: 2 } });
     const producer = client(broker.bootstrapServers).producer({ transactionalId: 'payments', maxInFlightRequests: 1 });
     await producer.connect();
@@ -37,11 +37,11 @@ describe('blumfeld console', function () {
     shown = await startConsole(broker.bootstrapServers);
   });
 
-  after(async () => {
+  afterEach(async () => {
     await shown.stop();
     await broker.stop();
-    rmSync(folder, { recursive: true });
   });
+  after(() => rmSync(folder, { recursive: true }));
 
   const valuesOf = ({ messages }: MessageList): unknown[] => messages.map(({ value }) => value);
   const read = (query: string): Promise<MessageList> => shown.ask('GET', `topics/orders/messages?${query}`);
@@ -90,6 +90,12 @@ describe('blumfeld console', function () {
   });
 
   it('refuses changes, and sends only requests that change nothing', async () => {
+    for (const path of ['broker', 'topics', 'groups', 'users', 'quotas', 'acls', 'subjects']) await shown.ask('GET', path);
+    await read('from=earliest');
+    const liveView = (await fetch(`${shown.url}/api/topics/orders/messages/live`)).body?.getReader();
+    await liveView?.read();
+    await liveView?.cancel();
+
     expect(await shown.refused('POST', 'topics', { name: 'made' })).to.equal(
       '409 this console only reads; start blumfeld console with --allow-changes to change the cluster',
     );
@@ -247,18 +253,23 @@ describe('blumfeld console', function () {
   });
 
   it('needs the token for every request if the cluster demands a login', async () => {
-    const secured = await Broker.start({ port: 0, users: { alice: 'secret' } });
+    await using secured = await Broker.start({ port: 0, users: { alice: 'secret' } });
+    const file = join(folder, 'client.properties');
+    const login = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="secret";';
+    const lines = ['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=SCRAM-SHA-256', `sasl.jaas.config=${login}`];
+    writeFileSync(file, lines.join('\n'));
+    const { url, ask, stop } = await startConsole(secured.bootstrapServers, '--command-config', file);
     try {
-      const file = join(folder, 'client.properties');
-      const login = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="secret";';
-      const lines = ['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=SCRAM-SHA-256', `sasl.jaas.config=${login}`];
-      writeFileSync(file, lines.join('\n'));
-      const { url, ask, stop } = await startConsole(secured.bootstrapServers, '--command-config', file);
-      expect((await fetch(`${url}/api/topics`)).status).to.equal(401);
+      for (const path of ['/api/topics', '/?token=wrong']) {
+        const response = await fetch(`${url}${path}`);
+        expect(response.status).to.equal(401);
+        expect(await response.text())
+          .to.include('blumfeld console')
+          .and.not.include('broker');
+      }
       expect(await ask('GET', 'broker')).to.include({ bootstrapServers: secured.bootstrapServers });
-      await stop();
     } finally {
-      await secured.stop();
+      await stop();
     }
   });
 });

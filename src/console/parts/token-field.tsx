@@ -6,7 +6,7 @@ export function TokenField(): JSX.Element {
   return (
     <Field
       label="Token"
-      hint="The text after ?token= in the console address that the broker printed at startup"
+      hint="The text after ?token= in the console address that Blumfeld printed at startup"
     >
       {(controlAttributes) => (
         <input {...controlAttributes} name="token" type="password" autocomplete="off" required />

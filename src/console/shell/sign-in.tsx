@@ -12,7 +12,7 @@ export function SignIn(): JSX.Element {
 
   return (
     <section class="first">
-      <h2>This broker requires a token</h2>
+      <h2>This console requires a token</h2>
       <MutationForm label="Sign in" changesOnlyBrowserStorage onSubmit={submit}>
         <TokenField />
       </MutationForm>
