@@ -50,9 +50,17 @@ describe('blumfeld check --test-name', function () {
       const { code, lacking, stderr } = await check({ ...ADMINISTRATOR, ...profile }, PREFIXED_SERVICE, PREFIX_FLAGS);
 
       expect([code, lacking]).to.deep.equal([1, [lack]]);
-      expect(stderr).to.include(`${lack}, named ${testName} in the tests`).and.not.include('--partitions');
+      expect(stderr).to.include(`${lack}, named ${testName} in the tests`);
     });
   }
+
+  it('advises the partitions and configs that a client has asked for, if production lacks the topic', async () => {
+    const topic = { topic: 'test-totals', numPartitions: 2, configEntries: [{ name: 'cleanup.policy', value: 'compact' }] };
+    const script = `await write('test-invoices'); await (await open('admin')).createTopics({ topics: [${JSON.stringify(topic)}], waitForLeaders: false })`;
+    const { stderr } = await check(ADMINISTRATOR, script, withNames('test-*=*'));
+
+    expect(stderr).to.include('kafka-topics --create --topic totals --partitions 2 --config cleanup.policy=compact');
+  });
 
   it('maps transactional ids', async () => {
     const script =

@@ -55,11 +55,7 @@ export function listLacks(
 
   const topicRights = usage.rights.filter(({ resourceType }) => resourceType === 'TOPIC');
   const rightsByTopic = groupBy(topicRights, ({ resourceName }) => resourceName);
-  // What tests ask for a topic of their own says nothing about production's.
-  const requests = usage.requestedTopics.filter(
-    ({ name }) => renaming.listTestNames('TOPIC', name).length === 0,
-  );
-  const requestsByTopic = groupBy(requests, ({ name }) => name);
+  const requestsByTopic = groupBy(usage.requestedTopics, ({ name }) => name);
   const topicLacks = comparison.missingTopics.map(
     (name): Lack => ({
       resourceType: 'TOPIC',

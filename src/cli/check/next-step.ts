@@ -68,6 +68,6 @@ function listTopicChanges(topic: ProfileTopic, request: RequestedTopic | undefin
       .map(([name, value]) => `${name}=${value}`),
     ...Object.entries(requestedConfigs)
       .filter(([name]) => !configs.has(name))
-      .map(([name, value]) => `not the requested ${name}=${value}`),
+      .map(([name, value]) => `the brokers' default for the requested ${name}=${value}`),
   ];
 }
