@@ -77,7 +77,7 @@ test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of t
 		'older data, packaging and examples (make test-system); the browser and other clients (make compat).'
 
 test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, long random searches, most clusters, older data, packaging, examples
-	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
 	@$(path) mocha --jobs 2 $$(node build/test/support/quick.js)

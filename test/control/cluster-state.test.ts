@@ -20,17 +20,23 @@ describe('the state of a cluster', function () {
   let shown: ConsoleCommand;
   const own = controlOf(() => cluster);
 
-  before(async () => {
+  beforeEach(async () => {
     const topics = { orders: { partitions: 3, replicas: 3 }, logs: { partitions: 3, replicas: 1 } };
     cluster = await Cluster.start({ brokers: 3, controllers: 3, control: true, topics });
     shown = await startConsole(cluster.bootstrapServers);
     await own.ask('POST', 'topics/orders/messages', { value: 'first', partition: 0 });
   });
-  after(async () => {
+  afterEach(async () => {
     await shown?.stop();
     for (const node of [...(cluster?.brokers ?? []), ...(cluster?.controllers ?? [])]) await node.kill();
     await cluster?.stop();
   });
+
+  async function killThirdBroker(): Promise<ClusterState> {
+    await cluster.brokers[2]?.kill();
+    await stateWhen(own, ({ leaderless }) => leaderless === 1);
+    return stateWhen(shown, ({ nodes }) => nodes[2]?.state === 'fenced');
+  }
 
   it('has all nodes with their roles, and the voters with their leader', async () => {
     for (const control of [own, shown]) {
@@ -47,16 +53,15 @@ describe('the state of a cluster', function () {
   });
 
   it('triggers no fault that a test has set for its clients', async () => {
+    await stateWhen(shown, (state) => statesOf(state).startsWith('1 running, 2 running, 3 running'));
     await own.ask('POST', 'faults', { api: 'ListOffsets', effect: 'disconnect' });
     for (const { ask } of [own, shown])
       expect(statesOf(await ask<ClusterState>('GET', 'cluster'))).to.match(/^1 running, 2 running, 3 running/);
     expect((await own.ask<FaultList>('GET', 'faults')).faults.map(({ hits }) => hits)).to.deep.equal([[], [], []]);
-    await own.ask('POST', 'undo');
   });
 
   it('has a fenced broker, and the partitions that lack it', async () => {
-    await cluster.brokers[2]?.kill();
-    expect(statesOf(await stateWhen(shown, ({ nodes }) => nodes[2]?.state === 'fenced'))).to.include('2 running, 3 fenced');
+    expect(statesOf(await killThirdBroker())).to.include('2 running, 3 fenced');
     const state = await stateWhen(own, ({ leaderless }) => leaderless === 1);
     expect(statesOf(state)).to.include('2 running, 3 down');
     expect(state.affectedTopics).to.deep.equal([
@@ -66,12 +71,14 @@ describe('the state of a cluster', function () {
   });
 
   it('names the dead broker that alone could answer a request', async () => {
+    await killThirdBroker();
     expect(await own.refused('GET', 'settings?kind=brokers&name=3')).to.equal(
       '503 broker 3 is not running, or still starting; only broker 3 can answer this',
     );
   });
 
   it('has the end offset of each replica that responds', async () => {
+    await killThirdBroker();
     for (const { ask } of [own, shown]) {
       const { partitions } = await eventually(
         () => ask<TopicReplicas>('GET', 'topics/orders/replicas'),
@@ -86,6 +93,7 @@ describe('the state of a cluster', function () {
   });
 
   it('has a dead broker that no controller can fence', async () => {
+    await killThirdBroker();
     const active = await cluster.activeController();
     await cluster.controllers.find((one) => one !== active)?.kill();
     await active.kill();
@@ -106,7 +114,7 @@ describe('a request with Prefer: wait', function () {
   let url = '';
   let pid = 0;
 
-  before(async function () {
+  beforeEach(async function () {
     if (process.platform === 'win32') this.skip();
     // The broker is never fenced, and a request to it never times out during the test.
     const overrides = ['broker.session.timeout.ms', 'request.timeout.ms'].flatMap((name) => ['--override', `${name}=600000`]);
@@ -131,8 +139,9 @@ describe('a request with Prefer: wait', function () {
     await stateWhen(shown, (state) => statesOf(state).startsWith('1 running, 2 running'));
     process.kill(pid, 'SIGSTOP');
   });
-  after(async () => {
+  afterEach(async () => {
     if (pid > 0) process.kill(pid, 'SIGCONT');
+    pid = 0;
     await shown?.stop();
     child?.process.kill('SIGTERM');
     await child?.ended;

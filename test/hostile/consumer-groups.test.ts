@@ -36,6 +36,7 @@ describe('a consumer group member with an extreme subscription', function () {
   let victim: Victim;
   let client: PlainClient;
   let groups = 0;
+  let expectedLog = /^$/;
 
   const join = (changes: Partial<Request>): Request => ({
     groupId: `g${groups}`,
@@ -61,8 +62,7 @@ describe('a consumer group member with an extreme subscription', function () {
   after(async () => {
     const { code, stderr } = await victim.stop();
     expect(code).to.equal(0);
-    // The broker closes a connection whose request contains a text above the maximum length, and logs this once.
-    expect(stderr).to.match(/^\S+ warn closing a connection: ConsumerGroupHeartbeat version 1 cannot be read: .*\n$/);
+    expect(stderr).to.match(expectedLog);
   });
 
   beforeEach(async () => {
@@ -101,6 +101,9 @@ describe('a consumer group member with an extreme subscription', function () {
   });
 
   it('can use texts of the maximum length, and is disconnected for longer ones', async () => {
+    // The broker logs only the first of these connections.
+    expectedLog = /^\S+ warn closing a connection: ConsumerGroupHeartbeat version 1 cannot be read: .*\n$/;
+
     expect(await joined({ memberId: 'm'.repeat(LONGEST), subscribedTopicNames: ['there'] })).to.equal(ErrorCode.NONE);
     for (const field of ['memberId', 'subscribedTopicRegex'] as const) {
       for (const length of [LONGEST + 1, 1 << 20]) {

@@ -1,5 +1,5 @@
 /**
- * With `ORDER=random`, as in `make test`, the seed chooses the order of the tests in each file. A test that needs an earlier one
+ * With `ORDER=random`, as in the Makefile, the seed chooses the order of the tests in each file. A test that needs an earlier one
  * then fails sooner or later. `ORDER=reversed` finds most such tests at once.
  */
 import { relative } from 'node:path';
