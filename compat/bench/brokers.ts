@@ -4,9 +4,10 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';
+import { keptClassesOf } from '../apache-kafka/java.ts';
 import { Broker, type BrokerName, type Directory, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
-import { type TUNED, type Tuning, UNTUNED } from './tunings.ts';
+import { TUNED, type Tuning, type TuningName, TUNINGS, UNTUNED } from './tunings.ts';
 
 export const BOTH: readonly BrokerName[] = ['Apache Kafka', 'Blumfeld'];
 
@@ -31,6 +32,14 @@ export interface Contender {
 }
 
 export const UNTUNED_BROKERS: readonly Contender[] = BOTH.map((name) => ({ label: name, name, tuning: UNTUNED }));
+
+export function createTunedContender(tuningName: TuningName, jars: string): Contender {
+  const archiveFlags = keptClassesOf(jars);
+  if (archiveFlags.length === 0) throw new Error(`${jars} has no class data archive: run 'compat/get archives'`);
+
+  const { settings, flags } = TUNINGS[tuningName];
+  return { label: TUNED, name: 'Apache Kafka', tuning: { settings, flags: [...flags, ...archiveFlags] } };
+}
 
 export interface BenchedBroker {
   readonly name: Benched;

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { temporaryFolder } from '../temporary-folder.ts';
 import { pause } from '../until.ts';
-import { type Benched, type BenchedBroker, remove, startBare, startKfake, startNew } from './brokers.ts';
+import { type Benched, type BenchedBroker, createTunedContender, remove, startBare, startKfake, startNew } from './brokers.ts';
 import { franzGo, type Installed } from './clients.ts';
 import { Journal } from './journal.ts';
 import { type Filled, type Load, LOADS } from './loads.ts';
@@ -14,6 +14,7 @@ import { withMemoryAtHand } from './memory.ts';
 import { inTurn, ROUNDS, scaled, SECONDS } from './options.ts';
 import type { Measured } from './samples.ts';
 import { measureStorage } from './storage.ts';
+import { TUNED } from './tunings.ts';
 
 const BROKERS = ['Apache Kafka', 'Blumfeld', 'kfake'] as const;
 type Kept = (typeof BROKERS)[number];
@@ -33,8 +34,13 @@ const folder = temporaryFolder('bench');
 /** The brokers that run during all rounds, and the topics that have been filled in each. */
 const running = new Map<Kept, { readonly broker: BenchedBroker; readonly filled: Set<string> }>();
 
-const start = (name: Kept): Promise<BenchedBroker> =>
-  name === 'kfake' ? startKfake(kfake) : startNew(join(folder, newName('broker')), name, jars);
+function start(name: Kept | typeof TUNED): Promise<BenchedBroker> {
+  if (name === 'kfake') return startKfake(kfake);
+
+  const brokerFolder = join(folder, newName('broker'));
+  if (name !== TUNED) return startNew(brokerFolder, name, jars);
+  return startNew(brokerFolder, 'Apache Kafka', jars, { tuning: createTunedContender('small', jars).tuning });
+}
 
 /** Starts the broker for its first load, and again if it has crashed. */
 async function brokerOf(name: Kept): Promise<BenchedBroker> {
@@ -121,7 +127,7 @@ async function measurePartitions(round: number): Promise<void> {
     });
 }
 
-async function measureEmpty(name: Kept, hasMemory: boolean): Promise<Measured> {
+async function measureEmpty(name: Kept | typeof TUNED, hasMemory: boolean): Promise<Measured> {
   const broker = await start(name);
   try {
     return { figures: await emptyFigures(broker, hasMemory) };
@@ -132,8 +138,8 @@ async function measureEmpty(name: Kept, hasMemory: boolean): Promise<Measured> {
 
 try {
   for (const round of ROUNDS) {
-    for (const name of inTurn(round, BROKERS)) {
-      const starts = name === 'Apache Kafka' ? 1 : scaled(SHORT_STARTS);
+    for (const name of inTurn(round, [TUNED, ...BROKERS] as const)) {
+      const starts = name === 'Apache Kafka' || name === TUNED ? 1 : scaled(SHORT_STARTS);
       for (let i = 0; i < starts; i++) await journal.measure(EMPTY, name, () => measureEmpty(name, i === 0));
     }
   }

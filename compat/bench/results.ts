@@ -7,7 +7,7 @@ import { type ReleaseRun, releaseReport } from './release-report.ts';
 import { aboutCells } from './report.ts';
 import { rawPath, readRaw, type Run } from './samples.ts';
 import { withSections } from './sections.ts';
-import { CHART, chartOf, summaryOf, tunedSummaryOf } from './summary.ts';
+import { CHART, chartOf, summaryOf } from './summary.ts';
 import { caveats, table, tunedTable } from './table.ts';
 import { TUNINGS } from './tunings.ts';
 
@@ -108,10 +108,8 @@ function write(name: string, textFor: (earlier: string) => string): string {
  */
 export function writeReports(): string[] {
   const single = readRaw<Run>('single');
-  const tuned = readRaw<Run>('tuned');
-  const tunedSummary = tuned?.isWhole === true ? [tunedSummaryOf(tuned).join('\n\n')] : [];
   const reports = {
-    'RESULTS.md': [...wholeSection('single'), ...tunedSummary, ...wholeSection('pauses'), ...releaseSection()],
+    'RESULTS.md': [...wholeSection('single'), ...wholeSection('pauses'), ...releaseSection()],
     'CLUSTER.md': wholeSection('cluster'),
     'GROUPS.md': wholeSection('groups'),
     'SHARES.md': wholeSection('shares'),

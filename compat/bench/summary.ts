@@ -1,4 +1,4 @@
-/** The beginning of RESULTS.md: a chart and five lines from the samples of `single`, and two lines from those of `tuned`. */
+/** The beginning of RESULTS.md: a chart and a few lines from the samples of `single`. */
 import type { Benched } from './brokers.ts';
 import { number } from './report.ts';
 import type { Run } from './samples.ts';
@@ -116,21 +116,10 @@ export const summaryOf = (run: Run): string[] => [
   `![Nine figures of the table below as bars, for Blumfeld, Apache Kafka and kfake](${CHART})`,
   [
     `- Blumfeld starts in ${bothValues(run, START)}. When idle, it uses ${bothValues(run, MEMORY)}. Apache Kafka has the heap of its start script, 1 GB, and no class data archive.`,
+    `- With such an archive and [the tuning \`small\`](TUNED.md), Apache Kafka starts in ${withUnit(run, START, TUNED)}, and uses ${withUnit(run, MEMORY, TUNED)} when idle.`,
     `- Producers reach ${rateAndCpu(run, String.raw`^\S+ produce `)}.`,
     `- Consumers reach ${rateAndCpu(run, 'read .* MB from the ')}.`,
-    `- A record reaches its consumer in ${bothValues(run, ROUND_TRIP)}. One producer commits ${bothValues(run, TRANSACTIONS)}. Apache Kafka waits out \`add.partitions.to.txn.retry.backoff.ms=20\` in most of them, so this figure shows that default, and not its speed.`,
+    `- A record reaches its consumer in ${bothValues(run, ROUND_TRIP)}. One producer commits ${bothValues(run, TRANSACTIONS)}. Apache Kafka waits out \`add.partitions.to.txn.retry.backoff.ms=20\` in most of them, so this figure shows that default, and not its speed. [TUNED.md](TUNED.md) measures the lowest back-off.`,
     `- kfake is franz-go's broker for tests, and keeps its records only in memory. ${kfakeLeads(run) ?? 'It was not measured.'}`,
   ].join('\n'),
 ];
-
-export function tunedSummaryOf(run: Run): string[] {
-  const values = (panel: Panel): string => `${withUnit(run, panel, TUNED)} (Blumfeld: ${withUnit(run, panel, 'Blumfeld')})`;
-  return [
-    '## With settings that favour Apache Kafka',
-    [
-      `- With the lowest back-off, 1 ms, Apache Kafka commits ${values({ ...TRANSACTIONS, row: /\(back-off\) \| rate/ })}. With further settings and JVM options for few cores, it commits ${values({ ...TRANSACTIONS, row: /^transactions.*\(fast\) \| rate/ })}.`,
-      `- With a class data archive, a small heap and these options, it starts in ${values(START)}. When idle, it uses ${values(MEMORY)}.`,
-    ].join('\n'),
-    'These figures are from another run. [TUNED.md](TUNED.md) contains it, and examines each ratio above three or below a third.',
-  ];
-}

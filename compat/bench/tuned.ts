@@ -3,36 +3,29 @@
  * `node build/compat/bench/tuned.js BROKER-JARS FRANZ-GO`
  */
 import { join } from 'node:path';
-import { keptClassesOf } from '../apache-kafka/java.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
-import { type BenchedBroker, type Contender, remove, startNew, UNTUNED_BROKERS } from './brokers.ts';
+import { type BenchedBroker, type Contender, createTunedContender, remove, startNew, UNTUNED_BROKERS } from './brokers.ts';
 import { franzGo } from './clients.ts';
 import { fails, footprint, pacedWrites, warmUp } from './cluster-loads.ts';
 import { Journal } from './journal.ts';
 import { MeasuredCluster } from './measured-cluster.ts';
-import { emptyFigures, newName, sampled, withPartitions } from './measures.ts';
+import { newName, sampled, withPartitions } from './measures.ts';
 import { inTurn, ROUNDS, scaled, SECONDS } from './options.ts';
 import type { Measured } from './samples.ts';
 import { starts } from './storage.ts';
-import { TUNED, TUNINGS } from './tunings.ts';
+import type { TuningName } from './tunings.ts';
 
-type TuningName = keyof typeof TUNINGS;
 type Load = (broker: BenchedBroker, running: readonly BenchedBroker[]) => Promise<Measured>;
 
 /** A failover is measured from the end of the session, so a short session only saves time. */
 const SHORT_SESSION = ['broker.session.timeout.ms=4000', 'broker.heartbeat.interval.ms=1000'];
 
 const [jars = '', franzGoPath = ''] = process.argv.slice(2);
-const archive = keptClassesOf(jars);
-if (archive.length === 0) throw new Error(`${jars} has no class data archive: run 'compat/get archives'`);
 const installed = { tools: '', franzGo: franzGoPath, librdkafka: '' };
 const journal = new Journal('tuned');
 const folder = temporaryFolder('bench');
 
-function contenders(tuningName: TuningName): Contender[] {
-  const { settings, flags } = TUNINGS[tuningName];
-  return [{ label: TUNED, name: 'Apache Kafka', tuning: { settings, flags: [...flags, ...archive] } }, ...UNTUNED_BROKERS];
-}
+const contenders = (tuningName: TuningName): Contender[] => [createTunedContender(tuningName, jars), ...UNTUNED_BROKERS];
 
 const start = ({ name, tuning }: Contender): Promise<BenchedBroker> =>
   startNew(join(folder, newName('broker')), name, jars, { tuning });
@@ -43,13 +36,11 @@ async function newTopic({ address }: BenchedBroker): Promise<string> {
   return topic;
 }
 
-async function startAndMemory(contender: Contender, writes: boolean): Promise<Measured> {
+async function measureMemoryAfterWrites(contender: Contender): Promise<Measured> {
   const broker = await start(contender);
   try {
-    const figures = await emptyFigures(broker, true);
-    if (!writes) return { figures };
     await franzGo(installed, broker.address, 'fill', { topic: await newTopic(broker), size: 1024, records: scaled(600_000) });
-    return { figures: { ...figures, 'memory after 600,000 records of 1 KiB, MB': broker.residentMb() } };
+    return { figures: { 'memory after 600,000 records of 1 KiB, MB': broker.residentMb() } };
   } finally {
     await broker.kill();
     if (broker.dataDir !== undefined) remove(broker.dataDir);
@@ -110,9 +101,8 @@ async function inWarmCluster({ label, name, tuning }: Contender): Promise<void> 
 }
 
 try {
-  for (const round of ROUNDS)
-    for (const one of inTurn(round, contenders('small')))
-      await journal.measure('empty broker (small)', one.label, () => startAndMemory(one, round === 1));
+  for (const one of contenders('small'))
+    await journal.measure('new broker (small)', one.label, () => measureMemoryAfterWrites(one));
   await inWarmBrokers('back-off', { 'transactions of 1 record': transactions });
   await inWarmBrokers('fast', { 'transactions of 1 record': transactions, '1,000 partitions': partitions });
   await starts({ journal, installed, jars, folder }, 2000, contenders('fast'), ' (fast)');

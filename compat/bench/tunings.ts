@@ -1,4 +1,4 @@
-/** The settings with which the part `tuned` favours Apache Kafka. TUNED.md gives the reason for each. */
+/** The settings that favour Apache Kafka. TUNED.md gives the reason for each. */
 
 export const TUNED = 'tuned Apache Kafka';
 
@@ -30,3 +30,5 @@ export const TUNINGS = {
   fast: { settings: [...SETTINGS, 'replica.fetch.wait.max.ms=50'], flags: FEW_CORES },
   small: { settings: [...SETTINGS, 'metadata.max.idle.interval.ms=0'], flags: [...FEW_CORES, '-Xms32m', '-Xmx256m'] },
 } satisfies Record<string, Tuning>;
+
+export type TuningName = keyof typeof TUNINGS;
