@@ -44,6 +44,18 @@ describe('a declared fixture', function () {
     expect(runProgram(`useCluster({ ${names.map((name) => `${name}: 1`).join()} })`).stderr).to.equal('');
   });
 
+  it('is not needed to remove the data of a program that exits at a signal', () => {
+    const { status, stdout, stderr } = runProgram(`
+      process.once('SIGINT', () => process.exit(1));
+      require('blumfeld').Broker.start({ port: 0 }).then(() => {
+        console.log(fs.readdirSync(os.tmpdir()).length);
+        process.kill(process.pid, 'SIGINT');
+      });`);
+
+    expect([status, stdout], stderr).to.deep.equal([1, '1\n']);
+    expect(readdirSync(directory)).to.deep.equal([]);
+  });
+
   it('removes the data, snapshots and forks of an interrupted process', () => {
     const { signal, stderr } = runProgram(`
       const broker = useBroker();
