@@ -34,7 +34,7 @@ __all__ = [
     "NeedsBlumfeldError",
     "WaitTimeoutError",
 ]
-__version__ = "1.4.0"
+__version__ = "1.5.0"
 
 _MODULES = {
     "AsyncBlumfeld": "aio",
