@@ -33,7 +33,7 @@ describe('docs/', () => {
   it('lists the requests that the broker advertises in requests.md', () =>
     hasItsTables('docs/reference/requests.md', withRequests));
 
-  it('lists the advice on each error code in troubleshooting.md', () => hasItsTables('docs/troubleshooting.md', withErrors));
+  it('lists the advice on each error code in errors.md', () => hasItsTables('docs/reference/errors.md', withErrors));
 
   it('lists the supported settings in settings.md', () => hasItsTables('docs/reference/settings.md', withSettings));
 

@@ -140,7 +140,7 @@ async function prepareMove(checks: Checks, shell: ManualShell, flags: string) {
   await records.create();
   await shell.stopAll();
 
-  const [save = '', startKafka = ''] = readBlocks('Move to Apache Kafka', 2);
+  const [save = '', startKafka = ''] = readBlocks('Migrate to Apache Kafka', 2);
   const output = await shell.run(save.replace('OPTIONS', options));
   checks.check('the topic with schema validation is named', /ignores confluent.* in validated/.test(output) ? undefined : output);
 

@@ -177,4 +177,25 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'Records that the producer had not sent yet were reported as lost.',
     tests: [],
   },
+  {
+    ifYou: 'prove an at-least-once application whose stall, wrong value or wrong order does not repeat',
+    wrongResult: 'The proof blamed the event for a failure that it had not confirmed.',
+    tests: [],
+  },
+  // The last release has made these corrections, but its changelog lacks their rows.
+  {
+    ifYou: 'run `check --strict` with a test that expects a topic to refuse a record',
+    wrongResult: 'The check passed, although production refuses a record.',
+    tests: [],
+  },
+  {
+    ifYou: 'run `check --strict` with a profile that has ACLs, but without `--principal` or a login',
+    wrongResult: 'The check passed, although it had compared no right.',
+    tests: [],
+  },
+  {
+    ifYou: "run `check --strict` with tests that use none of the profile's topics",
+    wrongResult: 'The check passed, although it had compared no topic.',
+    tests: [],
+  },
 ];

@@ -1,4 +1,4 @@
-/** Generates the section on Kafka's errors in docs/troubleshooting.md from the advice of `explain`. */
+/** Generates docs/reference/errors.md from the advice of `explain`. */
 import { readFileSync } from 'node:fs';
 import { getErrorAdvice } from '../../src/inspect/explain/errors.ts';
 import { withPart } from './generated-part.ts';
@@ -13,7 +13,7 @@ const escaped = (text: string): string => text.replaceAll(/[*<]|\b_+/g, (marks) 
 
 function sectionOf({ name, exception }: KafkaError): string[] {
   const advice = getErrorAdvice(name);
-  return advice === undefined ? [] : [`### ${name}, ${exception}`, escaped(`${advice.cause}. ${advice.remedy}.`)];
+  return advice === undefined ? [] : [`## ${name}, ${exception}`, escaped(`${advice.cause}. ${advice.remedy}.`)];
 }
 
 export function withErrors(document: string): string {

@@ -183,7 +183,7 @@ export const START_FLAGS = {
     { writesFile: 'after-reading' },
   ),
   'for-apache-kafka': booleanFlag(
-    'with `--write-settings`: adds what [Apache Kafka needs](cluster.md#move-to-apache-kafka), and names what it ignores',
+    'with `--write-settings`: adds what [Apache Kafka needs](cluster.md#migrate-to-apache-kafka), and names what it ignores',
   ),
 };
 

@@ -160,7 +160,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   INVALID_REPLICATION_FACTOR: [
     'A topic cannot be created with the requested replication factor',
-    'Set the replication factor between 1 and the number of running brokers',
+    'Set the replication factor between 1 and the number of running brokers, or start more brokers, as with blumfeld run --brokers 3',
   ],
   INVALID_REPLICA_ASSIGNMENT: [
     'A client asked for an invalid assignment of replicas',
