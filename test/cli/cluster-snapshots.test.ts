@@ -14,7 +14,7 @@ describe('a cluster of processes', function () {
   let servers: string[];
   let control: Control;
   let registryUrl: string;
-  before(async () => {
+  beforeEach(async () => {
     folder = mkdtempSync(joinPath(tmpdir(), 'blumfeld-copies-'));
     const schema = joinPath(folder, 'order.avsc');
     writeFileSync(schema, '"string"');
@@ -26,7 +26,7 @@ describe('a cluster of processes', function () {
     const [, controlUrl, controlToken] = / control at (\S+)\/\?token=(\S+)$/.exec(line) ?? [];
     control = controlOf(() => ({ controlUrl, controlToken }));
   });
-  after(async () => {
+  afterEach(async () => {
     child.process.kill('SIGTERM');
     await child.ended;
     rmSync(folder, { recursive: true, force: true, maxRetries: 50 });

@@ -15,7 +15,7 @@ const idsOf = ({ groups }: GroupList): string[] => groups.map(({ groupId }) => g
 
 describe('blumfeld console with a user who has few rights', function () {
   this.timeout(60_000);
-  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-console-'));
+  let folder: string;
   let broker: Broker;
   let shown: ConsoleCommand;
   const own = controlOf(() => broker);
@@ -30,7 +30,8 @@ describe('blumfeld console with a user who has few rights', function () {
       permissionType: 'ALLOW',
     });
 
-  before(async () => {
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'blumfeld-console-'));
     const settings = { 'allow.everyone.if.no.acl.found': 'false', 'super.users': 'User:admin' };
     broker = await Broker.start({ port: 0, control: true, users: { bob: 'secret' }, settings, topics: { orders: 1 } });
     await own.ask('POST', 'topics/orders/messages', { value: 'first' });
@@ -44,7 +45,7 @@ describe('blumfeld console with a user who has few rights', function () {
     shown = await startConsole(broker.bootstrapServers, '--command-config', file, '--allow-changes');
   });
 
-  after(async () => {
+  afterEach(async () => {
     await shown?.stop();
     await broker?.stop();
     rmSync(folder, { recursive: true });

@@ -7,10 +7,13 @@ import { client } from '../support/kafkajs.ts';
 
 describe('blumfeld consume --until', function () {
   this.timeout(60_000);
-  const { getBroker, run, runQuietly } = useCommandBroker({ topics: { letters: 2, marked: 1, growing: 1, timed: 3 } });
+  const { getBroker, run, runQuietly } = useCommandBroker(
+    { topics: { letters: 2, marked: 1, growing: 1, timed: 3 } },
+    { isFreshForEachTest: true },
+  );
   const startMs = Date.now() - 60_000;
 
-  before(async () => {
+  beforeEach(async () => {
     for (const [index, value] of ['a', 'b', 'c'].entries())
       await getBroker().produce('letters', value, { partition: 0, timestamp: startMs + index });
   });

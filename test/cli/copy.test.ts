@@ -35,13 +35,13 @@ describe('blumfeld copy', function () {
   let source: Broker;
   let target: Broker;
 
-  before(async () => {
+  beforeEach(async () => {
     const topics = { plain: { partitions: 3, configs: { 'cleanup.policy': 'compact' } }, people: 1, orders: 1 };
     source = await Broker.start({ port: 0, schemaRegistry: true, topics, settings: KEEPS_OLD_RECORDS });
     target = await Broker.start({ port: 0, schemaRegistry: true });
   });
 
-  after(() => Promise.all([source.stop(), target.stop()]));
+  afterEach(() => Promise.all([source.stop(), target.stop()]));
 
   const copy = (...args: string[]): Promise<Done> =>
     runClient(target.bootstrapServers, ['copy', '--from', source.bootstrapServers, ...args]);

@@ -104,13 +104,13 @@ describe('blumfeld explain', () => {
     };
     const explained = (group: string): Promise<string> => said('group', group, '--bootstrap-server', broker.bootstrapServers);
 
-    before(async () => {
+    beforeEach(async () => {
       const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
       const settings = { 'authorizer.class.name': authorizer, 'super.users': 'User:ANONYMOUS' };
       broker = await Broker.start({ port: 0, control: true, settings, topics: { orders: 1 } });
       await controlOf(() => broker).ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'orders' });
     });
-    after(() => broker.stop());
+    afterEach(() => broker.stop());
 
     it('finds a group that no user may read', async () => {
       expect(await explained('billing')).to.match(/^0: The group makes no progress\.\n\nNo consumer is in the group billing\.\n/);

@@ -19,14 +19,14 @@ describe('blumfeld export-quorum', function () {
 
   const run = async (...args: string[]) => runCommand(['export-quorum', ...args]).ended;
 
-  before(async () => {
+  beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-export-'));
     data = join(folder, 'data');
     const broker = await Broker.start({ port: 0, dataDir: data, topics: { orders: 3 } });
     await broker.stop();
   });
 
-  after(() => rmSync(folder, { recursive: true, force: true }));
+  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it('copies the metadata and the voters to every new controller, and removes the old controller from the voters', async () => {
     const own = join(folder, 'to-controllers');

@@ -29,12 +29,12 @@ describe('the Kafka tools', function () {
   let broker: Broker;
   let folder: string;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, settings: KEEPS_OLD_RECORDS });
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-tools-'));
   });
 
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
     rmSync(folder, { recursive: true, force: true });
   });
@@ -132,6 +132,7 @@ describe('the Kafka tools', function () {
   });
 
   it('can be called through links with their names', async () => {
+    await tool('kafka-topics --create --topic linked');
     const link = join(folder, 'kafka-topics.sh');
     symlinkSync(resolve('build/bin/main.cjs'), link);
     const { stdout } = await promisify(execFile)(process.execPath, [
@@ -140,7 +141,7 @@ describe('the Kafka tools', function () {
       broker.bootstrapServers,
       '--list',
     ]);
-    expect(stdout).to.contain('c\n');
+    expect(stdout).to.equal('linked\n');
     expect(getArgsWithKafkaToolName(['/opt/blumfeld', '/opt/blumfeld', '--list'], 'kafka-topics')).to.deep.equal([
       '/opt/blumfeld',
       '/opt/blumfeld',

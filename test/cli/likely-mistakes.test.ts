@@ -4,11 +4,19 @@ import { useCommandBroker } from '../support/command-broker.ts';
 
 describe('the client commands', function () {
   this.timeout(60_000);
-  const { getBroker, run, runQuietly } = useCommandBroker({ schemaRegistry: true, topics: { orders: 1, plain: 1, three: 1 } });
+  const { getBroker, run, runQuietly } = useCommandBroker(
+    { schemaRegistry: true, topics: { orders: 1, plain: 1, three: 1 } },
+    { isFreshForEachTest: true },
+  );
 
-  before(async () => {
-    await run('schema register orders-key -', '"string"');
-    await run('schema register orders-value -', '{"type":"record","name":"O","fields":[{"name":"id","type":"int"}]}');
+  async function register(subject: string, schema: string): Promise<void> {
+    const url = `${getBroker().schemaRegistryUrl}/subjects/${subject}/versions`;
+    expect((await fetch(url, { method: 'POST', body: JSON.stringify({ schema }) })).status).to.equal(200);
+  }
+
+  beforeEach(async () => {
+    await register('orders-key', '"string"');
+    await register('orders-value', '{"type":"record","name":"O","fields":[{"name":"id","type":"int"}]}');
     for (const value of ['a', 'b', 'c']) await getBroker().produce('three', value);
   });
 

@@ -19,14 +19,14 @@ describe('blumfeld produce and consume', function () {
   this.timeout(60 * SECONDS);
   let broker: Broker;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({
       port: 0,
       topics: { three: 3, group: 1, follow: 1, lines: 1, exact: 1, again: 1, long: 1, waiting: 1, full: 1 },
     });
   });
 
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const run = (args: string[], input?: Buffer | string): Promise<Done> => runClient(broker.bootstrapServers, args, input);
   const produce = async (args: string[], input?: Buffer | string): Promise<void> => {
@@ -129,13 +129,14 @@ describe('blumfeld produce and consume', function () {
   });
 
   it('start at the given position in the given partitions', async () => {
+    for (const partition of [0, 1, 2]) await broker.produce('three', 'x', { partition });
     for (const partition of ['0', '1']) await produce(['three', '--partition', partition, 'a', 'b']);
     const of = async (...args: string[]) => (await run(['consume', 'three', '--format', '%s', ...args])).stdout.toString();
     expect(await of('--partition', '0', '--from', '-2')).to.equal('ab');
     expect(await of('--partition', '0,1', '--from', '-1')).to.equal('bb');
     expect(await of('--from', 'end')).to.equal('');
     expect(await of('--partition', '1', '--from=-2', '--max', '1')).to.equal('a');
-    expect((await of('--from', '1h')).length).to.be.greaterThan(100);
+    expect((await of('--from', '1h')).split('').toSorted().join('')).to.equal('aabbxxx');
     const missing = await run(['consume', 'three', '--partition', '3']);
     expect([missing.code, missing.stderr]).to.deep.equal([4, 'blumfeld: Topic three has no partition 3\n']);
   });
@@ -198,6 +199,7 @@ describe('blumfeld produce and consume', function () {
   });
 
   it('hide aborted records unless --uncommitted is given', async () => {
+    for (const value of ['first', 'second']) await broker.produce('follow', value);
     const producer = client(broker.bootstrapServers).producer({
       transactionalId: 'aborts',
       idempotent: true,

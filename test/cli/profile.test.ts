@@ -171,6 +171,7 @@ describe('blumfeld profile', function () {
   });
 
   it('sends only requests that read, even for a topic that is missing', async () => {
+    expect((await run('reader')).code).to.equal(0);
     const { code, stdout } = await run('reader', '--check', saved('short.json', '{"topics":{"orders":3,"gone":1}}'));
     expect([code, ...stdout.toString().trim().split('\n')]).to.deep.equal([
       1,

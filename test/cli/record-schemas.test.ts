@@ -17,7 +17,7 @@ describe('blumfeld produce and consume with schemas', function () {
   this.timeout(60_000);
   let broker: Broker;
 
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, schemaRegistry: true, topics: { orders: 1, copy: 1, moved: 1, parts: 1, plain: 1 } });
     await register('orders-value', { schema: JSON.stringify(ORDER) });
     await register('orders-key', { schema: '"string"' });
@@ -25,7 +25,7 @@ describe('blumfeld produce and consume with schemas', function () {
     await register('parts-value', { schemaType: 'PROTOBUF', schema });
   });
 
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   async function register(subject: string, schema: object): Promise<void> {
     const url = `${broker.schemaRegistryUrl}/subjects/${subject}/versions`;

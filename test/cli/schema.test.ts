@@ -13,18 +13,19 @@ const TOTAL = { name: 'total', type: 'double' };
 
 describe('blumfeld schema', function () {
   this.timeout(60_000);
-  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-schema-'));
+  let folder: string;
   const fileWith = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text);
     return join(folder, name);
   };
   let broker: Broker;
 
-  before(async () => {
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'blumfeld-schema-'));
     broker = await Broker.start({ port: 0, schemaRegistry: true });
   });
 
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
     rmSync(folder, { recursive: true });
   });
@@ -76,6 +77,8 @@ describe('blumfeld schema', function () {
   });
 
   it('registers references, also at a URL and in other contexts', async () => {
+    // Each context counts its own ids, so this schema must not shift those below.
+    expect(await schema('register', 'other', fileWith('other.avsc', orderWith()))).to.equal('Version 1 of other has id 1\n');
     const registry = ['--schema-registry', broker.schemaRegistryUrl ?? ''];
     const money = fileWith('money.proto', 'syntax = "proto3"; message Money { int64 cents = 1; }');
     const order = fileWith('order.proto', 'syntax = "proto3"; import "money.proto"; message Order { Money total = 1; }');
@@ -90,6 +93,7 @@ describe('blumfeld schema', function () {
   });
 
   it('does not write to the schemas of another registry', async () => {
+    expect(await schema('register', 'own', fileWith('own.avsc', orderWith()))).to.equal('Version 1 of own has id 1\n');
     const admin = client(broker.bootstrapServers).admin();
     await admin.connect();
     await admin.deleteTopics({ topics: ['_schemas'] });

@@ -28,11 +28,11 @@ describe('a set-up under --testcontainers', function () {
   before(() => void (folder = temporaryFolder('tc')));
   after(() => removeFolder(folder));
 
-  const createRegistry = (broker: string, Env: string[] = []) =>
+  const createRegistry = (network: string, broker: string, Env: string[] = []) =>
     docker.create('POST /containers/create', {
       Image: 'confluentinc/cp-schema-registry:7.6.1',
       Env: [`SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=${broker}`, ...Env],
-      HostConfig: { NetworkMode: 'schemas', PublishAllPorts: true },
+      HostConfig: { NetworkMode: network, PublishAllPorts: true },
     });
 
   describe('with an engine that cannot be used', () => {
@@ -111,7 +111,7 @@ describe('a set-up under --testcontainers', function () {
 
     it("reads a registry's copied file of users", async () => {
       await docker.startKafka({ config: inNetwork('schemas') });
-      const id = await createRegistry('events:9092', [
+      const id = await createRegistry('schemas', 'events:9092', [
         'SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC',
         'SCHEMA_REGISTRY_AUTHENTICATION_REALM=Users',
         'SCHEMA_REGISTRY_AUTHENTICATION_ROLES=admin',
@@ -174,11 +174,11 @@ describe('a set-up under --testcontainers', function () {
     });
 
     it('cannot use the published port from a tool or a registry', async () => {
-      const { id, address } = await docker.startKafka({ config: inNetwork('schemas') });
+      const { id, address } = await docker.startKafka({ config: inNetwork('published') });
       await docker.copy(id, '/quick', 'default.api.timeout.ms=500\nrequest.timeout.ms=500\n');
 
       expect(await docker.exec(id, `${LIST_TOPICS} ${address} --command-config /quick`)).to.include({ exitCode: 1 });
-      expect(await failureOf(docker.call(`POST /containers/${await createRegistry(address)}/start`))).to.include(
+      expect(await failureOf(docker.call(`POST /containers/${await createRegistry('published', address)}/start`))).to.include(
         "the registry's own container",
       );
     });

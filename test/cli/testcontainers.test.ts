@@ -49,21 +49,6 @@ describe('--testcontainers', function () {
       }
     });
 
-    it('frees the fixed port and the folder of a container that is removed while it starts', async () => {
-      const port = await freePort();
-      const Env = ['KAFKA_LISTENERS=PLAINTEXT://:9092', `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:${port}`];
-      const config = { Image: 'apache/kafka', Env, HostConfig: { PortBindings: { '9092/tcp': [{ HostPort: `${port}` }] } } };
-      const filesBefore = readdirSync(dirname(docker.socketPath));
-
-      const id = await docker.create('POST /containers/create', config);
-      await Promise.allSettled([docker.call(`POST /containers/${id}/start`), docker.call(`DELETE /containers/${id}?force=1`)]);
-      expect(readdirSync(dirname(docker.socketPath))).to.deep.equal(filesBefore);
-
-      await docker.start(config);
-      expect(await listTopics(`localhost:${port}`)).to.deep.equal([]);
-      expect(await failureOf(docker.start(config))).to.include(`port ${port} cannot be published`);
-    });
-
     it('sends the output to a client that attaches before the start', async () => {
       const id = await docker.create('POST /containers/create', { Image: 'apache/kafka' });
       const socket = connect(docker.socketPath);
@@ -315,6 +300,23 @@ describe('--testcontainers', function () {
       expect((await docker.end()).stderr)
         .to.include(topic)
         .and.not.include('no Kafka client');
+    });
+
+    it('frees the fixed port and the folder of a container that is removed while it starts', async () => {
+      // In a shared run, the containers of other tests could still add or remove folders.
+      docker = await openDockerApi(folder);
+      const port = await freePort();
+      const Env = ['KAFKA_LISTENERS=PLAINTEXT://:9092', `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:${port}`];
+      const config = { Image: 'apache/kafka', Env, HostConfig: { PortBindings: { '9092/tcp': [{ HostPort: `${port}` }] } } };
+      const filesBefore = readdirSync(dirname(docker.socketPath));
+
+      const id = await docker.create('POST /containers/create', config);
+      await Promise.allSettled([docker.call(`POST /containers/${id}/start`), docker.call(`DELETE /containers/${id}?force=1`)]);
+      expect(readdirSync(dirname(docker.socketPath))).to.deep.equal(filesBefore);
+
+      await docker.start(config);
+      expect(await listTopics(`localhost:${port}`)).to.deep.equal([]);
+      expect(await failureOf(docker.start(config))).to.include(`port ${port} cannot be published`);
     });
 
     it('leaves no file after Ctrl-C, and ends a tool that still runs', async () => {

@@ -3,12 +3,16 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { runClient } from './client-command.ts';
 
-export function useCommandBroker(options: Parameters<typeof Broker.start>[0] = {}) {
+/** Tests that change what others read need `isFreshForEachTest`, because they run in any order. */
+export function useCommandBroker(options: Parameters<typeof Broker.start>[0] = {}, { isFreshForEachTest = false } = {}) {
+  const setUp = isFreshForEachTest ? beforeEach : before;
+  const tearDown = isFreshForEachTest ? afterEach : after;
+
   let broker: Broker;
-  before(async () => {
+  setUp(async () => {
     broker = await Broker.start({ port: 0, ...options });
   });
-  after(() => broker.stop());
+  tearDown(() => broker.stop());
 
   /** Spaces separate the arguments. */
   const run = async (line: string, input: string | Buffer = '', expectedCode = 0) => {

@@ -11,7 +11,7 @@ describe('the Kafka tools for administration', function () {
   let broker: Broker;
   let folder: string;
 
-  before(async () => {
+  beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-tools-'));
     broker = await Broker.start({
       port: 0,
@@ -23,7 +23,7 @@ describe('the Kafka tools for administration', function () {
     });
   });
 
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
     rmSync(folder, { recursive: true, force: true });
   });
