@@ -14,10 +14,11 @@ import { address, PlainClient } from '../support/plain-client.ts';
 
 describe('members of groups', () => {
   let broker: Broker;
-  before(async () => {
+  // Some tests move the clock by days, and leave records and members behind.
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 2 } });
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const groupOf = async (groupId: string) => findGroup(groupId, (await broker.laboratory).kafka);
   const idsOf = async (groupId: string): Promise<readonly string[]> =>
@@ -137,6 +138,8 @@ describe('members of groups', () => {
       subscribedTopicNames: ['orders'],
       topicPartitions: [],
     });
+    // FindCoordinator creates the offsets topic. Without it, each heartbeat gets NOT_COORDINATOR.
+    await handlersOf(broker)('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['halved'] });
     const clients = ['alive', 'dead'].map((memberId) => ({ memberId, to: new PlainClient(address(broker.bootstrapServers)) }));
     for (const { memberId, to } of clients)
       await eventually(

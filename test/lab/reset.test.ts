@@ -16,7 +16,8 @@ describe('reset', () => {
   let kafka: Kafka;
   let producer: Producer;
   let admin: Admin;
-  before(async () => {
+  // A reset keeps internal topics, so it cannot separate these tests.
+  beforeEach(async () => {
     const orders = { partitions: 3, configs: { 'retention.ms': '1234567' } };
     broker = await Broker.start({ port: 0, topics: { orders } });
     kafka = client(broker.bootstrapServers);
@@ -24,8 +25,7 @@ describe('reset', () => {
     admin = kafka.admin();
     await Promise.all([producer.connect(), admin.connect()]);
   });
-  beforeEach(() => broker.reset());
-  after(async () => {
+  afterEach(async () => {
     await Promise.all([producer.disconnect(), admin.disconnect()]);
     await broker.stop();
   });

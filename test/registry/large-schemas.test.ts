@@ -20,10 +20,11 @@ function schemaWith(...names: readonly string[]): string {
 
 describe('large schemas', () => {
   let broker: Broker;
-  before(async () => {
+  // A thread that another test has started would shorten the work with which the waits are compared.
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, schemaRegistry: true });
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const post = async (path: string, schema: string): Promise<unknown> => {
     const response = await fetch(`${broker.schemaRegistryUrl}${path}`, { method: 'POST', body: JSON.stringify({ schema }) });

@@ -27,7 +27,7 @@ type Decode = (bytes: Buffer) => unknown;
 /** Longer input is damaged at this many random positions, shorter input at every position. */
 const PLACES = THOROUGH ? 120 : 30;
 
-const random = randomOf(SEED);
+let random = randomOf(SEED);
 const draw = (below: number): number => Math.floor(random() * below);
 
 /**
@@ -99,6 +99,8 @@ interface MessageRow {
 
 describe('damaged bytes', function () {
   this.timeout(THOROUGH ? 600_000 : 60_000);
+  // The seed has to repeat the damage of a test, whichever tests have run before it.
+  beforeEach(() => void (random = randomOf(SEED)));
 
   it('cause no error other than DecodeError in any message', () => {
     let inputs = 0;

@@ -9,11 +9,12 @@ const retry = { initialRetryTime: 20, factor: 0, multiplier: 1, retries: 500 };
 describe('A cluster with the options tls and users', function () {
   this.timeout(60_000);
   let cluster: Cluster;
-  before(async () => {
+  // Right after the restart of a broker, the others may not list it yet.
+  beforeEach(async () => {
     const topics = { orders: { partitions: 1, replicas: 3 } };
     cluster = await Cluster.start({ brokers: 3, tls: 'auto', users: { alice: 'se"cret' }, topics, log: quiet });
   });
-  after(() => cluster.stop());
+  afterEach(() => cluster.stop());
 
   const clientOf = (brokers: string, password = 'se"cret', retries = retry.retries) =>
     new kafkajs.Kafka({
