@@ -18,12 +18,12 @@ describe('--testcontainers answers as Docker does', function () {
   let folder: string;
   let docker: DockerApi;
 
-  before(async () => {
+  beforeEach(async () => {
     folder = temporaryFolder('tc');
     docker = await openDockerApi(folder);
   });
 
-  after(async () => {
+  afterEach(async () => {
     await docker.end();
     removeFolder(folder);
   });

@@ -7,6 +7,7 @@ import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { setPassword } from '../../src/admin/users.ts';
 import { client } from '../support/kafkajs.ts';
 import { ask } from '../support/one-question.ts';
+import { FEW_PARTITIONS } from '../support/one-transaction.ts';
 import { controlOf } from '../support/control.ts';
 import { type Described, documentOf, requestOf } from '../support/openapi.ts';
 
@@ -54,11 +55,16 @@ describe('the OpenAPI document', function () {
   this.timeout(60_000);
 
   let broker: Broker;
-  let isFilled = false;
-  before(async () => {
-    broker = await Broker.start({ port: 0, topics: { orders: 2 }, control: true, schemaRegistry: true });
+  beforeEach(async () => {
+    broker = await Broker.start({
+      port: 0,
+      topics: { orders: 2 },
+      control: true,
+      schemaRegistry: true,
+      settings: FEW_PARTITIONS,
+    });
   });
-  after(async () => {
+  afterEach(async () => {
     await broker.stop();
   });
 
@@ -74,17 +80,24 @@ describe('the OpenAPI document', function () {
     }
   });
 
-  async function fillAgain(): Promise<void> {
-    await broker.reset();
+  /** Fills the broker, and creates what the example of the operation refers to. */
+  async function prepareFor(path: string): Promise<void> {
+    const control = controlOf(() => broker);
+    if (path === 'requests' || path === 'requests/{id}') await control.ask('GET', 'requests');
+    const samples = path === 'requests/watch/{id}' ? await fetch(`${broker.controlUrl}/api/requests/watch`) : undefined;
+
     await fill(broker);
+
+    if (samples !== undefined) await lineOf(samples);
+    if (path === 'snapshots/{name}/restore') await broker.snapshot('seeded');
+    if (path === 'forks/{id}') await control.ask('POST', 'fork');
   }
 
   for (const { method, path, isMutating } of CONTROL_OPERATIONS) {
     const place = path.startsWith('/') ? path : `/api/${path}`;
     it(`describes ${method} ${place} correctly`, async () => {
       expect(method === 'GET' && isMutating, 'a GET that changes something').to.equal(false);
-      if (!isFilled) await fillAgain();
-      isFilled = !isMutating;
+      await prepareFor(path);
       const { paths, components } = await documentOf(broker);
       const described = paths[place]?.[method.toLowerCase()] as Described;
       const [target, init] = requestOf(place, method, described);
@@ -108,7 +121,6 @@ describe('the OpenAPI document', function () {
         await fill(broker);
         expect(Errors(toStrictSchema(schema), JSON.parse(await line))).to.deep.equal([]);
         stop.abort();
-        isFilled = false;
       } else {
         const text = await response.text();
         expect(Errors(toStrictSchema(schema), contentType === 'application/json' ? JSON.parse(text) : text)).to.deep.equal([]);

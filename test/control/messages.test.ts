@@ -12,7 +12,7 @@ import { KEEPS_OLD_RECORDS } from '../support/old-records.ts';
 describe('the control interface for messages and time', () => {
   let broker: Broker;
   const { ask, refused } = controlOf(() => broker);
-  before(async () => {
+  beforeEach(async () => {
     broker = await Broker.start({ port: 0, control: true, topics: { orders: 2 }, settings: KEEPS_OLD_RECORDS });
     const producer = client(broker.bootstrapServers).producer();
     await producer.connect();
@@ -26,7 +26,7 @@ describe('the control interface for messages and time', () => {
     await producer.send({ topic: 'orders', messages: [{ partition: 0, value }] });
     await producer.disconnect();
   });
-  after(() => broker.stop());
+  afterEach(() => broker.stop());
 
   const keys = ({ messages }: MessageList) => messages.map(({ key }) => key);
 
@@ -56,7 +56,6 @@ describe('the control interface for messages and time', () => {
     expect(await refused('POST', 'topics/saved/messages', { value: { order: 1 } })).to.equal(
       '400 value has no property "order"; write it as a string, or as an object with base64',
     );
-    await ask('DELETE', 'topics/saved');
   });
 
   it('pages backward from the newest and forward from the first message', async () => {
@@ -241,9 +240,11 @@ describe('the control interface for messages and time', () => {
   });
 
   it('reports a missing topic and an invalid cursor', async () => {
-    expect(await refused('GET', 'topics/none/messages')).to.equal(
-      '404 there is no topic none; there are busy, encoded, failed, formatted, long, orders, payments',
-    );
+    for (const name of ['payments', 'busy']) await ask('POST', 'topics', { name });
+    // This creates an internal topic, which the message must leave out.
+    await ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'orders' });
+
+    expect(await refused('GET', 'topics/none/messages')).to.equal('404 there is no topic none; there are busy, orders, payments');
     expect(await refused('GET', 'topics/orders/messages?next=x')).to.include(
       '400 next takes the value of "next" in the previous page',
     );

@@ -149,6 +149,7 @@ describe('a new topic', function () {
   });
 
   it('accepts requests as __consumer_offsets as soon as FindCoordinator returns the coordinator', async () => {
+    await create('consumed');
     const clients = Array.from({ length: 5 }, () => new PlainClient(address(broker.bootstrapServers)));
     try {
       const codes = await Promise.all(
@@ -157,7 +158,7 @@ describe('a new topic', function () {
           const found = await each.call('findCoordinator', { keyType: 0, coordinatorKeys: [groupId] }, 4, 'early');
           expect(found.coordinators[0]?.errorCode).to.equal(ErrorCode.NONE);
           const partitions = [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: null }];
-          const committed = await each.call('offsetCommit', { groupId, topics: [{ name: 'growing', partitions }] }, 8, 'early');
+          const committed = await each.call('offsetCommit', { groupId, topics: [{ name: 'consumed', partitions }] }, 8, 'early');
           return committed.topics[0]?.partitions[0]?.errorCode;
         }),
       );

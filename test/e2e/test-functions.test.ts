@@ -151,18 +151,31 @@ for (const { name, start, hasLibrary } of COLUMNS)
     let producer: Producer;
     let admin: KafkaClient;
     const control: Control = controlOf(() => started);
-    before(async () => {
+    /** Set by a test whose restarts, faults or quotas would reach the next one. A new Kafka for every test would be slow. */
+    let isSpoiled = false;
+
+    async function open(): Promise<void> {
       started = await start();
       ways = [wayOfHttp(started), ...(started.library === undefined ? [] : [wayOfLibrary(started.library)])];
       kafka = client(...started.bootstrapServers.split(','));
       producer = kafka.producer();
       admin = adminOf(started.bootstrapServers);
       await producer.connect();
-    });
-    after(async () => {
+    }
+
+    async function close(): Promise<void> {
       admin.close();
       await producer.disconnect();
       await started.stop();
+    }
+
+    before(open);
+    after(close);
+    beforeEach(async () => {
+      if (!isSpoiled) return;
+      isSpoiled = false;
+      await close();
+      await open();
     });
 
     const create = async (topic = unique('orders')): Promise<string> => {
@@ -393,6 +406,7 @@ for (const { name, start, hasLibrary } of COLUMNS)
       });
 
       it('follow a topic through a restart, a reset and restores', async () => {
+        isSpoiled = true;
         const topic = await create();
         const restore = () => control.ask('POST', 'snapshots/followed/restore');
         const steps = {
@@ -413,6 +427,7 @@ for (const { name, start, hasLibrary } of COLUMNS)
 
     if (!name.includes('Kafka'))
       it('are not affected by faults and quotas', async () => {
+        isSpoiled = true;
         const topic = await create();
         const value = 'long '.repeat(1000);
         await send(topic, [0, 0, value], [1, 0, value], [2, 0, value]);

@@ -29,11 +29,11 @@ for (const [name, start] of Object.entries(STARTS))
     let whole: Broker | Cluster;
     let servers: string;
     const control = controlOf(() => whole);
-    before(async () => {
+    beforeEach(async () => {
       whole = await start();
       servers = whole.bootstrapServers;
     });
-    after(() => whole.stop());
+    afterEach(() => whole.stop());
 
     it('serves the topics of its start, of a reset and of the control interface at once', async () => {
       expect(await writeOnce(servers, 'orders')).to.deep.equal(WRITTEN);
