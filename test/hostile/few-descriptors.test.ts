@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { HANDLERS } from '../../src/api/table.ts';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -85,9 +86,15 @@ function errorCodesIn(value: unknown): unknown[] {
   return Object.entries(value).flatMap(([name, inner]) => (/errorCode$/i.test(name) ? [inner as unknown] : errorCodesIn(inner)));
 }
 
+const failAt =
+  (step: string) =>
+  (cause: unknown): never => {
+    throw new Error(`${step}: ${getErrorMessage(cause)}`, { cause });
+  };
+
 describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a heap of 512 MB`, function () {
   this.timeout(PATIENCE_MS);
-  let folder: string | undefined;
+  let folder: string;
   let broker: ChildBroker;
   let client: PlainClient;
   let controlUrl: string;
@@ -128,23 +135,25 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
     }
   }
 
-  before(async function () {
+  before(function () {
     needsLinux(this, 'the test keeps its many partitions in /dev/shm');
+  });
+
+  beforeEach(async () => {
     folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'blumfeld-descriptors-'));
     await start();
   });
 
-  after(async () => {
-    if (folder === undefined) return;
+  afterEach(async () => {
     client.close();
     broker.process.kill('SIGKILL');
     await broker.ended;
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are written, searched by time and read', usesAllPartitions);
+  it('are served despite too many connections and after a kill, and the log names the limit once', async () => {
+    await usesAllPartitions();
 
-  it('are served while more connections arrive than the limit allows', async () => {
     const port = await broker.port();
     const idle = Array.from({ length: 300 }, () => connect(port, '127.0.0.1').on('error', () => undefined));
     await Promise.any(idle.map((socket) => once(socket.resume(), 'close')));
@@ -152,23 +161,19 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
     await Promise.all(
       idle.filter((socket) => !socket.closed).map((socket) => new Promise((end) => socket.end().on('close', end))),
     );
-  });
 
-  it('are recovered after a kill, and the log names the limit once', async () => {
     broker.process.kill('SIGKILL');
     const { stderr } = await broker.ended;
     expect(stderr.split('\n').filter((line) => line.includes('ulimit -n is 256')).length, stderr).to.equal(1);
     await start();
     await usesAllPartitions();
-  });
+  }).timeout(3 * PATIENCE_MS);
 
-  const served = (Object.keys(HANDLERS) as ApiName[]).filter((name) => HANDLERS[name] !== null);
-  for (const name of served.filter((one) => one !== 'deleteTopics'))
-    it(`answer ${name}`, async () => {
-      client.close();
-      client = new PlainClient({ host: '127.0.0.1', port: await broker.port() }, PATIENCE_MS);
-      expect(errorCodesIn(await ask(name)).filter((code) => BROKEN.has(code))).to.deep.equal([]);
-    });
+  async function answersApi(name: ApiName): Promise<void> {
+    client.close();
+    client = new PlainClient({ host: '127.0.0.1', port: await broker.port() }, PATIENCE_MS);
+    expect(errorCodesIn(await ask(name)).filter((code) => BROKEN.has(code))).to.deep.equal([]);
+  }
 
   async function answers({ method, path }: (typeof CONTROL_OPERATIONS)[number]): Promise<void> {
     const place = path.startsWith('/') ? path : `/api/${path}`;
@@ -187,20 +192,22 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
   }
 
   const titleOf = ({ method, path }: (typeof CONTROL_OPERATIONS)[number]): string => `${method} ${path}`;
-  for (const one of CONTROL_OPERATIONS) if (!REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
 
-  it('are closed cleanly and opened again', async () => {
+  // A refusal counts as an answer. In another order, requests would find no topic, record or snapshot, and pass without any work.
+  it('answer every API and operation, and are closed cleanly, opened again and deleted', async () => {
+    const served = (Object.keys(HANDLERS) as ApiName[]).filter((name) => HANDLERS[name] !== null);
+    for (const name of served) if (name !== 'deleteTopics') await answersApi(name).catch(failAt(name));
+    for (const one of CONTROL_OPERATIONS) if (!REMOVING.test(titleOf(one))) await answers(one).catch(failAt(titleOf(one)));
+
     broker.process.kill('SIGTERM');
     const { code, stderr } = await broker.ended;
     expect(code, stderr).to.equal(0);
     await start();
-  });
 
-  it('answer deleteTopics', async () => {
     expect(errorCodesIn(await ask('deleteTopics', { topics: [{ name: TOPIC }], timeoutMs: PATIENCE_MS }))).to.deep.equal([0]);
     const topics = [{ name: TOPIC, numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] }];
     expect(errorCodesIn(await ask('createTopics', { topics, timeoutMs: PATIENCE_MS }))).to.deep.equal([0, 0]);
-  });
 
-  for (const one of CONTROL_OPERATIONS) if (REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
+    for (const one of CONTROL_OPERATIONS) if (REMOVING.test(titleOf(one))) await answers(one).catch(failAt(titleOf(one)));
+  }).timeout(10 * PATIENCE_MS);
 });

@@ -74,14 +74,27 @@ describe('a broker that receives invalid or incomplete frames', function () {
   this.timeout(HEAVY_LOAD_MS);
   let victim: Victim;
 
-  before(async () => {
+  beforeEach(async () => {
     victim = await Victim.start({ patienceMs: HEAVY_LOAD_MS });
   });
 
-  after(async () => {
+  afterEach(() => victim.stop('SIGKILL'));
+
+  async function stopAndReadLog(): Promise<string> {
+    await victim.isUnharmed();
     const { code, stderr } = await victim.stop();
     expect(code).to.equal(0);
-    const logged = stderr
+    return stderr;
+  }
+
+  // The log names only the first mistake of each kind, so the order of the frames is part of the test.
+  it('closes the connection without a response to an invalid frame, and warns once of each kind', async () => {
+    for (const [what, bytes] of Object.entries(REFUSED)) {
+      expect((await answeredAndClosed(victim, bytes)).length, what).to.equal(0);
+      await victim.isUnharmed();
+    }
+
+    const logged = (await stopAndReadLog())
       .split('\n')
       .map((line) => /larger than|room for a header|cannot be read|is not served|TLS client|HTTP client/.exec(line)?.[0] ?? line);
     // Requests that cannot be read cause one warning without a header, and one for Metadata.
@@ -97,17 +110,10 @@ describe('a broker that receives invalid or incomplete frames', function () {
     ]);
   });
 
-  afterEach(() => victim.isUnharmed());
-
-  for (const [what, bytes] of Object.entries(REFUSED)) {
-    it(`closes the connection without a response after ${what}`, async () => {
-      expect((await answeredAndClosed(victim, bytes)).length).to.equal(0);
-    });
-  }
-
   it('answers the valid requests before an invalid one', async () => {
     const answer = await answeredAndClosed(victim, Buffer.concat([metadataFrame(1), metadataFrame(2), size(-5)]));
     expect(correlationIdsIn(answer).every((id) => id === 1 || id === 2)).to.equal(true);
+    expect(await stopAndReadLog()).to.equal('');
   });
 
   it('answers a request that arrives one byte at a time', async () => {
@@ -120,6 +126,7 @@ describe('a broker that receives invalid or incomplete frames', function () {
     const [answer] = await answered;
     expect(correlationIdsIn(answer)).to.deep.equal([9]);
     socket.destroy();
+    expect(await stopAndReadLog()).to.equal('');
   });
 
   it('uses memory only for the bytes that have arrived of three hundred frames of 100 MB', async () => {
@@ -130,6 +137,7 @@ describe('a broker that receives invalid or incomplete frames', function () {
     await victim.serves();
     expect((victim.rssBytes() - before) / MIB, 'resident MiB for 300 claims of 100 MB').to.be.below(80);
     for (const socket of sockets) socket.destroy();
+    expect(await stopAndReadLog()).to.equal('');
   });
 
   it('keeps running after ten thousand connections that close after at most one request', async () => {
@@ -144,6 +152,7 @@ describe('a broker that receives invalid or incomplete frames', function () {
       // Waits until the broker has accepted this batch of connections, so that the listen backlog does not overflow.
       await victim.ask('metadata', 12, { topics: [] });
     }
+    expect(await stopAndReadLog()).to.equal('');
   });
 
   it('delays a thousand requests while the client does not read, and answers them afterwards', async () => {
@@ -176,6 +185,7 @@ describe('a broker that receives invalid or incomplete frames', function () {
     const ids = correlationIdsIn(Buffer.concat(chunks));
     expect(ids).to.deep.equal(Array.from({ length: 1000 }, (_, id) => id));
     socket.destroy();
+    expect(await stopAndReadLog()).to.equal('');
   });
 
   it('answers ApiVersions with an unknown version in version 0', async () => {
@@ -185,5 +195,6 @@ describe('a broker that receives invalid or incomplete frames', function () {
       expect(responseIn('apiVersions', 0, answer).errorCode).to.equal(35);
       expect(framesIn(framed(answer)).length).to.equal(1);
     }
+    expect(await stopAndReadLog()).to.equal('');
   });
 });
