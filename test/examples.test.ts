@@ -127,9 +127,9 @@ async function checkAdvertised(text: string): Promise<void> {
 function defineExampleTests(pages: readonly string[], isWorstCase: boolean): void {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-examples-'));
   let broker: Broker;
+  let namesBefore: readonly string[];
 
-  before(async () => {
-    broker = await Broker.start({ port: 0 });
+  before(() => {
     const modules = join(folder, 'node_modules');
     for (const made of [modules, join(folder, 'bin')]) mkdirSync(made);
     symlinkSync(resolve('.'), join(modules, 'blumfeld'));
@@ -140,9 +140,16 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     writeFileSync(blumfeld, `#!/bin/sh\nexec node '${resolve('build/bin/main.cjs')}' "$@"\n`);
     chmodSync(blumfeld, 0o755);
   });
-  after(async () => {
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  beforeEach(async () => {
+    namesBefore = readdirSync(folder);
+    broker = await Broker.start({ port: 0 });
+  });
+  afterEach(async () => {
     await broker.stop();
-    rmSync(folder, { recursive: true, force: true });
+    // The next example would otherwise start with the topics, users and certificates of this one.
+    for (const name of readdirSync(folder)) if (!namesBefore.includes(name)) rmSync(join(folder, name), { recursive: true });
   });
 
   async function runProgram({ text, language }: Omit<Example, 'place'>): Promise<string> {
@@ -192,17 +199,11 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
       expect(printed, `${step.place} prints\n${printed}`).to.match(asShown(shown?.text ?? ''));
       await follow(later, before);
     }
-    // Another page's example may have left its cluster in this folder.
-    rmSync(join(folder, 'cluster'), { recursive: true, force: true });
     const stopIndex = blocks.findIndex(({ text }) => text.includes('.timeindex'));
-    try {
-      await run(`exec ${start.text.trim()} --port 0 --override ${session}=120000`, folder, /ready on .*\n/, (ready) =>
-        follow(blocks.slice(0, stopIndex), `export KAFKA_BOOTSTRAP_SERVERS=${/ready on ([^,]+)/.exec(ready)?.[1]}\n`),
-      );
-      await follow(blocks.slice(stopIndex));
-    } finally {
-      rmSync(join(folder, 'cluster'), { recursive: true, force: true });
-    }
+    await run(`exec ${start.text.trim()} --port 0 --override ${session}=120000`, folder, /ready on .*\n/, (ready) =>
+      follow(blocks.slice(0, stopIndex), `export KAFKA_BOOTSTRAP_SERVERS=${/ready on ([^,]+)/.exec(ready)?.[1]}\n`),
+    );
+    await follow(blocks.slice(stopIndex));
   }).timeout(300_000);
 
   // The other examples show mistakes.

@@ -18,6 +18,15 @@ import { writeOnce } from './support/without-retries.ts';
 /** One class from each part that is loaded separately. */
 const APART = ['StandardAuthorizer', 'RegistryState', 'KeySet', 'ControllerListener', 'ControllerChannel', 'QuorumNetwork'];
 
+const load = createRequire(import.meta.url);
+
+/** Loads the package anew, so that `load.cache` has no part that an earlier test needed. */
+function loadBundledBroker(): typeof BrokerClass {
+  const folder = resolve('build/bin');
+  for (const path of Object.keys(load.cache)) if (path.startsWith(folder)) Reflect.deleteProperty(load.cache, path);
+  return (load(join(folder, 'broker.cjs')) as { readonly Broker: typeof BrokerClass }).Broker;
+}
+
 describe('the parts of the package', function () {
   this.timeout(60_000);
 
@@ -76,8 +85,7 @@ describe('the parts of the package', function () {
   });
 
   it('load the state, topic, routes and formats of the schema registry only when a client uses it', async () => {
-    const load = createRequire(import.meta.url);
-    const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const Broker = loadBundledBroker();
     const classes = [
       'RegistryState',
       'RegistryError',
@@ -100,8 +108,7 @@ describe('the parts of the package', function () {
   });
 
   it('load the handlers and codecs of a feature with its first request, and respond as the source code does', async () => {
-    const load = createRequire(import.meta.url);
-    const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const Broker = loadBundledBroker();
     const requests: Readonly<Record<string, (client: PlainClient) => Promise<unknown>>> = {
       share: (client) => client.call('shareGroupDescribe', { groupIds: ['g'], includeAuthorizedOperations: false }, 1, 'test'),
       streams: (client) =>
@@ -130,8 +137,7 @@ describe('the parts of the package', function () {
   });
 
   it('load the delays of the worst case only for a broker in that mode', async () => {
-    const load = createRequire(import.meta.url);
-    const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const Broker = loadBundledBroker();
     // A part has code of the mode if it has one of its classes, or the table of its delays.
     const ofMode = [
       ...['WorstCase', 'PendingSteps', 'DelayedSteps', 'ClientRequestDelayer', 'RaceRegistry'].flatMap(filesWith),
@@ -151,8 +157,7 @@ describe('the parts of the package', function () {
   });
 
   it('load the signatures of the IAM login only with its first client', async () => {
-    const load = createRequire(import.meta.url);
-    const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const Broker = loadBundledBroker();
     const ofIam = files.filter((file) => readPart(file).includes('aws4_request'));
     const isLoaded = (): boolean => ofIam.some((file) => isRead(file) || resolve(PARTS, file) in load.cache);
     const settings = { 'sasl.enabled.mechanisms': 'AWS_MSK_IAM' };
@@ -167,7 +172,6 @@ describe('the parts of the package', function () {
   });
 
   it('report the cause if an upgrade has removed them', () => {
-    const load = createRequire(import.meta.url);
     const requirePart = requireFrom(PARTS, load, (id) => load(id) as Run);
     expect(() => void requirePart('./gone.cjs')).to.throw(
       /^a file of blumfeld is missing; after an upgrade, restart the program \(.*gone\.cjs/,
@@ -175,7 +179,7 @@ describe('the parts of the package', function () {
   });
 
   it("have frames that lead to the source's line", async () => {
-    const { Broker } = createRequire(import.meta.url)(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const Broker = loadBundledBroker();
     const { stack, message } = (await Broker.start({ port: 0, like: 'kafka:99' }).catch((error: unknown) => error)) as Error;
     expect(stack).to.match(/parts.+\.cjs:\d+:\d+/);
 

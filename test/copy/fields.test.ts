@@ -60,6 +60,8 @@ const avro = (type: unknown): SchemaWithReferences => ({
 
 describe(`masked fields (SEED=${SEED})`, () => {
   let state = SEED;
+  // A test that runs alone must get the same input, or the seed would not repeat its failure.
+  beforeEach(() => void (state = SEED));
   const below = (bound: number): number => (state = (state * 48_271) % 2_147_483_647) % bound;
   const letters = (): string => Array.from({ length: 12 }, () => String.fromCharCode(97 + below(26))).join('');
   const marker = (): string => [letters(), `${letters()}@example.org`, `Anna ${letters()}`][below(3)] ?? '';
