@@ -149,7 +149,7 @@ export class SchemasTopic {
       );
     }
 
-    const topicPreparation =
+    const topicPreparation: Promise<unknown> =
       this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#checkCleanupPolicy();
     await this.#withTimeout(topicPreparation);
 
@@ -198,23 +198,34 @@ export class SchemasTopic {
       value: value === null ? null : Buffer.from(value),
     }));
 
+    const tryToWrite = async (): Promise<boolean> => {
+      if (this.#leader < 0) {
+        const location = await this.#findTopic();
+        // A broker may not know a new topic yet. Only the controller can tell that it was deleted.
+        const wasDeleted =
+          location === undefined && (await this.#withTimeout(createSchemasTopic(kafka, topic)));
+        if (wasDeleted) return false;
+        this.#leader = location?.leader ?? -1;
+      }
+
+      await this.#withTimeout(
+        produceBatch({ topic, partition: 0, leader: this.#leader }, encodedRecords, kafka, state),
+      );
+      return true;
+    };
+
+    let isWritten = false;
     try {
-      await this.#withRetries(async () => {
-        if (this.#leader < 0) this.#leader = (await this.#findTopic())?.leader ?? -1;
-        return this.#withTimeout(
-          produceBatch({ topic, partition: 0, leader: this.#leader }, encodedRecords, kafka, state),
-        );
-      });
+      isWritten = await this.#withRetries(tryToWrite);
     } catch (error) {
-      // It may be unknown which sequence number the leader expects now. A takeover begins at 0.
-      this.#writer.resign();
       if (!FENCED_ERROR_CODES.includes(errorCodeOf(error))) throw error;
-      await this.catchUp();
-      return false;
+    } finally {
+      // It may be unknown which sequence number the leader expects now. A takeover begins at 0.
+      if (!isWritten) this.#writer.resign();
     }
 
     await this.catchUp();
-    return true;
+    return isWritten;
   }
 
   /** A topic that deletes old records would lose schemas. */
@@ -361,8 +372,8 @@ export class SchemasTopic {
   }
 }
 
-/** Does nothing if the topic exists. */
-export async function createSchemasTopic(kafka: Kafka, name: string): Promise<void> {
+/** Returns false if the topic exists. */
+export async function createSchemasTopic(kafka: Kafka, name: string): Promise<boolean> {
   const { brokers } = await kafka.sendToAnyBroker('metadata', {
     topics: [],
     allowAutoTopicCreation: false,
@@ -374,8 +385,10 @@ export async function createSchemasTopic(kafka: Kafka, name: string): Promise<vo
       { name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } },
       kafka,
     );
+    return true;
   } catch (error) {
     if (errorCodeOf(error) !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
+    return false;
   }
 }
 
