@@ -15,7 +15,7 @@ const FEATURES = {
   cluster: new RegExp(
     [
       '^(?:vote|envelope|fetch-snapshot|alter-partition|allocate-producer-ids|assign-replicas-to-dirs)$',
-      '^(?:elect-leaders|update-features)$',
+      '^(?:elect-leaders|update-features|offset-for-leader-epoch|write-txn-markers)$',
       '^(?:broker|controller|unregister)-',
       '-(?:quorum|quorum-epoch|raft-voter|reassignments)$',
     ].join('|'),
@@ -24,7 +24,8 @@ const FEATURES = {
     [
       '^(?:describe|list)-(?:groups|transactions)$',
       '^(?:consumer-group-describe|describe-producers|describe-topic-partitions|list-config-resources)$',
-      '^(?:create-partitions|delete-groups|delete-records|offset-delete)$',
+      '^(?:create-partitions|delete-groups|delete-records|delete-topics|offset-delete)$',
+      '^describe-(?:cluster|configs)$',
       '(?:alter-configs|-log-dirs)$',
     ].join('|'),
   ),

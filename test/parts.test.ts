@@ -49,6 +49,12 @@ describe('the parts of the package', function () {
     expect(filesWithCodec.filter(isRead)).to.deep.equal([]);
   });
 
+  it('keep the documentation of the configs out of the startup', () => {
+    const filesWithText = files.filter((file) => readPart(file).includes('What happens to old records'));
+    expect(filesWithText).to.not.have.length(0);
+    expect(filesWithText.filter(isRead)).to.deep.equal([]);
+  });
+
   it('contain the code that the library and the command share only once', () => {
     for (const name of ['Broker', 'Partition', 'Reader', 'Settings']) expect(filesWith(name), name).to.have.length(1);
     expect(filesWith('Broker').filter(isRead)).to.have.length(1);

@@ -109,6 +109,13 @@ export function generateRelease(): void {
 /** Emits configs and features as typed constants, so that the product does not need the JSON files. */
 export function generateFacts(): void {
   const configs = load<Record<string, Record<string, unknown>[]>>('configs.json');
+
+  // An idle broker would keep each text three times: in its source, as JSON, and parsed. Only DescribeConfigs needs the effects.
+  const effects = [...new Set(Object.values(configs).flatMap((rows) => rows.flatMap(({ does }) => does ?? [])))];
+  const toFact = ({ does, importance: _importance, ...fact }: Record<string, unknown>): object =>
+    typeof does === 'string' ? { ...fact, effectIndex: effects.indexOf(does) } : fact;
+  file('config-effects.ts', [`export const CONFIG_EFFECTS: readonly string[] = ${JSON.stringify(effects)};`, '']);
+
   file('configs.ts', [
     '/** One config. `broker` of a topic config lists its fallbacks: the first that is set applies, times `factor`. */',
     'export interface ConfigFact {',
@@ -118,15 +125,14 @@ export function generateFacts(): void {
     '  readonly required?: boolean;',
     '  /** The valid values, as the documentation of Apache Kafka writes them. */',
     '  readonly valid?: string;',
-    "  readonly importance: 'HIGH' | 'MEDIUM' | 'LOW';",
     '  /** The dynamic update mode. */',
     "  readonly update?: 'read-only' | 'per-broker' | 'cluster-wide';",
     '  readonly internal?: boolean;',
     '  readonly dynamicOnly?: boolean;',
     '  readonly sensitive?: boolean;',
     '  readonly broker?: string | readonly { readonly name: string; readonly factor?: number }[];',
-    '  /** What the config does in this broker; undefined when it has no effect. */',
-    '  readonly does?: string;',
+    '  /** The place of its text in `CONFIG_EFFECTS`; undefined when it has no effect in this broker. */',
+    '  readonly effectIndex?: number;',
     "  /** The default outside of production mode, if it is not Kafka's. */",
     '  readonly development?: string;',
     '  readonly [other: string]: unknown;',
@@ -140,7 +146,7 @@ export function generateFacts(): void {
     '// Each startup evaluates these constants, and V8 creates objects from JSON in half the time that literals take.',
     ...Object.entries(configs).map(([scope, rows]) => {
       const name = `${scope.replace(/(?<=[a-z])(?=[A-Z])/g, '_').toUpperCase()}_CONFIGS`;
-      return `export const ${name}: readonly ConfigFact[] = /* @__PURE__ */ JSON.parse(${JSON.stringify(JSON.stringify(rows))});`;
+      return `export const ${name}: readonly ConfigFact[] = /* @__PURE__ */ JSON.parse(${JSON.stringify(JSON.stringify(rows.map(toFact)))});`;
     }),
     '',
   ]);

@@ -107,7 +107,6 @@ function resolveUndefinedConfig(name: string, layers: ConfigLayers): EffectiveCo
   const definition: ConfigFact = {
     name,
     type: baseDefinition?.type ?? 'STRING',
-    importance: 'LOW',
     sensitive: isUnknown,
   };
 

@@ -1,4 +1,5 @@
 /** Documentation of a config, as DescribeConfigs and the manual show it. */
+import { CONFIG_EFFECTS } from '../wire/generated/config-effects.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 import { NO_EFFECT_MARKER } from '../basics/no-effect-marker.ts';
@@ -8,12 +9,14 @@ import { NO_EFFECT_MARKER } from '../basics/no-effect-marker.ts';
  * config that it overrides.
  */
 export function describeConfigEffect({
-  does: effectText,
+  effectIndex,
   broker: brokerConfigName,
 }: ConfigFact): string | undefined {
-  if (effectText !== undefined) return effectText;
+  if (effectIndex !== undefined) return CONFIG_EFFECTS[effectIndex];
   if (typeof brokerConfigName !== 'string') return undefined;
-  return BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does;
+
+  const brokerConfig = BROKER_CONFIGS_BY_NAME.get(brokerConfigName);
+  return brokerConfig && describeConfigEffect(brokerConfig);
 }
 
 /**

@@ -107,8 +107,8 @@ const CLIENT_VISIBLE_SETTINGS = new Set([
  * values as secrets.
  */
 export const AUTHORIZER_SETTINGS: readonly ConfigFact[] = [
-  { name: 'allow.everyone.if.no.acl.found', type: 'BOOLEAN', importance: 'HIGH' },
-  { name: 'super.users', type: 'STRING', importance: 'HIGH' },
+  { name: 'allow.everyone.if.no.acl.found', type: 'BOOLEAN' },
+  { name: 'super.users', type: 'STRING' },
 ];
 
 /** Accepts what any release accepts. A start checks the values against the profile's release. */
@@ -117,7 +117,7 @@ function mergeReleaseDefinitions(
   olderConfigs: readonly OlderConfig[],
 ): ConfigFact[] {
   const removedDefinitions = olderConfigs.flatMap(({ name, type }): ConfigFact[] =>
-    type === undefined ? [] : [{ name, type, importance: 'LOW' }],
+    type === undefined ? [] : [{ name, type }],
   );
 
   const widenedDefinitions = currentDefinitions.map((definition) => {

@@ -16,18 +16,20 @@ const CHANGED_AT_RUN_TIME: ReadonlySet<string | undefined> = new Set(['cluster-w
 
 function brokerTable(): string {
   const rows = BROKER_CONFIGS.flatMap((fact) => {
-    if (fact.does === undefined || fact.internal === true) return [];
+    const effect = describeConfigEffect(fact);
+    if (effect === undefined || fact.internal === true) return [];
     const mark = CHANGED_AT_RUN_TIME.has(fact.update) && !fact.name.startsWith('listener') ? ' *' : '';
-    return [`| ${code(fact.name)}${mark} | ${defaultOf(fact)} | ${escaped(fact.does)} |`];
+    return [`| ${code(fact.name)}${mark} | ${defaultOf(fact)} | ${escaped(effect)} |`];
   });
   return ['| setting | default | what it does |', '|---|---|---|', ...rows].join('\n');
 }
 
 function topicTable(): string {
   const rows = TOPIC_CONFIGS.flatMap((fact) => {
-    if (fact.does === undefined) return [];
+    const effect = describeConfigEffect(fact);
+    if (effect === undefined) return [];
     const fallbacks = (typeof fact.broker === 'object' ? fact.broker : []).map(({ name }) => code(name));
-    return [`| ${code(fact.name)} | ${defaultOf(fact)} | ${fallbacks.join(', ')} | ${escaped(fact.does)} |`];
+    return [`| ${code(fact.name)} | ${defaultOf(fact)} | ${fallbacks.join(', ')} | ${escaped(effect)} |`];
   });
   return ['| config | default | for all topics | what it does |', '|---|---|---|---|', ...rows].join('\n');
 }

@@ -105,7 +105,7 @@ export function validateOlderConfigValue(
   if (isUnsupported) return `Invalid value ${value} for configuration ${name}`;
 
   if (type === undefined || value === null) return undefined;
-  const parseResult = parseConfigValue({ name, type, importance: 'MEDIUM' }, value);
+  const parseResult = parseConfigValue({ name, type }, value);
   return parseResult.ok ? undefined : parseResult.message;
 }
 
@@ -136,10 +136,7 @@ export function toCurrentReleaseConfigs<C extends NamedValue>(
   const validRangeText = TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '';
   const currentMin = Number(/^\[(-?\d+)/.exec(validRangeText)?.[1]);
 
-  const parseResult = parseConfigValue(
-    { name: config.name, type: 'LONG', importance: 'MEDIUM' },
-    config.value,
-  );
+  const parseResult = parseConfigValue({ name: config.name, type: 'LONG' }, config.value);
   const isBelowCurrentMin =
     parseResult.ok &&
     Number(parseResult.value) >= formerMin &&

@@ -381,7 +381,7 @@ function applySource(
     }
 
     const isUnimplemented =
-      definition.does === undefined ||
+      definition.effectIndex === undefined ||
       (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));
     const shouldWarn =
       isUnimplemented &&

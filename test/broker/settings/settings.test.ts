@@ -10,7 +10,7 @@ import { BROKER_CONFIGS, TOPIC_CONFIGS } from '../../../src/wire/generated/confi
 const settingsOf = (values: Record<string, string>, kafkaDefaults = false): Settings =>
   new Settings([{ origin: 'server.properties', values: new Map(Object.entries(values)) }], { kafkaDefaults });
 
-const ACTED_ON = new Set(BROKER_CONFIGS.filter(({ does }) => does !== undefined).map(({ name }) => name));
+const ACTED_ON = new Set(BROKER_CONFIGS.filter(({ effectIndex }) => effectIndex !== undefined).map(({ name }) => name));
 
 describe('Settings', () => {
   it("have Apache Kafka's default values, all of the right type", () => {
