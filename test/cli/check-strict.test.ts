@@ -82,6 +82,16 @@ describe('blumfeld check --strict', function () {
       .and.not.match(/unused|group.max.size|retention/);
   });
 
+  it('names the changes for each request if the tests create a topic under several names', async () => {
+    const script = `
+      const admin = await open('admin');
+      for (const numPartitions of [1, 2, 2]) await admin.createTopics({ topics: [{ topic: 'test-' + require('crypto').randomUUID(), numPartitions }] });
+      process.exit(3)`;
+    const { nextStep } = await check({ topics: { orders: 1 } }, script, ['--test-name', 'test-*=orders']);
+
+    expect(nextStep).to.include('changed: orders has 1 partition instead of 2. ');
+  });
+
   it("names the login's unused group if the tests have another one", async () => {
     const script = "await write('invoices'); await asTest(() => write('orders')); await read('orders', 'renamed')";
     const { notes } = await check(ADMINISTRATOR, script, STRICT);

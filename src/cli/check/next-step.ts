@@ -40,8 +40,12 @@ function listProfileChanges(
   const requestsByTopic = groupBy(usage.requestedTopics, ({ name }) => name);
   const topicChanges = presentTopics.flatMap((name) => {
     const topic = production?.visibleTopics.get(name);
-    const changes = topic ? listTopicChanges(topic, requestsByTopic.get(name)?.[0]) : [];
-    return changes.length === 0 ? [] : `${name} has ${changes.join(' and ')}`;
+    if (topic === undefined) return [];
+
+    // Tests may create one topic several times, each with its own needs.
+    const requests = requestsByTopic.get(name) ?? [undefined];
+    const changes = new Set(requests.flatMap((request) => listTopicChanges(topic, request)));
+    return changes.size === 0 ? [] : `${name} has ${[...changes].join(' and ')}`;
   });
 
   const defaults = mapTopicSettingDefaults();
