@@ -143,6 +143,11 @@ export const CORRECTIONS: readonly Correction[] = [
     tests: [],
   },
   {
+    ifYou: 'have pasted a `--test-only` pattern of only `?` for a group or a transactional id',
+    wrongResult: 'With the suggested pattern, the check passed although production lacked a topic of the same length.',
+    tests: [],
+  },
+  {
     ifYou: "set `BLUMFELD_PUBLISHED`, and have clients outside the container's networks",
     wrongResult: "Clients on other machines got the container's own address, and timed out.",
     tests: [],

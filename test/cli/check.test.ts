@@ -120,6 +120,21 @@ describe('blumfeld check', function () {
     expect((await check({ ...ADMINISTRATOR, acls }, script)).testOnlyFlag).to.include('test-*:WRITE');
   });
 
+  for (const flags of [AS_BILLING, [...AS_BILLING, '--strict']]) {
+    it(`suggests a flag for a group with a wholly random name that hides no topic of that length, with ${flags.join(' ')}`, async () => {
+      const script = `
+        await asTest(() => write('orders'));
+        await read('orders', require('crypto').randomUUID().replaceAll('-', ''))`;
+      const { testOnlyFlag } = await check(ADMINISTRATOR, script, flags);
+      expect(testOnlyFlag).to.include('?'.repeat(32));
+
+      const topic = 'ingest-replay-recordings-dlq-new';
+      const pastedFlags = [...flags, ...splitShellWords(testOnlyFlag ?? '')];
+      const { lacking } = await check(ADMINISTRATOR, `${script}; await write('${topic}')`, pastedFlags);
+      expect(lacking).to.deep.equal([`the topic ${topic}`, `WRITE on the topic ${topic}`]);
+    });
+  }
+
   it("suggests patterns that hide none of production's names", () => {
     const names = ['test-1767225600000', 'orders-1767', 'group_9f3ac01b', 'orders.v2', 's3events', 'a, b'];
     const patterns = names.map((name) => suggestPattern(name, ['orders-dlq']));

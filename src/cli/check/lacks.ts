@@ -10,7 +10,7 @@ import { type Acl, AclOperation, PatternType } from '../../wire/acl.ts';
 import type { Comparison } from './comparison.ts';
 import type { Production, Right } from './production.ts';
 import type { Renaming } from './test-names.ts';
-import { createTestOnlyMatcher, suggestPattern, toTypableName } from './test-only.ts';
+import { createTestOnlyMatcher, fitsAnyName, suggestPattern, toTypableName } from './test-only.ts';
 
 export interface Lack {
   readonly resourceType: Right['resourceType'];
@@ -119,7 +119,10 @@ function suggestNarrowPattern(right: Right, checkedNames: readonly string[]): st
     : suggestPattern(resourceName, checkedNames);
 
   const matches = createTestOnlyMatcher([pattern]);
-  const isOwnGroup = resourceType === 'GROUP' && !checkedNames.some((name) => matches(name));
+  const isOwnGroup =
+    resourceType === 'GROUP' &&
+    !fitsAnyName(pattern) &&
+    !checkedNames.some((name) => matches(name));
   return isOwnGroup ? pattern : `${pattern}:${operation}`;
 }
 
@@ -155,8 +158,15 @@ function describeRight(right: Right, production: Production, productionNames: re
     // The application's own rights on this name have to stay checked.
     testOnly: isInProduction
       ? `${suggestRightPattern(right, production)}:${operation}`
-      : suggestPattern(name, productionNames),
+      : suggestNewNamePattern(right, productionNames),
   };
+}
+
+/** Without its operation, the pattern of a group or a transactional id also applies to topics. */
+function suggestNewNamePattern(right: Right, productionNames: readonly string[]): string {
+  const pattern = suggestPattern(right.resourceName, productionNames);
+  const mayHideTopic = right.resourceType !== 'TOPIC' && fitsAnyName(pattern);
+  return mayHideTopic ? `${pattern}:${right.operation}` : pattern;
 }
 
 /** A wider DENY also guards against others, so its command only shows the ACLs of the resource. */

@@ -35,6 +35,10 @@ export const formatTestOnlyFlag = (patterns: readonly string[]): string =>
 /** The flag splits its value at commas, and trims the parts. */
 export const toTypableName = (name: string): string => name.replaceAll(/[,*:\s\p{Cc}]/gu, '?');
 
+/** Such a pattern limits only the shape of a name, such as its length. */
+export const fitsAnyName = (pattern: string): boolean =>
+  /[*?]/.test(pattern) && !/[a-z]/i.test(pattern);
+
 /** Returns a pattern that also fits the next run, and hides none of production's names. */
 export function suggestPattern(name: string, productionNames: readonly string[]): string {
   const typableName = toTypableName(name);
@@ -42,7 +46,7 @@ export function suggestPattern(name: string, productionNames: readonly string[])
   if (widePattern === typableName) return typableName;
 
   const matches = createTestOnlyMatcher([widePattern]);
-  const isTooWide = !/[a-z]/i.test(widePattern) || productionNames.some((other) => matches(other));
+  const isTooWide = fitsAnyName(widePattern) || productionNames.some((other) => matches(other));
   return isTooWide
     ? replaceRandomParts(typableName, (part) => part.replaceAll(/[^-]/g, '?'))
     : widePattern;
