@@ -102,7 +102,7 @@ export async function occupyMemory(client: Client, node: SimulatedNode, forMs: n
 }
 
 /** Opens more connections at once than the broker or their address may. The seed goes on when each is served or closed. */
-async function connectInCrowd(client: Client, node: SimulatedNode): Promise<void> {
+export async function connectInCrowd(client: Client, node: SimulatedNode): Promise<void> {
   const { world, random } = client;
   const hasQuota = random.oneIn(2);
   if (hasQuota) await setQuotas(client, { entityType: 'ip', entityName: CROWD_ADDRESS }, { connection_creation_rate: 5 });
@@ -112,12 +112,18 @@ async function connectInCrowd(client: Client, node: SimulatedNode): Promise<void
   const count = hasQuota ? 15 : 2 * CONNECTIONS_PER_SECOND;
   world.note(`${count} clients connect to node ${node.id}`);
   node.sicken(2000);
-  const connect = async (): Promise<void> => {
-    const link = new Link(world, node.port, client.name, random, CROWD_ADDRESS);
+  const links = Array.from({ length: count }, () => new Link(world, node.port, client.name, random, CROWD_ADDRESS));
+  const ask = async (link: Link): Promise<void> => {
     const answer = await link.request('apiVersions', 0, {}).catch(() => undefined);
     link.close();
     if (hasQuota && answer === undefined) world.count('connection refused by a quota');
   };
-  await Promise.all(Array.from({ length: count }, connect));
+  const answers = Promise.all(links.map(ask));
+
+  // A power cut closes no connection. A timeout would also excuse a broker that forgets one.
+  const { starts } = node;
+  await world.until(() => node.starts !== starts || links.every(({ isOpen }) => !isOpen));
+  for (const link of links) link.close();
+  await answers;
   if (!hasQuota) world.count('connection rate exceeded');
 }
