@@ -132,6 +132,10 @@ export async function runCell({ role, way }: Cell, command: readonly string[], t
     if (way === 'restore') await seed(broker, stored, role).then(() => broker.snapshot('before-the-application'));
     program = startProgram([...command, role, broker.bootstrapServers, broker.schemaRegistryUrl ?? '']);
     await untilRunning(broker, program, role);
+    // A client may fetch one partition before it asks for the end of the other. `clear` does not make it start again.
+    if (way === 'clear' && role.endsWith('-latest')) {
+      await broker.waitFor({ group: 'billing', ready: true }, { timeoutMs: ANSWER_PATIENCE_MS });
+    }
     if (way === 'restore') await broker.snapshot('with-the-application');
     for (let number = 1; number <= tests; number++) {
       step = `test ${number}`;
