@@ -47,6 +47,8 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
 const WORST_CASE_EVERY = 4;
 /** It has no common divisor with either number. */
 const TEMPORARY_EVERY = 5;
+/** Hardly any node lives until the first check for expired producers, which is due after ten minutes by default. */
+const EARLY_PRODUCER_CHECK_EVERY = 11;
 
 export const RECENT_RELEASES = ['kafka:4.0', 'kafka:4.1', 'kafka:4.2', 'kafka:4.3'];
 
@@ -86,6 +88,7 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '2000', '20000000']),
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
     ...(random.oneIn(4) && { 'log.flush.scheduler.interval.ms': '500' }),
+    ...(seed % EARLY_PRODUCER_CHECK_EVERY === 0 && { 'producer.id.expiration.check.interval.ms': '1000' }),
   };
   const { worstCase = seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0 } = resolveWorstCaseOption(undefined, process.env);
   const isTemporary = seed % TEMPORARY_EVERY === 0;
