@@ -31,7 +31,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'empty-voters-elect-each-other': {
     workload: 'quorum',
-    firstSeed: 653,
+    firstSeed: 3656,
     changes: [['machine/quorum/election.js', '!deferElectionIfVoterMayHaveLog(quorum)', 'true']],
   },
   'leader-with-hanging-sync-stays': {
@@ -165,7 +165,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'truncation-shows-open-transactions': {
     workload: 'transactions',
-    firstSeed: 112,
+    firstSeed: 299,
     changes: [['log/log-state.js', 'heldLastStableOffset ?? ', '']],
   },
   'stale-read-skips-records': {
@@ -180,7 +180,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'stop-drops-dead-letter': {
     workload: 'shares',
-    firstSeed: 131,
+    firstSeed: 230,
     changes: [['host/share/dead-letters.js', 'if (stopSignal.aborted)', 'return false; if (false)']],
   },
   'upgrade-forgets-partitions': {
