@@ -20,6 +20,7 @@ import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import { readValidBatches } from '../metadata/metadata-snapshot.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
 import type { QuorumRequestResult } from './quorum-requests.ts';
+import type { ReplicatedLog } from './replicated-log.ts';
 
 /**
  * The leader's metadata log has other records than this node's committed ones. The node has taken
@@ -49,6 +50,7 @@ const LOG_START: EndOffsetAndEpoch = { epoch: 0, endOffset: 0 };
 export class LogHistoryCheck {
   readonly #driver: QuorumDriver;
   readonly #fetchBatch: FetchBatch;
+  readonly #wakeMachine: () => void;
   /**
    * The leader that has this history. After a failed fetch or a pause, another process may have its
    * address and epoch.
@@ -62,9 +64,10 @@ export class LogHistoryCheck {
     { readonly epoch: number; readonly sinceMs: number; readonly isOverdue: boolean }
   >();
 
-  constructor(driver: QuorumDriver, fetchBatch: FetchBatch) {
+  constructor(driver: QuorumDriver, fetchBatch: FetchBatch, wakeMachine: () => void) {
     this.#driver = driver;
     this.#fetchBatch = fetchBatch;
+    this.#wakeMachine = wakeMachine;
   }
 
   /**
@@ -189,9 +192,12 @@ export class LogHistoryCheck {
   }
 
   async #compare(leader: Address, epoch: number): Promise<HistoryComparison> {
-    const newestSamples = await collectSamples(this.#driver, Infinity);
+    const collectUpTo = (maxEpoch: number): Promise<readonly LogSample[]> =>
+      collectSamples(this.#driver.log, (offset) => this.#readBatchAt(offset), maxEpoch);
+
+    const newestSamples = await collectUpTo(Infinity);
     const isBehind = newestSamples.some(({ precedingEnd }) => precedingEnd.epoch > epoch);
-    const samples = isBehind ? await collectSamples(this.#driver, epoch) : newestSamples;
+    const samples = isBehind ? await collectUpTo(epoch) : newestSamples;
     // Even without a sample, the answer has to show that this address leads.
     const samplesToCheck =
       isBehind && samples.length === 0
@@ -206,6 +212,18 @@ export class LogHistoryCheck {
     }
 
     return isBehind ? 'leaderBehind' : 'same';
+  }
+
+  async #readBatchAt(offset: number): Promise<RecordBatch | undefined> {
+    const { log, isStopped, isAwaitingStart } = this.#driver;
+    if (isStopped) return undefined;
+
+    const recordsPromise = log.read(offset, 1, 'logEnd');
+    // The machine times a read from its next step on. An observer takes no step while this check
+    // holds back the result of its fetch, so it would never notice that the disk hangs.
+    if (log.oldestPendingRead !== undefined && !isAwaitingStart) this.#wakeMachine();
+
+    return parseBatches(await recordsPromise)[0];
   }
 }
 
@@ -242,17 +260,11 @@ function compareSample(
  * snapshot's end.
  */
 async function collectSamples(
-  driver: QuorumDriver,
+  log: ReplicatedLog,
+  readBatchAt: (offset: number) => Promise<RecordBatch | undefined>,
   maxEpoch: number,
 ): Promise<readonly LogSample[]> {
-  const { log } = driver;
   const { leaderEpochs } = log.log;
-
-  const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> => {
-    if (driver.isStopped) return undefined;
-    const records = await log.read(offset, 1, 'logEnd');
-    return parseBatches(records)[0];
-  };
 
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
     const precedingEnd =

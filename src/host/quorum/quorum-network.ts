@@ -82,8 +82,11 @@ export class QuorumNetwork implements QuorumRemote {
   private constructor(driver: QuorumDriver) {
     this.#driver = driver;
     this.#download = new SnapshotDownload(driver.log);
-    this.#historyCheck = new LogHistoryCheck(driver, (peerAddress, epoch, logEnd) =>
-      this.#request(peerAddress, buildSingleBatchFetch(epoch, logEnd)),
+    this.#historyCheck = new LogHistoryCheck(
+      driver,
+      (peerAddress, epoch, logEnd) =>
+        this.#request(peerAddress, buildSingleBatchFetch(epoch, logEnd)),
+      () => this.handleInput({ kind: 'wake' }),
     );
   }
 
