@@ -62,7 +62,7 @@ const startAtEnd = async (client: PlainClient) => fetchFrom(client, await listEn
 const requestAutomaticTopic = (name: string) =>
   connect().call('metadata', { topics: [{ name }], allowAutoTopicCreation: true }, 9, 'app');
 
-async function join(groupId: string) {
+async function join(groupId: string, partitions = [0]) {
   const lookupClient = connect();
   const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
   const request = {
@@ -83,7 +83,7 @@ async function join(groupId: string) {
     { timeoutMs: 30_000 },
   );
 
-  const assignment = encodeAssignment([{ topic: 'orders', partitions: [0] }], 0);
+  const assignment = encodeAssignment([{ topic: 'orders', partitions }], 0);
   await client.call('syncGroup', { groupId, memberId, generationId, assignments: [{ memberId, assignment }] }, 3, 'app');
   return {
     client,
@@ -397,6 +397,22 @@ describe('The harm that a broker sees', function () {
     await producer.disconnect();
     await kafka.messages('orders');
     expect(await countStaleEnds()).to.equal(1);
+  });
+
+  it('is possible in the worst case if a member fetches from only one of the leaders with its records', async () => {
+    kafka = await Cluster.start({ brokers: 2, worstCase: 'markers', topics: { orders: 2 }, settings: FEW_PARTITIONS });
+    observers = await startHarmObservers(kafka);
+    const listPossibleCauses = () => judgeRun().harms.flatMap(({ kind, cause }) => (kind === 'delayed-response' ? cause : []));
+    const metadata = await requestAutomaticTopic('orders');
+    const firstPartition = metadata.topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === 0);
+
+    for (const partition of [0, 1]) await kafka.produce('orders', 'a', { partition });
+    await join('with-one-partition', [0]);
+    await fetchFrom(connect(firstPartition?.leaderId), 0);
+    expect(listPossibleCauses()).to.deep.equal([]);
+
+    await join('with-both-partitions', [0, 1]);
+    expect(listPossibleCauses()).to.deep.equal(['app read orders-0, but never fetched its partition orders-1']);
   });
 
   it('counts equal harms together across resets and restarts, but reports only those of the test', async () => {

@@ -2,7 +2,15 @@
 import { groupBy } from '../../basics/grouped-by.ts';
 import { SEPARATE_PARTITIONS_ADVICE } from '../worst-case/cluster-advice.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
-import type { ObservedPeriod } from './observations.ts';
+import type { FirstFetch, ObservedPeriod } from './observations.ts';
+
+interface Read {
+  readonly topic: string;
+  readonly clientId: string;
+  readonly partitionName: string;
+}
+
+const buildReaderKey = ({ topic, clientId }: Read): string => `${topic} ${clientId}`;
 
 export function findReadsFromSeveralLeaders(
   period: ObservedPeriod,
@@ -14,7 +22,8 @@ export function findReadsFromSeveralLeaders(
       .filter(({ topic }) => writtenTopics.has(topic))
       .map((fetch) => ({ ...fetch, leaderPeriod }));
   });
-  const fetchesByReader = groupBy(fetches, ({ topic, clientId }) => `${topic} ${clientId}`);
+  const fetchesByReader = groupBy(fetches, buildReaderKey);
+  const missingReadsByReader = groupBy(listMissingReads(period, concurrentPeriods), buildReaderKey);
 
   return [...fetchesByReader.values()].flatMap(([fetch, ...otherFetches]) => {
     // Only one of the leaders reports it.
@@ -24,15 +33,57 @@ export function findReadsFromSeveralLeaders(
       ({ leaderPeriod, partitionName }) =>
         leaderPeriod !== period && partitionName !== fetch.partitionName,
     );
-    if (otherFetch === undefined) return [];
+    if (otherFetch !== undefined) {
+      return describeRead(fetch, ` and ${otherFetch.partitionName} from different brokers`);
+    }
 
-    return createHarm(fetch, {
-      kind: 'delayed-response',
-      isCertain: false,
-      api: 'Fetch',
-      cause: `${formatClient(fetch.clientId)} read ${fetch.partitionName} and ${otherFetch.partitionName} from different brokers`,
-      evidence: 'The application may expect their records together, or in order',
-      remedy: SEPARATE_PARTITIONS_ADVICE,
-    });
+    // The first leader's records can end a poll before the consumer has asked the other leaders.
+    const missingRead = missingReadsByReader.get(buildReaderKey(fetch))?.[0];
+    if (missingRead === undefined) return [];
+
+    return describeRead(fetch, `, but never fetched its partition ${missingRead.partitionName}`);
   });
 }
+
+/** Lists the assigned partitions without a fetch, of topics that also have records elsewhere. */
+function listMissingReads(
+  period: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): readonly Read[] {
+  const topicsOfOtherLeaders = new Set(
+    concurrentPeriods.flatMap((other) => (other === period ? [] : other.writtenTopics)),
+  );
+  if (topicsOfOtherLeaders.size === 0) return [];
+
+  const buildReadKey = ({ partitionName, clientId }: Read): string =>
+    `${partitionName} ${clientId}`;
+  const fetchKeys = new Set(
+    concurrentPeriods.flatMap(({ firstFetches }) => firstFetches.map(buildReadKey)),
+  );
+
+  // A member may have fetched a partition of an earlier assignment before this period.
+  const assignedReads = concurrentPeriods
+    .flatMap(({ members }) => members)
+    .flatMap(({ clientId, partitions }) =>
+      Object.entries(partitions)
+        .filter(([, { assignedAtMs }]) => assignedAtMs >= period.startAtMs)
+        .map(([partitionName]) => ({
+          clientId,
+          partitionName,
+          topic: partitionName.slice(0, partitionName.lastIndexOf('-')),
+        })),
+    );
+  return assignedReads.filter(
+    (read) => topicsOfOtherLeaders.has(read.topic) && !fetchKeys.has(buildReadKey(read)),
+  );
+}
+
+const describeRead = (fetch: FirstFetch, causeEnding: string): Harm =>
+  createHarm(fetch, {
+    kind: 'delayed-response',
+    isCertain: false,
+    api: 'Fetch',
+    cause: `${formatClient(fetch.clientId)} read ${fetch.partitionName}${causeEnding}`,
+    evidence: 'The application may expect their records together, or in order',
+    remedy: SEPARATE_PARTITIONS_ADVICE,
+  });
