@@ -111,7 +111,8 @@ export class Environment {
   isChecking = false;
   protected failure: unknown;
   /** Blocked routes, each as `from-to`. Connection attempts on them fail at once. */
-  private readonly blocked = new Set<string>();
+  /** The number of faults that block each route. Faults may overlap, and a route opens when the last one ends. */
+  private readonly blocked = new Map<string, number>();
   /** Routes on which all packets are lost, each as `from-to`. The promise resolves when the route works again. */
   private readonly holes = new Map<string, Promise<void>>();
 
@@ -174,16 +175,17 @@ export class Environment {
   }
 
   reaches(from: number, port: number): boolean {
-    return !this.blocked.has(`${from}-${port}`);
+    return (this.blocked.get(`${from}-${port}`) ?? 0) === 0;
   }
 
   /** Closes all connections from `from` to `to`, and rejects new ones for a while. */
   cut(from: Endpoint, to: Endpoint, forMs: number): void {
     this.note(`no route from ${from.id} to ${to.id} for ${forMs} ms`);
     const route = `${from.id}-${to.port}`;
-    this.blocked.add(route);
+    const countFault = (change: number): void => void this.blocked.set(route, (this.blocked.get(route) ?? 0) + change);
+    countFault(1);
     from.cut(to.port);
-    this.scheduler.at(forMs, 'route is open again', () => this.blocked.delete(route));
+    this.scheduler.at(forMs, 'route is open again', () => countFault(-1));
   }
 
   /** Resolves when packets arrive in both directions. Returns undefined if they already do. */
@@ -196,10 +198,16 @@ export class Environment {
   /** Loses all packets from `from` to `to` for a while. Neither side gets an error. */
   silence(from: Endpoint, to: Endpoint, forMs: number): void {
     const route = `${from.port}-${to.port}`;
-    if (from === to || this.holes.has(route)) return;
+    if (from === to) return;
     this.note(`what ${from.id} sends to ${to.id} gets lost for ${forMs} ms`);
     to.silence(from.port, true);
-    const isOver = this.scheduler.sleep(forMs, 'packets arrive again').then(() => {
+
+    const earlierFault = this.holes.get(route);
+    const isOver: Promise<void> = this.scheduler.sleep(forMs, 'packets arrive again').then(async () => {
+      if (earlierFault !== undefined) await earlierFault;
+      // A later fault on this route ends the silence.
+      if (this.holes.get(route) !== isOver) return;
+
       this.holes.delete(route);
       to.silence(from.port, false);
     });
