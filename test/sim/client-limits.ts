@@ -85,6 +85,7 @@ export async function occupyMemory(client: Client, node: SimulatedNode, forMs: n
   world.count('memory occupied');
   node.sicken(forMs);
 
+  const { starts } = node;
   const occupy = async (): Promise<void> => {
     const value = Buffer.alloc(MEMORY_BYTES - OVERHEAD_BYTES - random.below(400));
     const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [{ key: null, value, timestamp: 0 }] });
@@ -95,7 +96,7 @@ export async function occupyMemory(client: Client, node: SimulatedNode, forMs: n
     await world.scheduler.sleep(forMs, 'fault');
 
     random.pick([sendRest, () => link.leave(), () => link.close()])();
-    await answer;
+    await Promise.race([answer, untilClosedOrRestarted(world, [link], node, starts)]);
     link.close();
   };
   await Promise.all(Array.from({ length: count }, occupy));
@@ -120,10 +121,13 @@ export async function connectInCrowd(client: Client, node: SimulatedNode): Promi
   };
   const answers = Promise.all(links.map(ask));
 
-  // A power cut closes no connection. A timeout would also excuse a broker that forgets one.
-  const { starts } = node;
-  await world.until(() => node.starts !== starts || links.every(({ isOpen }) => !isOpen));
+  await untilClosedOrRestarted(world, links, node, node.starts);
   for (const link of links) link.close();
   await answers;
   if (!hasQuota) world.count('connection rate exceeded');
+}
+
+/** A power cut closes no connection. A timeout would also excuse a broker that forgets one. */
+function untilClosedOrRestarted(world: SimulatedWorld, links: readonly Link[], node: SimulatedNode, starts: number) {
+  return world.until(() => node.starts !== starts || links.every(({ isOpen }) => !isOpen));
 }

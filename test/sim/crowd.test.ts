@@ -1,7 +1,8 @@
 /** `SEED=n` gives it another course. */
 import { expect } from 'chai';
 import { Client } from './client.ts';
-import { connectInCrowd } from './client-limits.ts';
+import { connectInCrowd, occupyMemory } from './client-limits.ts';
+import { Link } from './link.ts';
 import { finish } from './operator.ts';
 import { SimulatedWorld } from './world.ts';
 
@@ -29,6 +30,51 @@ describe('A simulated crowd that waits to be accepted', () => {
         () => countWaiting() === 0,
       );
       await crowd;
+      await finish(world);
+    });
+  });
+
+  it('may exceed the backlog of a broker in its controlled shutdown', async () => {
+    const settings = { 'quota.window.num': '2', 'max.connection.creation.rate': '10' };
+    const world = new SimulatedWorld({ seed: SEED, layout: 'one controller', faults: [], settings });
+    const node = world.brokers[0] ?? expect.fail('there is no broker');
+
+    await world.run(async () => {
+      await world.until(() => world.isWhole);
+      // The shutdown waits for the controller.
+      world.controllers[0]?.freeze(500);
+      const stopped = node.stop();
+      const links = Array.from({ length: 100 }, () => new Link(world, node.port, 'crowd', world.random));
+      await world.until(() => links.some(({ isOpen }) => !isOpen));
+
+      expect(links.filter(({ isOpen }) => isOpen).length).to.be.above(50);
+      await stopped;
+    });
+  });
+});
+
+describe('A simulated client that occupies the memory of a broker', () => {
+  it('gives up after a power cut, which does not close its connections', async () => {
+    const settings = { 'queued.max.request.bytes': '200000', 'socket.request.max.bytes': '200000' };
+    const world = new SimulatedWorld({ seed: SEED, layout: 'one controller', faults: [], settings });
+    const node = world.brokers[0] ?? expect.fail('there is no broker');
+    let isDone = false;
+
+    await world.run(async () => {
+      await world.until(() => world.isWhole);
+      // A third of these clients send the rest of their request, and wait for the response.
+      void world.supervise(occupyMemory(new Client(world, 'hoarder'), node, 100, 20).then(() => (isDone = true)));
+      await world.scheduler.sleep(50);
+      node.freeze(1000);
+      await world.scheduler.sleep(200);
+      expect(isDone).to.equal(false);
+
+      node.die('power cut', 100);
+      await world.within(
+        BOUND_MS,
+        () => 'the client still waits',
+        () => isDone,
+      );
       await finish(world);
     });
   });
