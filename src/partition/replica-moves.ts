@@ -460,6 +460,11 @@ export class ReplicaMoves {
     futureLog.setHighWatermark(log.highWatermark);
     futureLog.advanceLogStartOffset(log.logStartOffset);
 
+    // A restart releases the transactions with unreplicated markers. The copy has counted them
+    // again, which would lower the last stable offset.
+    const firstUnstableOffset = log.producerState.firstUnstableOffset ?? log.logEndOffset;
+    futureLog.producerState.releaseTransactionsBelow(firstUnstableOffset);
+
     destination.promoteFutureLog(futureLog);
     source.unregister(log);
     partition.replaceLog(futureLog);

@@ -377,6 +377,11 @@ export class ProducerState {
     this.#transactions?.onHighWatermark(highWatermark);
   }
 
+  /** Completed transactions that begin below this offset stop waiting for their markers' replicas. */
+  releaseTransactionsBelow(offset: number): void {
+    this.#transactions?.removeCompletedBelow(offset);
+  }
+
   onLogStartOffset(logStartOffset: number): void {
     this.onHighWatermark(logStartOffset);
     this.endOffset = Math.max(this.endOffset, logStartOffset);

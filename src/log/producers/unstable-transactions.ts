@@ -52,6 +52,12 @@ export class UnstableTransactions {
     this.#markerOffsetByFirstOffset.set(firstOffset, lastOffset);
   }
 
+  removeCompletedBelow(offset: number): void {
+    for (const firstOffset of this.#markerOffsetByFirstOffset.keys()) {
+      if (firstOffset < offset) this.#markerOffsetByFirstOffset.delete(firstOffset);
+    }
+  }
+
   /** Removes the completed transactions whose markers are below the high watermark. */
   onHighWatermark(highWatermark: number): void {
     if (this.#markerOffsetByFirstOffset.size === 0) return;
