@@ -140,9 +140,15 @@ export interface ClockError {
 
 export const EXACT: ClockError = { aheadMs: 0, rate: 1 };
 
+/** A broker refuses timestamps that are over an hour ahead of its clock. The rest of the hour is left for the drift. */
+const MAX_LAG_MS = 3_500_000;
+
 /** The clocks of machines differ by up to an hour, and drift by up to two percent. */
 export function clockError(random: SeededRandom): ClockError {
-  return random.oneIn(3) ? EXACT : { aheadMs: random.between(-3_600_000, 3_600_000), rate: 1 + random.between(-8, 8) / 400 };
+  if (random.oneIn(3)) return EXACT;
+
+  const aheadMs = Math.max(-MAX_LAG_MS, random.between(-3_600_000, 3_600_000));
+  return { aheadMs, rate: 1 + random.between(-8, 8) / 400 };
 }
 
 /**
