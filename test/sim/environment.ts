@@ -110,8 +110,7 @@ export class Environment {
   readonly expectedErrors: RegExp[] = [];
   isChecking = false;
   protected failure: unknown;
-  /** Blocked routes, each as `from-to`. Connection attempts on them fail at once. */
-  /** The number of faults that block each route. Faults may overlap, and a route opens when the last one ends. */
+  /** The number of faults that block each route, by `from-to`. Connection attempts fail at once until the last one ends. */
   private readonly blocked = new Map<string, number>();
   /** Routes on which all packets are lost, each as `from-to`. The promise resolves when the route works again. */
   private readonly holes = new Map<string, Promise<void>>();
