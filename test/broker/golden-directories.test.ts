@@ -153,7 +153,10 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
         const found = await ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: [groupId] });
         expect(found.coordinators[0]?.errorCode).to.equal(0);
         const request = { groups: [{ groupId, memberId: null, memberEpoch: -1, topics: null }], requireStable: false };
-        const { groups } = await ask('offsetFetch', 9, request);
+        const { groups } = await eventually(
+          () => ask('offsetFetch', 9, request),
+          (response) => response.groups[0]?.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+        );
         expect(groups[0]?.errorCode, groupId).to.equal(0);
         const known = (groups[0]?.topics ?? []).flatMap((topic) =>
           topic.partitions.map((one) => [
