@@ -343,9 +343,27 @@ async function subscribeToMetadata(
   await applyCordonedLogDirs(controller, settings, directories.logDirs);
   controller.onChange((changes) => {
     if (!changes.some(affectsCordonedLogDirs)) return;
-    applyCordonedLogDirs(controller, settings, directories.logDirs).catch((error: unknown) =>
-      getLogManagerLogger(options).error('cannot record the cordoned data directories', { error }),
+    logIfNotRecorded(
+      options,
+      controller,
+      applyCordonedLogDirs(controller, settings, directories.logDirs),
+      'cannot record the cordoned data directories',
     );
+  });
+}
+
+/**
+ * A closed metadata log is no error here. Its failure is reported elsewhere, and the next start
+ * records the state of the directories again.
+ */
+function logIfNotRecorded(
+  options: StorageOptions,
+  metadata: Pick<Metadata, 'isClosed'>,
+  reportPromise: Promise<unknown>,
+  message: string,
+): void {
+  reportPromise.catch((error: unknown) => {
+    if (!metadata.isClosed) getLogManagerLogger(options).error(message, { error });
   });
 }
 
@@ -485,7 +503,10 @@ function handleDirectoryFailure(
     .then(() =>
       controller.submit('directoriesOffline', { brokerId: controller.nodeId, directoryIds }),
     );
-  reportPromise.catch((error: unknown) =>
-    log.error(`cannot record that data directory ${path} is offline`, { error }),
+  logIfNotRecorded(
+    options,
+    controller,
+    reportPromise,
+    `cannot record that data directory ${path} is offline`,
   );
 }
