@@ -23,44 +23,9 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
-# Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
-tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
-costly := cli/% copy/% e2e/% hostile/% prove/% sim/% examples executable% image% notices other-kafka/inventory pack package parts published-types \
-	broker/churn broker/released-directory control/large-answers machine/quorum/simulation
-# Slow tests of diagnoses and conveniences. Those of safety rules and guards stay in `make test`.
-costly += broker/cluster-node/missing-voters broker/cluster-node/quorum-watch broker/cluster-node/replication-throttles \
-	broker/like/profile-start compat/% \
-	control/cluster-state control/document control/messages \
-	lab/clear lab/cluster-snapshots lab/explain% lab/former-producers lab/former-schemas lab/harm lab/members lab/races lab/report lab/reset% lab/needs-and-risks/% \
-	lab/settling lab/tail-restart lab/waiting lab/worst-case% \
-	library/restart library/runners/suite-fixture library/thread/own-thread-fixture \
-	profile/profile-file registry/large-schemas \
-	api/older/releases broker/addresses broker/security/tls-changes broker/storage/missing-logs broker/storage/remedies end-of-run host/golden-groups \
-	lab/client-errors lab/snapshot-races library/laboratory/time library/runners/fixtures other-kafka/fixture profile/login-rights \
-	admin/older-clusters api/older/configs api/older/features broker/golden-directories \
-	client/connections/host-names client/member/assignors client/member/group-member client/partitioner \
-	control/faults control/forks control/groups control/schemas control/waiting \
-	lab/expiring lab/fault-answers lab/fault-clients lab/faults lab/other-groups lab/snapshots library/auto-security library/start-schemas \
-	registry/formats/json-schema registry/formats/protobuf registry/records/codecs \
-	registry/client/schema-registry reporter surface world/node/node-outgoing
-# Long random searches. The written cases of their rules stay in `make test`.
-costly += host/transactions/transaction-steps log/compaction/model log/lifecycle/damaged-files log/random-model \
-	lab/snapshot-histories log/appending/batch-thread machine/group/%/histories machine/group/group-machine registry/restarts \
-	registry/formats/evolution registry/formats/hostile registry/formats/protobuf-properties registry/records/plain-formats \
-	registry/records/random-records wire/compression/codec wire/compression/lz4-hc wire/compression/zstd-frames wire/damage wire/round-trip
-# Features in a cluster. Failovers, elections and lost disks stay in `make test`.
-costly += api/older/clusters broker/cluster-faults broker/share-cluster broker/tls-cluster control/cluster control/cluster-views \
-	broker/cluster-node/combined broker/cluster-node/dynamic-quorum broker/cluster-node/listening broker/cluster-node/replica-watch \
-	broker/cluster-node/controller-listener broker/cluster-node/several-controllers broker/cluster-node/stored-voters \
-	library/cluster/cluster-queries library/cluster/cluster-security library/registry-cluster
-# `make test` keeps kafkajs against a broker, and a quick test of each costly room.
-kept := e2e/consume e2e/produce e2e/stop e2e/transactions cli/arguments copy/masks prove/judging/verdict
-system_tests := $(filter-out $(kept),$(filter $(costly),$(tests)))
-daily_tests := $(filter-out $(system_tests),$(tests))
-# Long files and files that wait in real time start first, so that short files keep all cores busy until the end.
-early := examples package surface broker/% library/% client/% console/% control/% e2e/% hostile/% lab/% sim/% other-kafka/%
-unmatched := $(strip $(foreach entry,$(costly) $(kept) $(early),$(if $(filter $(entry),$(tests)),,$(entry))))
-files_of = $(if $(unmatched),$(error No test file matches $(unmatched); correct the lists in the Makefile))$(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
+# The name of a test file says which command runs it: see "Test files" in CONTRIBUTING.md.
+tests := $(sort $(patsubst %.ts,build/%.js,$(filter test/%.test.ts,$(sources))))
+plain_tests := $(foreach file,$(tests),$(if $(suffix $(file:.test.js=)),,$(file)))
 
 .PHONY: help run test test-system quick build check compat consistency fuzz mutate bench image binary clients release clean
 
@@ -72,22 +37,22 @@ run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on por
 	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
 test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of the rooms, and kafkajs against a broker
-	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(call files_of,$(daily_tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(plain_tests)
 	@echo 'Left out: types, format and lint (make check); commands, parts of the laboratory, prove, long random searches, most clusters,' \
 		'older data, packaging and examples (make test-system); the browser and other clients (make compat).'
 
 test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, long random searches, most clusters, older data, packaging, examples
-	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.system.test.js,$(tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
 	@$(path) mocha --jobs 2 $$(node build/test/support/quick.js)
 
 build: $(built) ## generates the codecs and compiles everything into build/
 
-check: $(built) ## checks types, format, lint and the rules in test/house.test.ts
+check: $(built) ## checks types, format, lint and the rules in test/house.check.test.ts
 	@$(path) biome format .
 	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
-	@$(path) mocha --no-config --timeout 60000 --reporter dot build/test/house.test.js
+	@$(path) mocha --no-config --timeout 60000 --reporter dot $(filter %.check.test.js,$(tests))
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka
 	@compat/run
@@ -96,7 +61,7 @@ consistency: $(built) ## checks transactions during faults, for an hour each wit
 	@CONSISTENCY_SECONDS=$(SECONDS) compat/run consistency
 
 fuzz: $(built) ## tests random and damaged requests, handshakes and files for ten minutes, and disk errors at every operation
-	@THOROUGH=1 $(path) mocha --no-config build/test/hostile/disk-errors.test.js
+	@THOROUGH=1 $(path) mocha --no-config build/test/hostile/disk-errors.system.test.js
 	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/run fuzz
 
 mutate: $(built) ## plants mistakes in the changed lines, and lists those that no test notices (WITH=)

@@ -14,7 +14,7 @@ describe('make quick', () => {
   });
 
   it('has no end-to-end tests or simulations, although most of them start their broker through a helper', () => {
-    const checkerTests = ['sim/leaving-outcomes.test.js'];
+    const checkerTests = ['sim/leaving-outcomes.system.test.js'];
     expect(selected.filter((path) => /^(?:e2e|hostile|sim)\//.test(path))).to.deep.equal(checkerTests);
   });
 });

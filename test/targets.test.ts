@@ -42,7 +42,7 @@ describe('each path in a list of the build or the suites', () => {
     'biome.json',
     'compat/mutation/selection.ts',
     'packaging/runners.ts',
-    'test/house.test.ts',
+    'test/house.check.test.ts',
   ]) {
     it(`matches a file, in ${file}`, () => {
       const files = listProjectFiles();

@@ -42,7 +42,7 @@ async function survives(containers: KillableBrokers): Promise<void> {
   }
 }
 
-/** test/broker/cluster-node/stored-voters.test.ts describes these directories. */
+/** test/broker/cluster-node/stored-voters.system.test.ts describes these directories. */
 async function startOnApacheData(containers: KillableBrokers): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-volumes-'));
   try {

@@ -90,7 +90,7 @@ export function findTestPrefixes(mutant: Mutant): readonly string[] {
 /** Returns the compiled files. Simulations are left out, because they are no part of `make test`. */
 export function listTests(prefixes: readonly string[]): string[] {
   return listFiles(prefixes)
-    .filter((file) => file.endsWith('.test.ts') && !file.endsWith('/simulation.test.ts'))
+    .filter((file) => file.endsWith('.test.ts') && !file.endsWith('/simulation.system.test.ts'))
     .map((file) => `build/${file.replace(/ts$/, 'js')}`);
 }
 

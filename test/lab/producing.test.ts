@@ -1,4 +1,4 @@
-/** `produce` and `createTopic`. `test/e2e/test-functions.test.ts` runs them on each kind of Kafka. */
+/** `produce` and `createTopic`. `test/e2e/test-functions.system.test.ts` runs them on each kind of Kafka. */
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';

@@ -1,4 +1,4 @@
-/** Tests single cases of the recovery of a log. Random cases are in random-model.test.ts. */
+/** Tests single cases of the recovery of a log. Random cases are in random-model.system.test.ts. */
 import { expect } from 'chai';
 import { formatCheckpoint } from '../../../src/log/files/checkpoint-file.ts';
 import { checkLogInvariants } from '../../../src/log/invariants.ts';

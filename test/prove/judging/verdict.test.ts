@@ -1,4 +1,4 @@
-/** Judges made-up runs. `proof.test.ts` runs applications. */
+/** Judges made-up runs. `proof.system.test.ts` runs applications. */
 import { expect } from 'chai';
 import { findServiceRunProblem } from '../../../src/prove/comparing/baseline.ts';
 import type { OutputRecord } from '../../../src/prove/comparing/comparison.ts';

@@ -1,4 +1,4 @@
-/** Finds reads below a commit in made-up requests. `recovery.test.ts` runs a service that replays its input. */
+/** Finds reads below a commit in made-up requests. `recovery.system.test.ts` runs a service that replays its input. */
 import { expect } from 'chai';
 import type { RecordedRequest } from '../../../src/lab/requests/recorded-request.ts';
 import { findReread } from '../../../src/prove/judging/rereads.ts';

@@ -1,4 +1,4 @@
-/** The harm that brokers see without the worst case. `races.test.ts` has the delays, and `compat/harm` real clients. */
+/** The harm that brokers see without the worst case. `races.system.test.ts` has the delays, and `compat/harm` real clients. */
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { formatScreenReport } from '../../src/cli/run/report-text.ts';

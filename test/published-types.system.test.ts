@@ -1,4 +1,4 @@
-/** The bundling of the package's types. `package.test.ts` compiles programs against the result. */
+/** The bundling of the package's types. `package.system.test.ts` compiles programs against the result. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -90,7 +90,7 @@ describe('a fixture with its own thread', function () {
         const forwardedError = await catchError(broker);
 
         expect(summarize(forwardedError)).to.deep.equal(summarize(await catchError(localBroker)));
-        expect(forwardedError.stack).to.include('own-thread-fixture.test');
+        expect(forwardedError.stack).to.include('own-thread-fixture.system.test');
       }
       expect(() => broker.faults.on('Produse')).to.throw(Error, 'Produce');
     });

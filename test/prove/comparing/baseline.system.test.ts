@@ -1,4 +1,4 @@
-/** Why a proof stops before the first event. `proof.test.ts` runs applications. */
+/** Why a proof stops before the first event. `proof.system.test.ts` runs applications. */
 import { expect } from 'chai';
 import { findTestRunProblem } from '../../../src/prove/comparing/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS, listReachableStrikePoints } from '../../../src/prove/events/events.ts';
