@@ -39,7 +39,8 @@ describe('operations of the control interface', () => {
     writeFileSync(inTheWay, '');
     const { status, message } = await ask('/api/snapshots/seeded', { method: 'PUT' });
     rmSync(inTheWay);
-    expect([status, message]).to.deep.equal([500, `stat of ${inTheWay}/seeded~new failed: ENOTDIR`]);
+    // The release of Node.js decides which operation is the first to fail.
+    expect([status, message?.replace(/^\w+ of /, '')]).to.deep.equal([500, `${inTheWay}/seeded~new failed: ENOTDIR`]);
   });
 
   const post = (body: string | ReadableStream): RequestInit & { duplex: 'half' } => ({ method: 'POST', body, duplex: 'half' });

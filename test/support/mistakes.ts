@@ -12,7 +12,8 @@ export interface Mistake {
 const TWICE_IN_JUNIT = /expected: <\[one\]> but was: <\[one, one\]>/;
 
 export const MISTAKES = {
-  node: { page: 'docs/node.md', right: 'idempotent: true', wrong: '', failure: /\+ +'one'[^]*fail 1\b/ },
+  // The reporters of Node.js print the totals before or after the failures.
+  node: { page: 'docs/node.md', right: 'idempotent: true', wrong: '', failure: /^(?=[^]*\+ +'one')(?=[^]*\bfail 1\b)/ },
   transaction: { page: 'docs/transactions.md', right: 'abort()', wrong: 'commit()', failure: /\+ +'first'/ },
   go: {
     page: 'docs/go.md',
