@@ -20,6 +20,14 @@ interface ConfirmedCommit extends OffsetAtRequest {
   readonly groupId: string;
 }
 
+/** A read that may repeat the records from `committedOffset` up to `endOffset`. */
+interface ReadRestart {
+  readonly requestId: number;
+  readonly partitionName: string;
+  readonly committedOffset: number;
+  readonly endOffset: number;
+}
+
 /**
  * Returns the first read below a confirmed commit. The first read after an assignment is compared
  * with the commits before that assignment, because the former owner may still commit.
@@ -32,8 +40,10 @@ export function findReread(
   const assignments = requests.filter(showsAssignment);
   const commitsByPartition = groupBy(listConfirmedCommits(requests), getPartitionName);
   const endsByPartition = groupBy(inputEnds, getPartitionName);
+  const readsByPartition = groupBy(readStarts, getPartitionName);
 
-  const lagByRead = new Map<string, number>();
+  const assignedReads = new Set<string>();
+  const restarts: ReadRestart[] = [];
   let firstReread: Omit<Reread, 'uncommittedCount'> | undefined;
   for (const { requestId, partitionName, offset: fetchOffset, continuesRead } of readStarts) {
     const commits = commitsByPartition.get(partitionName);
@@ -41,8 +51,9 @@ export function findReread(
     if (commits === undefined || ends === undefined) continue;
 
     const assignmentId = assignments.findLast(({ id }) => id < requestId)?.id;
-    const followsAssignment =
-      assignmentId !== undefined && !lagByRead.has(`${assignmentId} ${partitionName}`);
+    const assignedRead = `${assignmentId} ${partitionName}`;
+    const followsAssignment = assignmentId !== undefined && !assignedReads.has(assignedRead);
+    assignedReads.add(assignedRead);
     if (continuesRead === true && !followsAssignment) continue;
 
     const cutoffId = followsAssignment ? assignmentId : requestId;
@@ -57,21 +68,61 @@ export function findReread(
     const isReread = fetchOffset < committedOffset;
     if (isReread) firstReread ??= { partitionName, fetchOffset, committedOffset };
 
-    if (followsAssignment || isReread) {
-      const lag = Math.max(0, findHighestOffset(ends) - committedOffset);
-      lagByRead.set(`${cutoffId} ${partitionName}`, lag);
+    const isFirstRead = readsByPartition.get(partitionName)?.[0]?.requestId === requestId;
+    if (!isFirstRead && (followsAssignment || isReread)) {
+      const endOffset = findHighestOffset(ends);
+      restarts.push({ requestId, partitionName, committedOffset, endOffset });
     }
   }
 
-  const uncommittedCount = [...lagByRead.values()].reduce((sum, lag) => sum + lag, 0);
-  return firstReread && { ...firstReread, uncommittedCount };
+  if (firstReread === undefined) return undefined;
+
+  const uncommittedCount = countUncommittedRecords(restarts, requests, commitsByPartition);
+  return { ...firstReread, uncommittedCount };
 }
 
-const getPartitionName = ({ partitionName }: OffsetAtRequest): string => partitionName;
+/**
+ * A record counts again only if the service may have processed it since the previous read. A write
+ * or a commit shows work. An assignment counts, too, because the broker sees no rows of a sink.
+ */
+function countUncommittedRecords(
+  restarts: readonly ReadRestart[],
+  requests: readonly RecordedRequest[],
+  commitsByPartition: ReadonlyMap<string, readonly ConfirmedCommit[]>,
+): number {
+  // A member may also ask for its offsets while it keeps its partitions.
+  const isAssignment = requests.some(showsGroupAssignment) ? showsGroupAssignment : showsAssignment;
+  const writeAndAssignmentIds = requests
+    .filter((request) => request.api === 'Produce' || isAssignment(request))
+    .map(({ id }) => id);
+
+  let count = 0;
+  for (const [partitionName, reads] of groupBy(restarts, getPartitionName)) {
+    const commitIds = commitsByPartition.get(partitionName)?.map(({ requestId }) => requestId);
+    const workIds = writeAndAssignmentIds.concat(commitIds ?? []);
+
+    let previousId = 0;
+    let countedEndOffset = 0;
+    for (const { requestId, committedOffset, endOffset } of reads) {
+      if (workIds.some((id) => id > previousId && id < requestId)) countedEndOffset = 0;
+
+      count += Math.max(0, endOffset - Math.max(committedOffset, countedEndOffset));
+      countedEndOffset = Math.max(countedEndOffset, endOffset);
+      previousId = requestId;
+    }
+  }
+
+  return count;
+}
+
+const getPartitionName = (entry: { readonly partitionName: string }): string => entry.partitionName;
 
 /** A consumer that assigns partitions by hand only asks for their offsets. */
-function showsAssignment(request: RecordedRequest): boolean {
-  if (request.api === 'SyncGroup' || request.api === 'OffsetFetch') return true;
+const showsAssignment = (request: RecordedRequest): boolean =>
+  request.api === 'OffsetFetch' || showsGroupAssignment(request);
+
+function showsGroupAssignment(request: RecordedRequest): boolean {
+  if (request.api === 'SyncGroup') return true;
   if (!GROUP_MEMBERSHIP_APIS.includes(request.api)) return false;
 
   const { assignment = null } = (request.response ?? {}) as { readonly assignment?: unknown };
