@@ -1,71 +1,26 @@
-/** Proves sinks and producers that run as processes, with shorter times than the command has. Most need `THOROUGH`. */
+/** Proves sinks and producers that run as processes, with shorter times than the command has. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { CALLER_FLAGS, startStore, type Store } from '../../compat/prove/store.ts';
-import { ALL_EVENTS } from '../../src/cli/prove/options.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
 import { recordBaseline } from '../../src/prove/comparing/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events/events.ts';
-import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
+import { runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { restartWithStaleSessions } from '../../src/prove/events/stale-sessions.ts';
 import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { setupWith } from '../support/proof-setup.ts';
-import { THOROUGH } from '../support/property.ts';
-
-const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
-/** For tests that wait until a time limit has passed, or that depend on a race. */
-const thorough = THOROUGH ? it : it.skip;
-
-function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): ProofSetup {
-  const command = ['env', `MISTAKE=${mistake}`, process.execPath, 'compat/prove/node/sink.mjs'];
-  return { ...setupWith('--topic', 'orders:2', '--check', check, '--', ...command), input: ORDERS };
-}
-
-const producer = (...variables: string[]): ProofSetup =>
-  setupWith('--topic', 'events', '--', 'env', ...variables, process.execPath, 'compat/prove/node/relay.mjs');
-const relay = (...variables: string[]): ProofSetup => ({ ...producer(...variables), stuckTimeoutMs: 20_000 });
-const job = (...variables: string[]): ProofSetup => producer('ENDS=1', ...variables);
-
-async function outcomesOf(setup: ProofSetup, ...names: string[]): Promise<EventOutcome[]> {
-  const baseline = await recordBaseline(setup, undefined);
-  return Promise.all(
-    ALL_EVENTS.filter(({ name }) => names.includes(name)).map((event) => runAndJudgeFaultScenario(setup, event, baseline)),
-  );
-}
-
-const costsOf = (outcomes: readonly EventOutcome[]): string[] =>
-  outcomes.map(({ verdict, lost, doubled, note }) => {
-    if (verdict === 'not-judged') return `not judged: ${note}`;
-    if (lost.length > 0) return 'lost';
-    return doubled.length > 0 ? 'doubled' : verdict;
-  });
-
-const errorOf = (setup: ProofSetup): Promise<string> =>
-  recordBaseline(setup, undefined).then(
-    () => 'none',
-    (error: Error) => error.message,
-  );
+import { costsOf, createEndpoint, createSetup, errorOf, job, ORDERS, outcomesOf, sink } from './process-setups.ts';
 
 describe('Proving a process', () => {
   it('finds the row that a sink doubles when it is deployed', async () => {
     expect(costsOf(await outcomesOf(sink('inserts-twice'), 'deployed'))).to.deep.equal(['doubled']);
   });
-
-  thorough(
-    'finds a sink that marks an id as seen before it stores the row, and shows the strike between its requests',
-    async () => {
-      const [outcome] = await outcomesOf({ ...sink('marks-first'), strikeCount: 3 }, 'killed');
-      expect([outcome?.verdict, outcome?.lost.length]).to.deep.equal(['failed', 1]);
-      expect(outcome?.about).to.include('between requests');
-      expect(outcome?.remedy).to.include('marked as seen');
-    },
-  );
 
   it('starts a job again after each error, and compares its records then', async () => {
     const [right, wrong] = await Promise.all([
@@ -76,7 +31,7 @@ describe('Proving a process', () => {
     expect(right[0]?.note).to.equal('the application exited with exit code 1, then 1, and was started again');
   });
 
-  thorough('starts a sink again that exits at each fault of an event', async () => {
+  it('starts a sink again that exits at each fault of an event', async () => {
     const commit = { apis: ['OffsetCommit'], configureFault: (point: FaultPoint) => point.error('GROUP_AUTHORIZATION_FAILED') };
     const event: ProofEvent = {
       name: 'errors',
@@ -90,34 +45,16 @@ describe('Proving a process', () => {
     expect([verdict, exits.length]).to.deep.equal(['survived', 4]);
   });
 
-  thorough('finds the rows that a sink loses or doubles when it is killed', async () => {
-    const mistakes = ['', 'commits-first', 'commits-on-timer', 'queues-work', 'inserts-twice'];
-    const outcomes = await Promise.all(mistakes.map((mistake) => outcomesOf(sink(mistake), 'killed')));
-    expect(costsOf(outcomes.flat())).to.deep.equal(['survived', 'lost', 'lost', 'lost', 'doubled']);
-  });
-
-  thorough('reports a sink that exits at a bad record, with what it printed', async () => {
+  it('reports a sink that exits at a bad record, with what it printed', async () => {
     const [outcome] = await outcomesOf(sink('dies-of-bad-record'), 'bad-record');
     expect(outcome).to.deep.include({ verdict: 'failed', halt: 'exits at a bad record', exits: [3, 3, 3, 3] });
     expect(outcome?.outputLines).to.include('cannot read the order');
   });
 
-  thorough('judges nothing if the check fails or prints too much', async () => {
+  it('judges nothing if the check fails or prints too much', async () => {
     const [failing, endless] = await Promise.all([errorOf(sink('', 'echo no table >&2; exit 4')), errorOf(sink('', 'yes'))]);
     expect(failing).to.match(/ended with exit code 4\nno table$/);
     expect(endless).to.include('prints more than 16 MiB');
-  });
-
-  thorough('kills producers, whether they end or not, and starts one again that exits while the broker restarts', async () => {
-    const [right, wrong, ending, endless] = await Promise.all([
-      outcomesOf(relay(), 'killed', 'broker-restarts'),
-      outcomesOf(relay('MISTAKE=marks-first'), 'killed'),
-      outcomesOf(job('MISTAKE=marks-first'), 'deployed'),
-      errorOf(relay('MISTAKE=never-quiet')),
-    ]);
-    expect(costsOf([...right, ...wrong, ...ending])).to.deep.equal(['doubled', 'survived', 'lost', 'lost']);
-    expect(right[1]?.exits).to.deep.equal([1, 1]);
-    expect(endless).to.match(/^the application still writes after/);
   });
 
   it('leaves an event not judged if the proof itself fails', async () => {
@@ -241,24 +178,6 @@ describe('Proving with --caller and --dependency', () => {
 
   afterEach(() => store.stop());
 
-  const createSetup = (program: string, mistake: string, flags: readonly string[]): ProofSetup => ({
-    ...setupWith(
-      '--topic',
-      'orders:2',
-      ...flags,
-      '--',
-      'env',
-      `MISTAKE=${mistake}`,
-      process.execPath,
-      `compat/prove/node/${program}.mjs`,
-    ),
-    outageMs: 1000,
-  });
-  const createEndpoint = (mistake: string, flags = CALLER_FLAGS): ProofSetup => ({
-    ...createSetup('endpoint', mistake, flags),
-    stuckTimeoutMs: 8000,
-    strikeCount: 1,
-  });
   const createStoreClient = (mistake: string): ProofSetup => ({
     ...createSetup('store-client', mistake, store.flags),
     input: ORDERS,
@@ -287,16 +206,7 @@ describe('Proving with --caller and --dependency', () => {
     );
   });
 
-  thorough('finds the accepted calls that an endpoint loses', async () => {
-    expect(costsOf(await outcomesOf(createEndpoint('responds-first'), 'refused-write'))).to.deep.equal(['lost']);
-  });
-
-  thorough('finds an endpoint that never accepts a call again', async () => {
-    const [outcome] = await outcomesOf(createEndpoint('refuses-for-good'), 'refused-write');
-    expect(outcome).to.include({ verdict: 'failed', halt: 'stuck' });
-  });
-
-  thorough('does not judge an endpoint whose caller ends at the first refusal', async () => {
+  it('does not judge an endpoint whose caller ends at the first refusal', async () => {
     const flags = CALLER_FLAGS.map((text) => text.replace('echo $n', 'echo $n || exit'));
     const [outcome] = await outcomesOf(createEndpoint('', flags), 'refused-write');
     expect(outcome).to.include({ verdict: 'not-judged' });

@@ -1,44 +1,17 @@
 /** Proves services whose mistakes show only late in an event, each with its corrected twin. */
 import { expect } from 'chai';
-import { startStore } from '../../compat/prove/store.ts';
-import { recordBaseline } from '../../src/prove/comparing/baseline.ts';
-import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent, selectStrikeApi } from '../../src/prove/events/events.ts';
+import { listReachableStrikePoints, type ProofEvent, selectStrikeApi } from '../../src/prove/events/events.ts';
 import { addInputPartitions } from '../../src/prove/events/more-partitions.ts';
-import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { describeOutcomeImpact } from '../../src/prove/reporting/report.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
-import { setupWith } from '../support/proof-setup.ts';
-import { THOROUGH } from '../support/property.ts';
-
-const thorough = THOROUGH ? it : it.skip;
-const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({
-  topic: 'orders',
-  partition: id % 2,
-  key: null,
-  value: Buffer.from(`{"id":${id}}`),
-}));
-
-function createService(variant: string, ...flags: string[]): ProofSetup {
-  const brokerFlags = ['--topic', 'orders:2', '--topic', 'results', '--override', 'group.initial.rebalance.delay.ms=0'];
-  const command = [process.execPath, 'test/fixtures/prove/recovery.mjs', variant];
-  return { ...setupWith(...brokerFlags, ...flags, '--', ...command), input: ORDERS, outageMs: 0 };
-}
-
-const findEvent = (name: string): ProofEvent => PROOF_EVENTS.find((event) => event.name === name) as ProofEvent;
-const KILLED = findEvent('killed');
+import { createService, findEvent, KILLED, ORDERS, proveAll } from './recovery-setups.ts';
 
 const killAt = (description: string): ProofEvent => ({
   ...KILLED,
   strikePoints: KILLED.strikePoints.filter((point) => point.description?.includes(description)),
 });
-
-/** The variants do the same without an event, so they share a baseline. */
-async function proveAll(event: ProofEvent, ...setups: [ProofSetup, ...ProofSetup[]]): Promise<EventOutcome[]> {
-  const baseline = await recordBaseline(setups[0], undefined);
-  return Promise.all(setups.map((setup) => runAndJudgeFaultScenario(setup, event, baseline)));
-}
 
 describe('The late parts of an event', function () {
   this.timeout(240_000);
@@ -63,19 +36,6 @@ describe('The late parts of an event', function () {
     expect(killAt('while a commit').strikePoints.map((point) => selectStrikeApi(point, counts))).to.deep.equal(['ShareFetch']);
   });
 
-  thorough('hold one of 13 calls until a hidden timer has committed', async () => {
-    const event = {
-      ...KILLED,
-      strikePoints: KILLED.strikePoints.filter(({ dependencyCall }) => dependencyCall?.selection === 'each'),
-    };
-    const verdicts = ['right', 'hidden-timer'].map(async (variant) => {
-      const store = await startStore();
-      const [outcome] = await proveAll(event, createService(variant, ...store.flags)).finally(store.stop);
-      return outcome?.verdict;
-    });
-    expect(await Promise.all(verdicts)).to.deep.equal(['survived', 'failed']);
-  });
-
   it('kill the newer process, return its partition to the older one, and then end that one', async () => {
     const setup = createService('right');
     const signals: string[] = [];
@@ -94,14 +54,6 @@ describe('The late parts of an event', function () {
     expect(wrong?.verdict).to.equal('failed');
     expect(right?.verdict).to.be.oneOf(['survived', 'twice']);
     expect(signals.slice(0, 2)).to.deep.equal(['SIGKILL 2', 'SIGTERM 1']);
-  });
-
-  thorough('find old partitions that stall after a new one is assigned', async () => {
-    const stalling = { ...createService('stalls-old'), stuckTimeoutMs: 12_000 };
-    const [right, wrong] = await proveAll(findEvent('more-partitions'), createService('right'), stalling);
-    expect(right?.verdict).to.be.oneOf(['survived', 'twice']);
-    expect([wrong?.verdict, wrong?.halt]).to.deep.equal(['failed', 'stuck']);
-    expect(wrong?.remedy).to.include('were there before have stalled');
   });
 
   it('note a forced rebalance, and an old partition without a further record', async () => {
@@ -126,13 +78,13 @@ describe('The late parts of an event', function () {
     }
   });
 
-  thorough('report an old partition whose only key has moved', async () => {
+  it('report an old partition whose only key has moved', async () => {
     const input = ORDERS.map((order) => ({ ...order, key: Buffer.from(`customer-${order.partition}`) }));
     const [outcome] = await proveAll(findEvent('more-partitions'), { ...createService('right'), input });
     expect(outcome?.note).to.match(/orders-[01] got no record after the event/);
   });
 
-  thorough('let a member that returns wait for its committed offsets', async () => {
+  it('let a member that returns wait for its committed offsets', async () => {
     const outcomes = await proveAll(findEvent('session-ends'), createService('right'), createService('impatient'));
     expect(outcomes[0]?.verdict).to.be.oneOf(['survived', 'twice']);
     expect(outcomes.map(({ replay }) => replay !== undefined)).to.deep.equal([false, true]);

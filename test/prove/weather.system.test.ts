@@ -5,35 +5,26 @@ import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { Faults } from '../../src/lab/faults.ts';
 import { type Baseline, recordBaseline } from '../../src/prove/comparing/baseline.ts';
-import { PROOF_EVENTS, type ProofEvent } from '../../src/prove/events/events.ts';
 import { buildStrikePlans } from '../../src/prove/events/plan.ts';
 import { endAbandonedMembers } from '../../src/prove/events/stale-sessions.ts';
 import { describeWeatherFault, drawWeatherFaults, type WeatherFault } from '../../src/prove/events/weather-faults.ts';
 import { runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
-import type { BaselineStats } from '../../src/prove/running/run.ts';
 import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { SERVER_APIS } from '../../src/wire/generated/server-apis.ts';
 import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
-import { setupWith } from '../support/proof-setup.ts';
-import { SEED, THOROUGH } from '../support/property.ts';
-
-const thorough = THOROUGH ? it : it.skip;
-const WEATHER = PROOF_EVENTS.find(({ name }) => name === 'rough-weather') as ProofEvent;
-
-const listOrders = (count: number) =>
-  Array.from({ length: count }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
-
-function createService(variant: string, ...flags: string[]): ProofSetup {
-  const brokerFlags = ['--topic', 'orders:2', '--topic', 'results', '--override', 'group.initial.rebalance.delay.ms=0'];
-  const command = [process.execPath, 'test/fixtures/prove/recovery.mjs', variant];
-  return { ...setupWith(...brokerFlags, ...flags, '--', ...command), input: listOrders(12) };
-}
-
-const statsOf = (...apis: readonly string[]) =>
-  ({ kind: 'service', hasMembers: true, requestCountByApi: new Map(apis.map((api) => [api, 1])) }) as unknown as BaselineStats;
+import { SEED } from '../support/property.ts';
+import {
+  createService,
+  listOrders,
+  planRefusedOffsets,
+  proveInWeather,
+  statsOf,
+  WEATHER,
+  withoutTimes,
+} from './weather-setups.ts';
 
 describe(`The plan of rough weather (SEED=${SEED})`, () => {
   const stats = statsOf('Produce', 'Fetch', 'Heartbeat', 'OffsetCommit');
@@ -126,28 +117,13 @@ describe('Rough weather', function () {
   this.timeout(300_000);
 
   let baseline: Baseline;
-  /** Its first strike has a rebalance, a refusal of one OffsetFetch, and a single further fault. */
-  let seed = 0;
+  let seed: number;
 
   before(async () => {
-    // Other faults could take the place of the rebalance.
-    const recorded = await recordBaseline(createService('right'), undefined);
-    const { requestCountByApi } = statsOf('Produce', 'OffsetFetch');
-    baseline = { ...recorded, stats: { ...recorded.stats, requestCountByApi } };
-
-    const fits = (): boolean => {
-      const [faults = []] = drawWeatherFaults(baseline.stats, 1, seed);
-      if (faults.some((fault) => fault.kind === 'request' && fault.startDelayMs > 0)) return false;
-
-      const texts = faults.map(describeWeatherFault);
-      return /^each [^;]*;the group began a rebalance;Produce got [^;]*once;OffsetFetch got \w+, once$/.test(texts.join(';'));
-    };
-    while (!fits()) seed++;
+    ({ baseline, seed } = await planRefusedOffsets());
   });
 
-  const prove = (variant: string, strikeCount = 1) =>
-    runAndJudgeFaultScenario({ ...createService(variant), seed, strikeCount, stuckTimeoutMs: 20_000 }, WEATHER, baseline);
-  const withoutTimes = (evidence: readonly string[]): string => evidence.map((line) => line.replace(/^\S+ +/, '')).join('; ');
+  const prove = (variant: string) => proveInWeather(variant, { baseline, seed });
 
   it('finds a loss that needs two faults, and names only these', async () => {
     const [right, wrong] = await Promise.all([prove('right'), prove('skips-after-refused-offsets')]);
@@ -187,13 +163,6 @@ describe('Rough weather', function () {
     expect(note)
       .to.match(/\d runs with fewer ones could not be judged/)
       .and.not.to.include('no run with fewer');
-  });
-
-  thorough('finds a service that stays stuck until the next rebalance', async () => {
-    const { verdict, halt, evidence, note } = await prove('pauses-after-refused-offsets', 2);
-
-    expect([verdict, halt], note).to.deep.equal(['failed', 'stuck']);
-    expect(withoutTimes(evidence)).to.include('OffsetFetch got');
   });
 
   it('removes only the member id that a client has abandoned', async () => {
