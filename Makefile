@@ -16,6 +16,7 @@ compiled := build/.compiled
 built := build/.built
 unchecked := build/.unchecked
 command := build/bin/main.cjs
+node_stamp := build/.node-$(shell node --version 2> /dev/null)
 rooms := src test protocol packaging compat
 sources := $(shell find $(rooms) -type f \( -name '*.ts' -o -name '*.json' -o -path 'src/console/*' \) \
 	-not -path 'src/wire/generated/*' -not -name '.*' 2> /dev/null)
@@ -27,7 +28,7 @@ path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 tests := $(sort $(patsubst %.ts,build/%.js,$(filter test/%.test.ts,$(sources))))
 plain_tests := $(foreach file,$(tests),$(if $(suffix $(file:.test.js=)),,$(file)))
 
-.PHONY: help run test test-system quick build check compat consistency fuzz mutate bench image binary clients release clean
+.PHONY: help run test test-system test-long quick build check compat consistency fuzz mutate bench image binary clients release clean
 
 help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
@@ -39,10 +40,13 @@ run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on por
 test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of the rooms, and kafkajs against a broker
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(plain_tests)
 	@echo 'Left out: types, format and lint (make check); commands, parts of the laboratory, prove, long random searches, most clusters,' \
-		'older data, packaging and examples (make test-system); the browser and other clients (make compat).'
+		'older data, packaging and examples (make test-system); long proofs (make test-long); the browser and other clients (make compat).'
 
 test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, long random searches, most clusters, older data, packaging, examples
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.system.test.js,$(tests))
+
+test-long: $(built) ## runs the tests that wait for many minutes, which CI leaves out
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.long.test.js,$(tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
 	@$(path) mocha --jobs 2 $$(node build/test/support/quick.js)
@@ -52,7 +56,7 @@ build: $(built) ## generates the codecs and compiles everything into build/
 check: $(built) ## checks types, format, lint and the rules in test/house.check.test.ts
 	@$(path) biome format .
 	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
-	@$(path) mocha --no-config --timeout 60000 --reporter dot $(filter %.check.test.js,$(tests))
+	@$(path) mocha --no-parallel --reporter dot $(filter %.check.test.js,$(tests))
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka
 	@compat/run
@@ -110,15 +114,19 @@ $(compiled): $(codecs) $(sources) tsconfig.json
 		| while read -r gone; do rm -f "build/$$gone".{js,js.map,d.ts}; done
 	@touch $@
 
+# The bundles contain V8's code caches, which fit only one release of Node.js.
+$(node_stamp):
+	@mkdir -p build && rm -f build/.node-* && touch $@
+
 # The bundles do not depend on the tests, so a change of tests does not rebuild them.
-$(built): $(codecs) $(shipped) tsconfig.json | $(compiled)
+$(built): $(codecs) $(shipped) $(node_stamp) tsconfig.json | $(compiled)
 	@echo "Bundling the command line, the library and the console" >&2
 	@npm run --silent bundle
 	@touch $@
 
 # Only what runs. Declarations take most of the compiler's time, so they are left out unless an installation has built them.
 has_types := $(wildcard build/bin/types)
-$(command): $(codecs) $(shipped) tsconfig.json tsconfig.package.json
+$(command): $(codecs) $(shipped) $(node_stamp) tsconfig.json tsconfig.package.json
 	@echo "Compiling and bundling the broker" >&2
 	@$(path) tsc -p tsconfig.package.json $(if $(has_types),,--declaration false)
 	@node build/packaging/bundle.js $(if $(has_types),,--without-types)

@@ -1,39 +1,26 @@
 /**
  * Selects suites for compat/run. `queue COMMAND...` prints them for the script, and `list COMMAND...` prints them for people.
- * `turn` prints the name of CI's turn, and `left-out BASE` the suites that `changed` does not run.
+ * `left-out BASE` prints the suites that `changed` does not run.
  */
-import { seedOfTree } from '../test/support/seed.ts';
 import { type ChangeSelection, changedFiles, readPlan, selectForChange, selectForRelease, type Suite } from './plan.ts';
 import { formatEstimate } from './schedule.ts';
 
-const plan = readPlan();
-const turns = [...new Set(plan.flatMap(({ place }) => /^turn:(.+)/.exec(place)?.[1] ?? []))];
+/** The values of COMPAT_PART. */
+const FORM_BY_COMMAND: Record<string, string> = { ci: 'ci', changed: 'release' };
 
-const suitesIn = (place: string): readonly Suite[] => plan.filter((suite) => suite.place === place);
+const plan = readPlan();
+
 const selectSince = (base = 'main'): ChangeSelection => selectForChange(plan, changedFiles(base));
 const withReleaseCost = (suite: Suite): Suite => ({ ...suite, ...suite.releaseCost });
 
-function turnOfCi(): string | undefined {
-  const named = process.env['TURN'] ?? '';
-  return named === '' ? turns[seedOfTree() % turns.length] : named;
-}
-
-function turn(name = ''): readonly Suite[] {
-  if (!turns.includes(name)) throw new Error(`there is no turn ${name}; the turns are: ${turns.join(' ')}`);
-  return suitesIn(`turn:${name}`);
-}
-
 function selected(command: string | undefined, argument: string | undefined): readonly Suite[] {
-  const fixed = suitesIn('fixed');
   if (command === undefined) return plan;
-  if (command === 'turn') return turn(argument);
   if (command === 'changed') return selectSince(argument).toRun.map(withReleaseCost);
   if (command === 'release') return selectForRelease(plan).map(withReleaseCost);
-  // The turn begins after the suites that compare timing, and before the short ones.
-  if (command === 'ci') return fixed.toSpliced(Math.floor(fixed.length / 3), 0, ...turn(turnOfCi()));
-  if (command !== 'fixed') throw new Error(`there is no list ${command}; use fixed, turn, ci, release or changed`);
-  const suites = fixed.filter(({ folder }) => folder === (argument ?? folder));
-  if (suites.length === 0) throw new Error(`the fixed part contains nothing of compat/${argument}`);
+  if (command !== 'ci' && command !== 'bench') throw new Error(`there is no list ${command}; use ci, changed, release or bench`);
+
+  const suites = plan.filter(({ place, folder }) => place === command && folder === (argument ?? folder));
+  if (suites.length === 0) throw new Error(`the list ${command} contains nothing of compat/${argument}`);
   return suites;
 }
 
@@ -41,7 +28,7 @@ function printList(suites: readonly Suite[], command: string | undefined): void 
   const column = (seconds: number | undefined): string => String(seconds ?? '?').padStart(5);
   for (const { place, reason, folder, name, seconds, cpuSeconds } of suites) {
     const why = reason === undefined ? '' : `: ${reason}`;
-    console.log(`${column(seconds)} s,${column(cpuSeconds)} s of CPU  ${place.padEnd(20)} ${folder} ${name}${why}`);
+    console.log(`${column(seconds)} s,${column(cpuSeconds)} s of CPU  ${place.padEnd(8)} ${folder} ${name}${why}`);
   }
   const known = suites.flatMap(({ seconds }) => seconds ?? []);
   const sum = known.reduce((a, b) => a + b, 0);
@@ -49,8 +36,9 @@ function printList(suites: readonly Suite[], command: string | undefined): void 
   if (command === 'release') console.log(formatEstimate(suites));
 }
 
-function printQueue(suites: readonly Suite[], isReleaseForm: boolean): void {
-  for (const { place, folder, name } of suites) console.log(isReleaseForm ? 'release' : place.split(':')[0], folder, name);
+function printQueue(suites: readonly Suite[], command = ''): void {
+  const form = FORM_BY_COMMAND[command] ?? 'whole';
+  for (const { folder, name } of suites) console.log(form, folder, name);
 }
 
 function printLeftOut({ leftToCi, leftToRelease, unknownFiles }: ChangeSelection): void {
@@ -66,10 +54,9 @@ function printLeftOut({ leftToCi, leftToRelease, unknownFiles }: ChangeSelection
 
 try {
   const [output, command, argument] = process.argv.slice(2);
-  if (output === 'turn') console.log(turnOfCi());
-  else if (output === 'left-out') printLeftOut(selectSince(command));
+  if (output === 'left-out') printLeftOut(selectSince(command));
   else if (output === 'list') printList(selected(command, argument), command);
-  else printQueue(selected(command, argument), command === 'changed');
+  else printQueue(selected(command, argument), command);
 } catch (error) {
   console.error(`not ok: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 2;

@@ -37,7 +37,7 @@ export interface ChangeSelection {
 const PLAN_PATH = 'compat/plan.txt';
 const DEFINITION_LINE = /^(?:paths|reason|variables) \S+ .+$/;
 const SUITE_LINE =
-  /^suite (?:fixed|changed|night|bench|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|release:\d+\/\d+))*$/;
+  /^suite (?:ci|changed|bench|release:\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|release:\d+\/\d+))*$/;
 
 const secondsOf = (text = '?'): number | undefined => (text === '?' ? undefined : Number(text));
 
@@ -115,16 +115,16 @@ export function selectForChange(plan: readonly Suite[], files: readonly string[]
   const suites = unknownFiles.length > 0 ? plan : neededBy(plan, files);
 
   return {
-    toRun: suites.filter(({ place }) => place === 'changed' || place.startsWith('turn:')),
-    leftToCi: suites.filter(({ place }) => place === 'fixed'),
+    toRun: suites.filter(({ place }) => place === 'changed'),
+    leftToCi: suites.filter(({ place }) => place === 'ci'),
     leftToRelease: suites.filter(({ place }) => place === 'release'),
     unknownFiles,
   };
 }
 
-/** Leaves out the benchmarks, the suites of the night, and each suite that another one contains. */
+/** Leaves out the benchmarks, and each suite that another one contains. */
 export function selectForRelease(suites: readonly Suite[]): Suite[] {
-  const releaseSuites = suites.filter(({ place }) => place !== 'night' && place !== 'bench');
+  const releaseSuites = suites.filter(({ place }) => place !== 'bench');
   return releaseSuites.filter(({ containerId }) => !releaseSuites.some(({ id }) => id === containerId));
 }
 

@@ -1,11 +1,12 @@
 /** `compat/run release`: runs the suites of a release on one commit, in one run. */
 import { execFileSync, spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve as resolvePath } from 'node:path';
 import { listFolder } from '../packaging/folders.ts';
 import { getErrorMessage } from '../src/basics/thrown.ts';
 import { changedFiles, readPatterns, readPlan, runGit, selectForRelease, type Suite } from './plan.ts';
 import { formatEstimate, orderSuites, PACKAGING_SUITE_ID, readCapacity, takeNextSuite } from './schedule.ts';
+import { listTests, readRecords } from './test-list.ts';
 
 interface Outcome {
   readonly suite: Suite;
@@ -14,6 +15,9 @@ interface Outcome {
 }
 
 const LOG_FOLDER = 'build/release-logs';
+const RECORDS_FOLDER = resolvePath(LOG_FOLDER, 'test-records');
+const TEST_LIST_PATH = join(LOG_FOLDER, 'tests.txt');
+const MAX_PRINTED_TESTS = 50;
 const FAILURES_FOLDER = 'build/failed-suites';
 const TOTALS = /^ *(\d+ s, +\d+ s of CPU) +together\n(\d+) passed, \d+ failed\n$/m;
 
@@ -72,7 +76,7 @@ async function runSuite(suite: Suite, signal: AbortSignal): Promise<Outcome> {
   const child = spawn('compat/run', ['--release', suite.folder, suite.name], {
     stdio: ['ignore', log, log],
     // Some suites would take the number for their own jobs.
-    env: { ...process.env, JOBS: undefined },
+    env: { ...process.env, JOBS: undefined, TEST_RECORDS: RECORDS_FOLDER },
     signal,
   });
   closeSync(log);
@@ -113,6 +117,21 @@ async function runSuites(suites: readonly Suite[]): Promise<Outcome[]> {
   return outcomes;
 }
 
+/** Returns whether each test has run, or is excused by the platform. */
+function reportTests(): boolean {
+  const projectFiles = runGit(['ls-files', '-z']).split('\0');
+  const { lines, excusedLines, missingLines } = listTests(projectFiles, readRecords(RECORDS_FOLDER));
+  writeFileSync(TEST_LIST_PATH, lines.map((line) => `${line}\n`).join(''));
+
+  for (const line of excusedLines) console.log(line);
+  for (const line of missingLines.slice(0, MAX_PRINTED_TESTS)) console.log(`not ok ${line}`);
+  console.log(
+    `${TEST_LIST_PATH} lists ${lines.length} tests: ${missingLines.length} ran in no step, ` +
+      `and the platform excuses ${excusedLines.length} more.`,
+  );
+  return missingLines.length === 0;
+}
+
 async function main(names: readonly string[]): Promise<void> {
   const plan = readPlan();
   const isWhole = names.length === 0;
@@ -122,7 +141,8 @@ async function main(names: readonly string[]): Promise<void> {
   if (obstacle !== undefined) throw new Error(obstacle);
 
   printProgress(formatEstimate(suites));
-  mkdirSync(LOG_FOLDER, { recursive: true });
+  rmSync(RECORDS_FOLDER, { recursive: true, force: true });
+  mkdirSync(RECORDS_FOLDER, { recursive: true });
   // The bundle names its commit. `make release` would otherwise replace it while other suites use it.
   if (suites.some(({ id }) => id === PACKAGING_SUITE_ID))
     execFileSync(process.execPath, ['build/packaging/bundle.js'], { stdio: 'inherit' });
@@ -131,11 +151,13 @@ async function main(names: readonly string[]): Promise<void> {
   for (const failure of failures) console.log(formatOutcome(failure));
   console.log(`${suites.length - failures.length} of ${suites.length} suites passed in ${Math.ceil(process.uptime() / 60)} min.`);
 
+  const hasMissingTests = isWhole && !reportTests();
+
   const laterObstacle = isWhole ? findObstacle(commit, readPatterns('paths', 'reports')) : undefined;
   if (laterObstacle !== undefined) throw new Error(laterObstacle);
 
-  if (failures.length > 0) process.exitCode = 1;
-  else if (isWhole) console.log(`Commit ${commit.slice(0, 8)} can be released if .ci/run passes on it, too.`);
+  if (failures.length > 0 || hasMissingTests) process.exitCode = 1;
+  else if (isWhole) console.log(`Commit ${commit.slice(0, 8)} can be released.`);
   else console.log('A release needs a run of all suites.');
 }
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { removeUnusedData } from '../packaging/binary/unused-data.ts';
+import { needs } from './support/skips.ts';
 
 const SCRIPT = `[
   ...['de', 'ja', 'ar', undefined].map((language) => (1234.5).toLocaleString(language)),
@@ -20,7 +21,7 @@ describe('Node.js without unused data', () => {
   it('still runs, and formats all languages alike', function () {
     const runtime = readFileSync(process.execPath);
     // Packages of Linux distributions keep this data in a library.
-    if (!runtime.includes('icudt')) return this.skip();
+    needs(this, 'a Node.js that contains the data of ICU', runtime.includes('icudt'));
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-languages-'));
     try {
       const before = runtime.length;

@@ -21,6 +21,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { cacheFolders, type Program, unpack } from '../packaging/binary/unpack.ts';
 import { urlOfModule } from './support/locations.ts';
+import { needs } from './support/skips.ts';
 
 const files: Readonly<Record<string, string>> = { 'a/main.js': 'one', 'a/main.cache': 'compiled', 'b/addon.node': 'native' };
 const program: Program = {
@@ -69,7 +70,7 @@ describe('the unpacked files of an executable', () => {
   });
 
   it('are not used if other users can write to their folder', function () {
-    if (uid === undefined) this.skip();
+    needs(this, 'user ids', uid !== undefined);
     const open = join(folder, 'open');
     const own = join(folder, 'own');
     mkdirSync(open);

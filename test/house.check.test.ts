@@ -469,6 +469,12 @@ describe('the code', () => {
     expect(linesWith(tests, /new URL\(.*import\.meta\.url/), 'use test/support/locations.ts').to.deep.equal([]);
   });
 
+  it('skips a test only through test/support/skips.ts', () => {
+    const tests = codeFiles.filter((path) => path.startsWith('test/') && path !== 'test/support/skips.ts');
+    const skip = /\b(?:it|describe|this|context|suite)\.(?:skip|only)\b|\bx(?:it|describe)\(|\bit\(\s*['"`]+\s*\)/;
+    expect(linesWith(tests, skip, withoutStrings), 'call `needs` with what the platform lacks').to.deep.equal([]);
+  });
+
   it('has tests in the folder of the room that they test', () => {
     const others = new Set(['support', 'compat', 'e2e', 'sim', 'hostile', 'fixtures', 'transcripts', 'protocol']);
     const lost = codeFiles.filter(

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { COMMON_LICENSES, PACKAGES, PROGRAMS } from '../packaging/image/debian.ts';
 import { downloadAvailableSystems, downloadBothSystems, type System } from '../packaging/image/systems.ts';
+import { needs } from './support/skips.ts';
 
 const sha256 = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex');
 
@@ -61,7 +62,7 @@ describe("the image's system files (needs apt)", () => {
   }
 
   before(function () {
-    if (spawnSync('apt-get', ['--version']).status !== 0) this.skip();
+    needs(this, 'apt-get', spawnSync('apt-get', ['--version']).status === 0);
   });
 
   beforeEach(() => {

@@ -11,7 +11,7 @@ const END_OF_RUN = pathOfModule('test/support/end-of-run.ts');
 
 const FILES = {
   'good.cjs': `describe('good', () => it('passes', () => console.log('noise of the good file')));
-    it.skip('mounts (needs Linux: a reason)', () => {});`,
+    it('mounts [needs Linux: a reason]');`,
   'bad.cjs': `describe('bad', () => it('fails', () => { console.error('noise of the bad file'); throw new Error('the cause'); }));`,
   'broken.cjs': `throw new Error('cannot be loaded');`,
 };

@@ -14,11 +14,17 @@ function browserFiles(): string[] {
 }
 
 describe('the test targets', () => {
-  it('run each test file exactly once: in make test, make check, make test-system or a browser', () => {
+  it('run each test file exactly once: in the command that its suffix names', () => {
     const all = listFolder('test', { recursive: true })
-      .filter((name) => /\.test\.[cm]?tsx?$/.test(name))
+      .filter((name) => !name.startsWith('fixtures/') && /\.(?:tests?|spec)\.(?:\w+\.)*[cm]?[jt]sx?$/.test(name))
       .map((name) => `build/test/${name.replace(/tsx?$/, 'js')}`);
-    expect([...['test', 'check', 'test-system'].flatMap(filesOf), ...browserFiles()].sort()).to.deep.equal(all.sort());
+    const runFiles = [...['test', 'check', 'test-system', 'test-long'].flatMap(filesOf), ...browserFiles()];
+
+    expect(
+      all.filter((file) => !runFiles.includes(file)),
+      'see "Test files" in CONTRIBUTING.md',
+    ).to.deep.equal([]);
+    expect(runFiles).to.have.length(all.length);
   });
 
   it('keep kafkajs against a broker in make test', () => {
@@ -31,8 +37,12 @@ describe('the test targets', () => {
     expect(testedRooms).to.include.members(listFolder('src'));
   });
 
-  it('run in CI, with the check of types and the lint', () => {
-    expect(readFileSync('.ci/run', 'utf8').match(/(?<=^step .* make )\S+$/gm)).to.have.members(['test', 'check', 'test-system']);
+  it('run in the workflows on the release of Node.js that CI takes for the newest with long-term support', () => {
+    const major = /^node_lts=(\d+)/m.exec(readFileSync('compat/get', 'utf8'))?.[1];
+    const releases = listProjectFiles('.github').flatMap(
+      (file) => readFileSync(file, 'utf8').match(/(?<=node-version: ).*/g) ?? [],
+    );
+    expect([...new Set(releases)]).to.deep.equal([major]);
   });
 });
 

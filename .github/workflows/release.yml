@@ -48,7 +48,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           # Trusted publishing needs npm 11.5.1 or newer.
-          node-version: 24
+          node-version: 26
       - run: .github/publish npm
   pypi:
     needs: build

@@ -1,6 +1,6 @@
 /**
  * Starts Apache Kafka and Blumfeld, and compares their responses.
- * If COMPAT_PART is `fixed`, it runs the short form.
+ * If COMPAT_PART is `ci`, it runs the short form.
  * `node build/compat/apache-kafka/judge.js [ARGUMENTS OF differential/main]`
  */
 import { spawn } from 'node:child_process';
@@ -40,7 +40,7 @@ const WHOLE = [
   ['--part', 'streams'],
 ];
 const SHORT = [['--short', '--requests', '1200']];
-const form = process.env['COMPAT_PART'] === 'fixed' ? SHORT : WHOLE;
+const form = process.env['COMPAT_PART'] === 'ci' ? SHORT : WHOLE;
 
 for (const args of given.length > 0 ? [given] : form) {
   const code = await judge(jars, args);

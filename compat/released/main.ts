@@ -52,7 +52,7 @@ function runSuite(suite: Suite): void {
   const files = suite.files.filter(({ path }) => path.includes(only));
   const runnable = files.filter(canRun);
   checks.check(`${commit} has public tests`, runnable.length > 0 ? undefined : `no path of such a test contains "${only}"`);
-  const isFixed = process.env['COMPAT_PART'] === 'fixed';
+  const isFixed = process.env['COMPAT_PART'] === 'ci';
   const chosen = runnable.filter((file) => !isFixed || correctedIn(file.path, CORRECTIONS).length > 0 || !file.isUnchanged());
   if (chosen.length > 0)
     runFiles(

@@ -1,5 +1,5 @@
 /**
- * Simulates 1,000 seeds from a random one on, and measures their reach in the same run.
+ * Simulates new seeds from a random one on, and measures their reach in the same run.
  * `SEED=5000 SEEDS=90 node build/compat/searches/new-seeds.js` runs only these seeds, and does not judge their reach.
  */
 import { randomInt } from 'node:crypto';
@@ -8,7 +8,8 @@ import { Reach } from './reach.ts';
 
 const LAST_FIXED_SEED = 3000;
 const FIRST_SEED = Number(process.env['SEED'] ?? randomInt(LAST_FIXED_SEED + 1, 1_000_000_000));
-const LAST_SEED = FIRST_SEED + Number(process.env['SEEDS'] ?? 1000) - 1;
+const USUAL_SEED_COUNT = process.env['COMPAT_PART'] === 'release' ? 400 : 1000;
+const LAST_SEED = FIRST_SEED + Number(process.env['SEEDS'] ?? USUAL_SEED_COUNT) - 1;
 const SEEDS_PER_MEASUREMENT = 25;
 
 const checks = new Checks();

@@ -7,6 +7,7 @@ import { createLogger } from '../../src/server/logger.ts';
 import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { NodeNetwork } from '../../src/world/node/node-network.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
+import { needs } from '../support/skips.ts';
 
 const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
 /** The loopback addresses that this machine has, each with the text that Java prints for it. */
@@ -85,7 +86,7 @@ describe('The default listener of Broker.start', () => {
   }
 
   before(function () {
-    if (LOOPBACK.length < 2) this.skip();
+    needs(this, 'IPv6 on loopback', LOOPBACK.length >= 2);
   });
 
   for (const kind of ['fixed', 'free']) {

@@ -9,6 +9,7 @@ import { readMetaProperties } from '../../src/log/directories/meta-properties.ts
 import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
+import { needs } from '../support/skips.ts';
 
 const CONTROLLERS = '101@one:9093,102@two:9093,103@[::1]:9094';
 
@@ -118,7 +119,7 @@ describe('blumfeld export-quorum', function () {
   });
 
   it('works if the folder around the data directory cannot be listed', async function () {
-    if (process.platform === 'win32' || process.getuid?.() === 0) return this.skip();
+    needs(this, 'a user whom file modes restrict', process.platform !== 'win32' && process.getuid?.() !== 0);
     const home = join(folder, 'unlisted');
     const own = join(home, 'data');
     cpSync(data, own, { recursive: true });

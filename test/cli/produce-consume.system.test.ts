@@ -8,7 +8,7 @@ import { escapeBytesForTerminal } from '../../src/cli/client/output.ts';
 import { compileRecordFormat } from '../../src/cli/client/record-format.ts';
 import { type Done, runClient, startClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
-import { needsLinux } from '../support/linux.ts';
+import { needs } from '../support/skips.ts';
 
 const SECONDS = 1000;
 
@@ -159,8 +159,7 @@ describe('blumfeld produce and consume', function () {
   });
 
   it('fail and commit nothing if standard output cannot be written', async function () {
-    needsLinux(this, 'the test writes to /dev/full');
-    if (!existsSync('/dev/full')) this.skip();
+    needs(this, '/dev/full', existsSync('/dev/full'));
     await produce(['full'], '1\n2\n');
     const tool = `kafka-console-consumer --bootstrap-server ${broker.bootstrapServers} --topic full --from-beginning`;
     const env = { ...process.env, KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers };

@@ -17,6 +17,7 @@ import { estimateSeconds } from '../../compat/schedule.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { listProjectFiles } from '../support/project-files.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
+import { needs } from '../support/skips.ts';
 
 const run = (...args: string[]): string[] =>
   execFileSync('compat/run', args, { encoding: 'utf8', stdio: 'pipe' }).trimEnd().split('\n');
@@ -47,20 +48,11 @@ describe('the plan of the suites', () => {
     expect(estimateSeconds(suites, { cores: 2, maxJobs: 5 })).to.be.at.most(150 * 60);
   });
 
-  it('runs each suite at night, except the benchmarks and the targets of make', () => {
-    const nightlyIds = run('declared').map((name) => name.replace(' ', '/'));
-    const suites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
+  it('gives CI the same suites for every commit, among them the check of types and the lint', () => {
+    const listedNames = run('list', 'ci').flatMap((line) => /CPU +ci +(.+)/.exec(line)?.[1] ?? []);
 
-    const missingSuites = suites.filter(
-      ({ id, containerId = id }) => !nightlyIds.includes(id) && !nightlyIds.includes(containerId),
-    );
-    expect(namesOf(missingSuites)).to.deep.equal([]);
-  });
-
-  it('gives CI the fixed part and one turn', () => {
-    const lines = run('list', 'ci').slice(0, -1);
-    const turn = /turn:(\S+)/.exec(lines.join('\n'))?.[1] ?? '';
-    expect(lines).to.have.members([...run('list', 'fixed').slice(0, -1), ...run('list', 'turn', turn).slice(0, -1)]);
+    expect(listedNames).to.deep.equal(namesOf(plan.filter(({ place }) => place === 'ci')));
+    expect(listedNames).to.include('make check');
   });
 
   it('has a suite for each file of the product, apart from the simulation', () => {
@@ -82,7 +74,7 @@ describe('the plan of the suites', () => {
     const { toRun, unknownFiles } = selectForChange(plan, ['compat/new-helper.ts', 'docs/README.md']);
 
     expect(unknownFiles).to.deep.equal(['compat/new-helper.ts']);
-    expect(toRun).to.include.members(plan.filter(({ place }) => place.startsWith('turn:')));
+    expect(toRun).to.include.members(plan.filter(({ place }) => place === 'changed'));
     expect(selectForChange(plan, listProjectFiles()).unknownFiles).to.deep.equal([]);
   });
 
@@ -103,7 +95,7 @@ describe('the plan of the suites', () => {
   });
 
   it('selects suites by their paths and by the code in their folder', () => {
-    const small = readPlan('paths p src/*txn\nsuite fixed a all ? ? p\nsuite fixed c all ? ? -\nsuite turn:t b all 2 1 p');
+    const small = readPlan('paths p src/*txn\nsuite ci a all ? ? p\nsuite ci c all ? ? -\nsuite changed b all 2 1 p');
     expect(namesOf(neededBy(small, ['src/api/end-txn.ts']))).to.deep.equal(['a all', 'b all']);
     expect(namesOf(neededBy(small, ['compat/a/suites', 'compat/b/README.md', 'test/src/txn.ts']))).to.deep.equal(['a all']);
   });
@@ -139,13 +131,13 @@ describe('the plan of the suites', () => {
     expect(patterns.filter((pattern) => !files.some((file) => pattern.test(file)))).to.deep.equal([]);
   });
 
-  it('leaves the fixed part of a change to CI, and runs only the turns of a suite of the release', () => {
+  it('leaves the suites of CI to CI, and runs only the parts of a suite of the release', () => {
     const small = readPlan(`
       paths p src/
       reason long it is long
-      suite fixed a all 1 1 p
-      suite turn:t b all 1 1 p
-      suite turn:t c part 1 1 p in:c/all
+      suite ci a all 1 1 p
+      suite changed b all 1 1 p
+      suite changed c part 1 1 p in:c/all
       suite release:long c all 9 9 p
     `);
     const { toRun, leftToCi, leftToRelease } = selectForChange(small, ['src/a.ts']);
@@ -154,24 +146,18 @@ describe('the plan of the suites', () => {
     expect(selectForChange(small, ['docs/a.md']).toRun).to.deep.equal([]);
   });
 
-  it('gives a release no benchmark, no suite of the night, and no part of another suite', () => {
-    const lines = [
-      'fixed a all 1 1 -',
-      'changed b part 1 1 - in:b/all',
-      'changed b all 1 1 -',
-      'night c all 1 1 -',
-      'bench d all 1 1 -',
-    ];
+  it('gives a release no benchmark, and no part of another suite', () => {
+    const lines = ['ci a all 1 1 -', 'changed b part 1 1 - in:b/all', 'changed b all 1 1 -', 'bench d all 1 1 -'];
     const small = readPlan(lines.map((line) => `suite ${line}`).join('\n'));
 
     expect(namesOf(selectForRelease(small))).to.deep.equal(['a all', 'b all']);
   });
 
-  it('refuses missing reasons, unknown paths and unknown turns', () => {
+  it('refuses missing reasons, unknown paths and unknown places', () => {
     expect(() => readPlan('suite release a all ? ? -')).to.throw('invalid line');
     expect(() => readPlan('suite release:slow a all ? ? -')).to.throw('no line "reason slow"');
-    expect(() => readPlan('suite fixed a all ? ? log')).to.throw('no line "paths log"');
-    expect(() => run('list', 'turn', 'none')).to.throw('there is no turn none');
+    expect(() => readPlan('suite ci a all ? ? log')).to.throw('no line "paths log"');
+    expect(() => readPlan('suite night a all ? ? -')).to.throw('invalid line');
   });
 });
 
@@ -193,8 +179,8 @@ describe('the checks of a tree', () => {
   });
   afterEach(() => removeFolder(root));
 
-  it('take a new seed only in a search outside CI, and obey SEED', () => {
-    for (const env of [{}, { THOROUGH: '1', COMPAT_PART: 'fixed' }]) expect(seedOfRun(env)).to.equal(seedOfTree());
+  it('take a new seed only in a search, and obey SEED', () => {
+    expect(seedOfRun({})).to.equal(seedOfTree());
     expect(new Set(Array.from({ length: 10 }, () => seedOfRun({ THOROUGH: '1' }))).size).to.be.above(1);
     expect(seedOfRun({ SEED: '7', THOROUGH: '1' })).to.equal(7);
   });
@@ -207,9 +193,9 @@ describe('the checks of a tree', () => {
     expect(seedOfTree(root)).to.equal(seed);
   });
 
-  describe('in a repository (needs git)', () => {
+  describe('in a repository', () => {
     beforeEach(function () {
-      if (spawnSync('git', ['--version']).status !== 0) this.skip();
+      needs(this, 'Git', spawnSync('git', ['--version']).status === 0);
       git('init');
       git('add', '.');
       git('commit', '-m', 'first');

@@ -8,6 +8,7 @@ import { type ChildBroker, runCommand } from '../support/child-broker.ts';
 import { type ConsoleCommand, startConsole } from '../support/console-command.ts';
 import { type Control, controlOf } from '../support/control.ts';
 import { eventually, latch } from '../support/kafkajs.ts';
+import { needs } from '../support/skips.ts';
 
 const statesOf = ({ nodes }: ClusterState): string => nodes.map(({ nodeId, state }) => `${nodeId} ${state}`).join(', ');
 
@@ -115,7 +116,7 @@ describe('a request with Prefer: wait', function () {
   let pid = 0;
 
   beforeEach(async function () {
-    if (process.platform === 'win32') this.skip();
+    needs(this, 'SIGSTOP', process.platform !== 'win32');
     // The broker is never fenced, and a request to it never times out during the test.
     const overrides = ['broker.session.timeout.ms', 'request.timeout.ms'].flatMap((name) => ['--override', `${name}=600000`]);
     child = runCommand([

@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import type { Admin, Kafka, Producer } from 'kafkajs';
 import { startBroker, type BrokerUnderTest } from '../support/broker-under-test.ts';
 import { byValue, client, eventually, join, latch, readAll, unique, type Member } from '../support/kafkajs.ts';
+import { needs } from '../support/skips.ts';
 
 describe('a kafkajs consumer', function () {
   this.timeout(60_000);
@@ -168,10 +169,9 @@ describe('a kafkajs consumer', function () {
     const staying = await join(kafka, groupId, { topics: [topic] });
     await staying.until(() => staying.received.length === 120);
 
-    if (!(await broker.restart())) {
-      await staying.stop();
-      this.skip();
-    }
+    const hasRestarted = await broker.restart();
+    if (!hasRestarted) await staying.stop();
+    needs(this, 'a broker that the test can restart', hasRestarted);
     for (let partition = 0; partition < 3; partition++) await send(topic, numbered(40, 50, `${partition}:`), partition);
     await staying.until(() => new Set(valuesOf(staying)).size === 150);
     await staying.stop();

@@ -7,7 +7,8 @@ import { expect } from 'chai';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { until } from '../../compat/until.ts';
 import { gitIn } from '../support/git.ts';
-import { needsLinux } from '../support/linux.ts';
+import { pathOfModule, urlOfModule } from '../support/locations.ts';
+import { needsLinux } from '../support/skips.ts';
 
 const DEFINITIONS = ['paths reports RESULTS.md', 'variables selecting ONLY='];
 const SUITES = `optional=('*')
@@ -20,6 +21,7 @@ suite() {
     reporting) echo figure >> RESULTS.md ;;
     release) [ ! -e build/no-packages ] || exit 1 ;;
     form) echo "$COMPAT_PART" >> build/started ;;
+    tests) node "$MOCHA" --no-config --require "$RECORDER" build/test/first.test.js; return ;;
     hanging) [ -e build/hung ] || { echo 'so far'; touch build/hung; sleep 100; } ;;
   esac
   echo '1 passed, 0 failed'
@@ -52,7 +54,7 @@ describe('compat/run release', function () {
   }
 
   function commitPlan(...suites: string[]): void {
-    append('compat/plan.txt', [...DEFINITIONS, ...suites.map((suite) => `suite fixed ${suite}`)].join('\n'));
+    append('compat/plan.txt', [...DEFINITIONS, ...suites.map((suite) => `suite ci ${suite}`)].join('\n'));
     commit();
   }
 
@@ -89,7 +91,7 @@ describe('compat/run release', function () {
     commit();
     const secondRun = run('release');
     expect(secondRun).to.include({ status: 0, started: 'all form release reporting' });
-    expect(secondRun.output).to.match(/^3 of 3 suites passed in \d+ min.\nCommit \w{8} can be released if .ci\/run passes/m);
+    expect(secondRun.output).to.match(/^3 of 3 suites passed in \d+ min.\n.* lists 0 tests: .*\nCommit \w{8} can be released/m);
   });
 
   it('goes on after a failure, and names its log', () => {
@@ -136,6 +138,45 @@ describe('compat/run release', function () {
 
     expect(status).to.equal(1);
     expect(output).to.include('not ok small/impossible: it could check nothing on this machine');
+  });
+
+  describe('lists all tests, and', () => {
+    function runWithTest(code: string): { status: number | null; output: string } {
+      const skips = JSON.stringify(urlOfModule('test/support/skips.ts'));
+      append('test/first.test.ts');
+      append('build/test/first.test.js', `import { needs } from ${skips}; it('passes', () => {}); ${code}`);
+      commitPlan('small tests 1 1 -');
+      return run('release', {
+        MOCHA: resolve('node_modules/mocha/bin/mocha.js'),
+        RECORDER: pathOfModule('test/support/test-records.ts'),
+      });
+    }
+
+    it('fails for a test that is skipped without a reason', () => {
+      const { status, output } = runWithTest('it.skip("is planted", () => {});');
+
+      expect(status).to.equal(1);
+      expect(output).to.include('1 of 1 suites passed').and.include('not ok missing: test/first.test.ts: is planted\n');
+    });
+
+    it('fails for a file that no suite runs', () => {
+      append('test/second.slow.test.ts');
+      const { status, output } = runWithTest('');
+
+      expect(status).to.equal(1);
+      expect(output).to.include('not ok missing: test/second.slow.test.ts: all of its tests\n');
+    });
+
+    it('names what the platform lacks for a test or its suite', () => {
+      const { status, output } = runWithTest(`
+        it('prints', function () { needs(this, 'a printer', false); });
+        describe('a tape', () => { before(function () { needs(this, 'a drive', false); }); it('rewinds', () => {}); });`);
+
+      expect(status).to.equal(0);
+      expect(output).to.include('excused, needs a printer: test/first.test.ts: prints\n');
+      expect(output).to.include('excused, needs a drive: test/first.test.ts: a tape rewinds\n');
+      expect(readFileSync(join(root, 'build/release-logs/tests.txt'), 'utf8')).to.include('ran: test/first.test.ts: passes\n');
+    });
   });
 
   it('refuses a selection, and files that are changed before or during the run', () => {

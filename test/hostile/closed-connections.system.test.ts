@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { connect as connectSecurely } from 'node:tls';
 import { expect } from 'chai';
 import { MAIN, runCommand } from '../support/child-broker.ts';
+import { needs } from '../support/skips.ts';
 
 const DESCRIPTORS = 128;
 const HOST = '127.0.0.1';
@@ -30,7 +31,7 @@ describe(`a broker with ${DESCRIPTORS} file descriptors`, function () {
 
   for (const flags of [[], ['--tls', 'auto']])
     it(`answers more connections than that, one after another${flags.length > 0 ? ', with TLS' : ''}`, async function () {
-      if (process.platform === 'win32') this.skip();
+      needs(this, 'ulimit', process.platform !== 'win32');
       const folder = mkdtempSync(join(tmpdir(), 'blumfeld-closed-'));
       const args = ['start', '--host', HOST, '--port', '0', '--control', '0', '--data-dir', folder, ...flags];
       const broker = runCommand(args, {}, undefined, [], MAIN, DESCRIPTORS);

@@ -15,7 +15,7 @@ import { type Described, documentOf, requestOf } from '../support/openapi.ts';
 import { PlainClient } from '../support/plain-client.ts';
 import { apiSchemas, type Field, type Schema } from '../support/protocol-data.ts';
 import { batchOf } from './victim.ts';
-import { needsLinux } from '../support/linux.ts';
+import { needsLinux } from '../support/skips.ts';
 
 /** Both numbers exceed the descriptors. The larger one takes minutes on a busy machine. */
 const PARTITIONS = process.env['THOROUGH'] === undefined ? 300 : 3000;

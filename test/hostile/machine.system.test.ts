@@ -9,7 +9,7 @@ import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { type Ended, runCommand } from '../support/child-broker.ts';
 import { NoAnswer } from '../support/plain-client.ts';
 import { batchOf, Victim } from './victim.ts';
-import { needsLinux } from '../support/linux.ts';
+import { needs, needsLinux } from '../support/skips.ts';
 
 const MIB = 1024 * 1024;
 const STORAGE_ERROR = 56;
@@ -50,10 +50,9 @@ describe('a data directory', function () {
 
   it('is refused without write permission, and not changed', async function () {
     needsLinux(this, 'the test mounts a file system');
-    if (!mayMount) return this.skip();
     const path = join(folder, 'data');
     mkdirSync(path);
-    if (!run('mount', '--bind', path, path)) return this.skip();
+    needs(this, 'the right to mount', mayMount && run('mount', '--bind', path, path));
     mounts.push(path);
     expect(run('mount', '-o', 'remount,ro,bind', path)).to.equal(true);
     saysOneSentence(await startOn(path), path);
@@ -72,7 +71,7 @@ describe('a data directory', function () {
 
   it('is refused if another process holds Apache Kafka’s lock on it', async function () {
     needsLinux(this, 'the test takes a record lock as Java does on Linux');
-    if (!run('python3', '--version')) return this.skip();
+    needs(this, 'Python', run('python3', '--version'));
     const path = join(folder, 'data');
     mkdirSync(path);
     const script = `import fcntl,sys;f=open(sys.argv[1],'w');fcntl.lockf(f,fcntl.LOCK_EX);print('locked',flush=True);sys.stdin.read()`;
@@ -189,8 +188,7 @@ describe('a data directory', function () {
   for (const [what, { settings, use }] of Object.entries(FILLINGS)) {
     it(`that becomes full stops the broker with one sentence, and works again once there is space (${what})`, async function () {
       needsLinux(this, 'the test mounts a file system');
-      if (!mayMount) return this.skip();
-      if (!run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'tmpfs', folder)) return this.skip();
+      needs(this, 'the right to mount', mayMount && run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'tmpfs', folder));
       mounts.push(folder);
       const ballast = join(folder, 'ballast');
       const fill = (): void => {

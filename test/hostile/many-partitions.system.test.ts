@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { Victim } from './victim.ts';
-import { needsLinux } from '../support/linux.ts';
+import { needsLinux } from '../support/skips.ts';
 
 const KIB = 1024;
 const PARTITIONS = 300;

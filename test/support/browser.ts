@@ -2,6 +2,7 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { needs } from './skips.ts';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 
@@ -24,10 +25,7 @@ function installedBrowser(): string | undefined {
 /** Skips the suite if no browser is installed. Call this function first in `before`. */
 export async function startBrowser(suite: Mocha.Context): Promise<Browser> {
   const executablePath = installedBrowser();
-  if (executablePath === undefined) {
-    process.stdout.write('  no Chromium on PATH or in CHROMIUM: skipping the browser tests of the console\n');
-    suite.skip();
-  }
+  needs(suite, 'Chromium, in the PATH or in CHROMIUM', executablePath !== undefined);
   return chromium.launch({ executablePath, args: ['--no-sandbox'] });
 }
 

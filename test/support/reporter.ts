@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import Mocha from 'mocha';
 import { type FileReport, FOLDER_VARIABLE, readReport } from './file-report.ts';
-import { reasonIn } from './linux.ts';
+import { reasonIn } from './skips.ts';
 
 interface Options extends Mocha.MochaOptions {
   readonly files: readonly string[];

@@ -24,8 +24,7 @@ export function seedOfTree(root = CHECKOUT): number {
   return 1 + (Number.parseInt(hash.slice(0, 12), 16) % MAX_SEED);
 }
 
-export function seedOfRun({ SEED, THOROUGH, COMPAT_PART }: NodeJS.ProcessEnv): number {
+export function seedOfRun({ SEED, THOROUGH }: NodeJS.ProcessEnv): number {
   if (SEED !== undefined) return Number(SEED);
-  const isSearch = THOROUGH !== undefined && COMPAT_PART !== 'fixed' && COMPAT_PART !== 'turn';
-  return isSearch ? randomInt(1, MAX_SEED) : seedOfTree();
+  return THOROUGH === undefined ? seedOfTree() : randomInt(1, MAX_SEED);
 }

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import type * as RecycledMemory from '../../src/wire/recycled-memory.ts';
-import { needsLinux } from '../support/linux.ts';
+import { needsLinux } from '../support/skips.ts';
 import { urlOfModule } from '../support/locations.ts';
 
 const room = urlOfModule('src/wire/recycled-memory.ts');

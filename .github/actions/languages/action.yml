@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-node@v6
       with:
-        node-version: 20
+        node-version: 26
     - uses: actions/setup-java@v5
       with:
         distribution: temurin

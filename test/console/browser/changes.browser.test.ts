@@ -18,8 +18,6 @@ for (const isAnyKafka of [false, true]) {
     let broker: Broker;
     let control: Control;
     let shown: { readonly url: string; readonly token: string; stop?(): Promise<unknown> };
-    /** For what only Blumfeld has. */
-    const ownIt = isAnyKafka ? it.skip : it;
 
     before(async function () {
       browser = await startBrowser(this);
@@ -283,45 +281,47 @@ for (const isAnyKafka of [false, true]) {
       await page.context().close();
     });
 
-    ownIt('clears the records, and keeps the topics', async () => {
-      await control.ask('POST', 'topics', { name: 'cleared' });
-      await write('cleared', 1000);
-      const { page, complaints } = await open('/laboratory');
-      const dialog = page.getByRole('dialog');
-      await page.getByRole('listitem').filter({ hasText: 'without records' }).getByRole('button').click();
-      await dialog.getByLabel(/^Type .* to confirm/).fill(broker.bootstrapServers);
-      await dialog.getByRole('button', { name: 'Clear' }).click();
-      await page.getByRole('status').filter({ hasText: 'Cleared' }).waitFor();
-      expect(await broker.messages('cleared')).to.deep.equal([]);
-      expect(complaints).to.deep.equal([]);
-      await page.context().close();
-    });
+    if (!isAnyKafka)
+      it('clears the records, and keeps the topics', async () => {
+        await control.ask('POST', 'topics', { name: 'cleared' });
+        await write('cleared', 1000);
+        const { page, complaints } = await open('/laboratory');
+        const dialog = page.getByRole('dialog');
+        await page.getByRole('listitem').filter({ hasText: 'without records' }).getByRole('button').click();
+        await dialog.getByLabel(/^Type .* to confirm/).fill(broker.bootstrapServers);
+        await dialog.getByRole('button', { name: 'Clear' }).click();
+        await page.getByRole('status').filter({ hasText: 'Cleared' }).waitFor();
+        expect(await broker.messages('cleared')).to.deep.equal([]);
+        expect(complaints).to.deep.equal([]);
+        await page.context().close();
+      });
 
-    ownIt('says what a reset deletes, and deletes nothing else', async () => {
-      await control.ask('POST', 'topics', { name: 'old' });
-      await write('old', 1000);
-      const { page, complaints } = await open('/laboratory');
-      const dialog = page.getByRole('dialog');
-      await page.getByRole('listitem').filter({ hasText: 'Empty broker' }).getByRole('button').click();
-      await dialog.getByRole('row', { name: 'old 1,000 records' }).waitFor();
-      await dialog.getByText(/1,0\d\d records in \d topics/).waitFor();
-      const reset: Locator = dialog.getByRole('button', { name: 'Reset' });
-      expect(await reset.isDisabled()).to.equal(true);
-      await dialog.getByLabel(/^Type .* to confirm/).fill(broker.bootstrapServers);
-      // Keeps the dialog from learning of the next topic before the reset.
-      await page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
-      await control.ask('POST', 'topics', { name: 'newer' });
-      await reset.click();
-      await dialog.getByText(/Nothing was deleted, because newer did not exist before/).waitFor();
-      await page.evaluate("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))");
-      await dialog.getByRole('row', { name: 'newer 0 records' }).waitFor();
-      await reset.click();
-      await page.getByRole('status').filter({ hasText: 'Reset' }).waitFor();
-      const { topics } = await control.ask<TopicList>('GET', 'topics');
-      const own = topics.filter(({ isInternal }) => !isInternal).map(({ name, records }) => [name, records]);
-      expect(own).to.deep.equal([['orders', 0]]);
-      expect(complaints).to.deep.equal([]);
-      await page.context().close();
-    });
+    if (!isAnyKafka)
+      it('says what a reset deletes, and deletes nothing else', async () => {
+        await control.ask('POST', 'topics', { name: 'old' });
+        await write('old', 1000);
+        const { page, complaints } = await open('/laboratory');
+        const dialog = page.getByRole('dialog');
+        await page.getByRole('listitem').filter({ hasText: 'Empty broker' }).getByRole('button').click();
+        await dialog.getByRole('row', { name: 'old 1,000 records' }).waitFor();
+        await dialog.getByText(/1,0\d\d records in \d topics/).waitFor();
+        const reset: Locator = dialog.getByRole('button', { name: 'Reset' });
+        expect(await reset.isDisabled()).to.equal(true);
+        await dialog.getByLabel(/^Type .* to confirm/).fill(broker.bootstrapServers);
+        // Keeps the dialog from learning of the next topic before the reset.
+        await page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
+        await control.ask('POST', 'topics', { name: 'newer' });
+        await reset.click();
+        await dialog.getByText(/Nothing was deleted, because newer did not exist before/).waitFor();
+        await page.evaluate("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))");
+        await dialog.getByRole('row', { name: 'newer 0 records' }).waitFor();
+        await reset.click();
+        await page.getByRole('status').filter({ hasText: 'Reset' }).waitFor();
+        const { topics } = await control.ask<TopicList>('GET', 'topics');
+        const own = topics.filter(({ isInternal }) => !isInternal).map(({ name, records }) => [name, records]);
+        expect(own).to.deep.equal([['orders', 0]]);
+        expect(complaints).to.deep.equal([]);
+        await page.context().close();
+      });
   });
 }

@@ -13,7 +13,7 @@ import { xxhash32 } from '../../../src/wire/compression/xxhash32.ts';
 import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
 import { urlOfModule } from '../../support/locations.ts';
 import { checked } from '../../support/property.ts';
-import { needsLinux } from '../../support/linux.ts';
+import { needsLinux } from '../../support/skips.ts';
 
 const codecs = [0, 1, 2, 3, 4] as const satisfies readonly CompressionCodec[];
 const MIB = 1024 * 1024;

@@ -7,6 +7,7 @@ import type { OpenFile } from '../../../src/world/files.ts';
 import { type NodeFile, NodeFiles } from '../../../src/world/node/node-files.ts';
 import { urlOfModule } from '../../support/locations.ts';
 import { asOnWindows } from '../../support/windows-disk.ts';
+import { needs } from '../../support/skips.ts';
 
 function textOf(file: OpenFile): string {
   const bytes = Buffer.alloc(10);
@@ -62,7 +63,7 @@ describe('a file that has given up its descriptor', function () {
   });
 
   it('is read even if other code has taken all descriptors', function () {
-    if (process.platform === 'win32') this.skip();
+    needs(this, 'ulimit', process.platform !== 'win32');
     const program = `
       import { openSync } from 'node:fs';
       import { NodeFiles } from '${urlOfModule('src/world/node/node-files.ts')}';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { createStorageFailure } from '../../../src/world/node/node-failures.ts';
-import { needsLinux } from '../../support/linux.ts';
+import { needsLinux } from '../../support/skips.ts';
 
 describe('The message of EACCES', () => {
   let folder: string;

@@ -9,7 +9,7 @@ import { formatLockClaim, parseLockClaim } from '../../../src/world/lock-claim.t
 import { NodeFiles } from '../../../src/world/node/node-files.ts';
 import { DEFAULT_LOCK_FUNCTIONS, tryLockFile, type LockFunctions } from '../../../src/world/node/node-lock.ts';
 import { describeCurrentProcess } from '../../../src/world/node/node-claimant.ts';
-import { needsLinux } from '../../support/linux.ts';
+import { needs, needsLinux } from '../../support/skips.ts';
 import { urlOfModule } from '../../support/locations.ts';
 
 /** Locks a file as Java does. The program prints `held` or `taken`, then waits for the end of its input. */
@@ -100,7 +100,7 @@ describe('The lock of a data directory', () => {
   it('excludes brokers in other containers, and is free as soon as such a broker is killed', async function () {
     const container = ['--pid', '--net', '--mount-proc', '--fork', '--kill-child'];
     needsLinux(this, 'containers are namespaces');
-    if (spawnSync('unshare', [...container, 'true']).status !== 0) return this.skip();
+    needs(this, 'the right to create namespaces', spawnSync('unshare', [...container, 'true']).status === 0);
     const module = urlOfModule('src/world/node/node-lock.ts');
     const script = `
       import(${JSON.stringify(module)})
@@ -132,14 +132,14 @@ describe('The lock of a data directory', () => {
 
   it('is detected without system calls, even if the mount table and stat report different devices', async function () {
     needsLinux(this, 'the test mounts an overlay');
-    if (process.getuid?.() !== 0) return this.skip();
+    needs(this, 'root', process.getuid?.() === 0);
     for (const name of ['upper', 'lower', 'merged']) mkdirSync(join(directory, name));
     const [upper, lower, merged] = ['upper', 'lower', 'merged'].map((name) => join(directory, name));
-    if (spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', upper ?? '']).status !== 0) return this.skip();
+    needs(this, 'the right to mount', spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', upper ?? '']).status === 0);
     mounts.push(upper ?? '');
     for (const name of ['files', 'work']) mkdirSync(`${upper}/${name}`);
     const options = `lowerdir=${lower},upperdir=${upper}/files,workdir=${upper}/work,xino=off`;
-    if (spawnSync('mount', ['-t', 'overlay', 'overlay', '-o', options, merged ?? '']).status !== 0) return this.skip();
+    needs(this, 'overlayfs', spawnSync('mount', ['-t', 'overlay', 'overlay', '-o', options, merged ?? '']).status === 0);
     mounts.unshift(merged ?? '');
     for (const at of [path, `${merged}/.lock`]) {
       await asJava(async () => expect(await lock(machine('here'), at)).to.equal(undefined), at);
