@@ -9,29 +9,29 @@ function estimate(...lines: string[]): number {
 }
 
 describe('the schedule of a release', () => {
-  const waitingSuites = ['a', 'b', 'c', 'd'].map((name) => `fixed waiting ${name} 100 10 p`);
+  const waitingSuites = ['a', 'b', 'c', 'd'].map((name) => `ci waiting ${name} 100 10 p`);
 
   it('runs waiting suites together, up to the number of jobs', () => {
     expect(estimate(...waitingSuites)).to.equal(100);
-    expect(estimate(...waitingSuites, 'fixed waiting e 100 10 p')).to.equal(200);
+    expect(estimate(...waitingSuites, 'ci waiting e 100 10 p')).to.equal(200);
   });
 
   it('starts no suite while the cores are busy, and the longest first', () => {
-    expect(estimate('fixed busy a 100 100 p', 'fixed busy b 100 100 p', 'fixed busy c 100 100 p')).to.equal(200);
-    expect(estimate('fixed busy a 50 50 p', 'fixed busy b 50 50 p', 'fixed busy c 10 10 p release:100/100')).to.equal(100);
+    expect(estimate('ci busy a 100 100 p', 'ci busy b 100 100 p', 'ci busy c 100 100 p')).to.equal(200);
+    expect(estimate('ci busy a 50 50 p', 'ci busy b 50 50 p', 'ci busy c 10 10 p release:100/100')).to.equal(100);
   });
 
   it('runs a suite alone that measures time', () => {
-    expect(estimate('fixed bench b 5 0 p alone', 'release:timing bench a 20 0 p alone', 'fixed other a 100 0 p')).to.equal(125);
+    expect(estimate('ci bench b 5 0 p alone', 'release:timing bench a 20 0 p alone', 'ci other a 100 0 p')).to.equal(125);
   });
 
   it('separates suites with the same lock', () => {
     expect(
-      estimate('fixed java a 10 0 p lock:maven', 'fixed java b 10 0 p lock:maven', 'fixed java c 10 0 p lock:ports'),
+      estimate('ci java a 10 0 p lock:maven', 'ci java b 10 0 p lock:maven', 'ci java c 10 0 p lock:ports'),
     ).to.equal(20);
   });
 
   it('starts the users of packages after `make release`', () => {
-    expect(estimate('fixed install all 100 0 p packages', 'fixed make release 10 0 p', 'fixed other a 105 0 p')).to.equal(110);
+    expect(estimate('ci install all 100 0 p packages', 'ci make release 10 0 p', 'ci other a 105 0 p')).to.equal(110);
   });
 });
