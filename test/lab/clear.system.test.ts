@@ -134,6 +134,29 @@ describe('clear', () => {
     expect(await committed('billing')).to.deep.equal([2]);
   });
 
+  for (const [what, commits, expectedOffsets] of [
+    ['only the first negative commit of a member that is behind', [1, -2, -2], [2, 2, -2]],
+    ['no negative commit of a member that has caught up', [2, -1], [2, -1]],
+  ] as const) {
+    it(`raises ${what}`, async () => {
+      const group = { groupId: 'billing', memberId: 'A'.repeat(22) };
+      await plain.call('findCoordinator', { key: group.groupId, keyType: 0 }, 1, 'consumer');
+      const subscription = { memberEpoch: 0, rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['orders'], topicPartitions: [] };
+      const { memberEpoch } = await plain.call('consumerGroupHeartbeat', { ...group, ...subscription }, 1, 'consumer');
+      await send('orders', 'one', 'two');
+      await broker.clear();
+
+      const storedOffsets: number[] = [];
+      for (const committedOffset of commits) {
+        const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+        await plain.call('offsetCommit', { ...group, generationIdOrMemberEpoch: memberEpoch, topics }, 9, 'consumer');
+        const fetched = await plain.call('offsetFetch', { groupId: group.groupId, topics: null }, 7, 'consumer');
+        storedOffsets.push(Number(fetched.topics[0]?.partitions[0]?.committedOffset));
+      }
+      expect(storedOffsets).to.deep.equal(expectedOffsets);
+    });
+  }
+
   it('changes no commit after a reset', async () => {
     await send('orders', 'one', 'two');
     await commit('consumer', 'billing', 1);
@@ -179,6 +202,44 @@ describe('clear', () => {
     const { offsets } = await broker.waitFor({ group: 'workers', lag: 1, members: 1 });
     expect(offsets.map(({ committedOffset, lag }) => [committedOffset, lag])).to.deep.equal([[2, 1]]);
   });
+});
+
+describe('clear with a kafkajs consumer that is behind', function () {
+  this.timeout(60_000);
+  const partitions = [0, 1, 2];
+  const topics = { orders: partitions.length };
+  const cases = [
+    ['a broker', true, () => Broker.start({ port: 0, topics })],
+    ['a broker', false, () => Broker.start({ port: 0, topics })],
+    ['a cluster', false, () => Cluster.start({ brokers: 3, topics })],
+  ] as const;
+
+  for (const [what, fromBeginning, start] of cases) {
+    it(`keeps its group at the end after its fetch is out of range, on ${what} with fromBeginning: ${fromBeginning}`, async () => {
+      await using target = await start();
+      const kafka = client(...target.bootstrapServers.split(','));
+      const send = (value: string) => Promise.all(partitions.map((partition) => target.produce('orders', value, { partition })));
+      const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning, autoCommit: false });
+      try {
+        await target.waitFor({ group: 'billing', ready: true });
+        member.consumer.pause([{ topic: 'orders' }]);
+        await send('unread');
+        await target.clear();
+        // The second call finds the group at the end, although its member is still behind.
+        await target.clear();
+
+        await send('next');
+        member.consumer.resume([{ topic: 'orders' }]);
+        await member.until(() => member.received.length >= partitions.length);
+
+        expect(member.received.map(byValue)).to.deep.equal(['next', 'next', 'next']);
+        const { offsets } = await target.waitFor({ group: 'billing' });
+        expect(offsets.map(({ committedOffset }) => committedOffset)).to.deep.equal([1, 1, 1]);
+      } finally {
+        await member.stop();
+      }
+    });
+  }
 });
 
 describe('clear after many tests with their own groups', function () {

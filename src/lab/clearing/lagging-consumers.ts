@@ -5,11 +5,13 @@
  * Their next fetch gets OFFSET_OUT_OF_RANGE. With auto.offset.reset=latest, they then ask for the
  * end, and would miss the records that the next test has written in the meantime. So they get the
  * end as it was when the partition was cleared. Their commits of earlier offsets count as commits
- * of this offset, as if the group had been moved again.
+ * of this offset, as if the group had been moved again. So does the negative offset that kafkajs
+ * commits after OFFSET_OUT_OF_RANGE, which would leave the group without a committed offset.
  */
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { toPartitionKey } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Request } from '../../wire/message-types.ts';
@@ -35,6 +37,14 @@ interface OutOfRangeFetch {
   firstListOffsetsAtMs?: number;
 }
 
+interface GroupWithLag {
+  readonly group: GroupDescription;
+  readonly laggingPartitions: readonly TopicPartition[];
+}
+
+const toMemberKey = (groupId: string, memberId: string): string =>
+  JSON.stringify([groupId, memberId]);
+
 /**
  * kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after
  * this time has stopped.
@@ -53,6 +63,14 @@ export function moveConsumersToClearedOffsets(
     () => new LaggingConsumers(runningBroker),
   );
   consumers.onCleared(endOffsets);
+}
+
+/** `groups`: all that have members, each with the partitions in which it is about to be moved. */
+export function trackLaggingMembers(
+  { services }: RunningBroker,
+  groups: readonly GroupWithLag[],
+): void {
+  laggingConsumersByBroker.get(services)?.trackMembers(groups);
 }
 
 /** The sum of the offsets at which the partitions of a topic were last cleared. */
@@ -78,6 +96,11 @@ class LaggingConsumers {
   readonly #outOfRangeFetchesByPartition = new Map<string, readonly OutOfRangeFetch[]>();
   #endOffsets: EndOffsetsByPartition = new Map();
   /**
+   * The keys of the partitions in which a member may still be behind, by `toMemberKey`. In a
+   * cluster, the group's coordinator does not see the fetch that is out of range.
+   */
+  #laggingPartitionsByMember: ReadonlyMap<string, Set<string>> = new Map();
+  /**
    * Clients that were connected. A client has several connections, and may open some of them later.
    */
   #clientIds: ReadonlySet<string> = new Set();
@@ -97,6 +120,21 @@ class LaggingConsumers {
     this.#clientIds = new Set(
       Array.from(this.#runningBroker.listConnections(), ({ clientId }) => clientId),
     );
+  }
+
+  trackMembers(groups: readonly GroupWithLag[]): void {
+    const partitionsByMember = new Map<string, Set<string>>();
+    for (const { group, laggingPartitions } of groups) {
+      const partitionKeys = laggingPartitions.map(toPartitionKey);
+      for (const { memberId } of group.members) {
+        const memberKey = toMemberKey(group.groupId, memberId);
+        // A member may not have fetched since its group was last moved.
+        const earlierKeys = this.#laggingPartitionsByMember.get(memberKey) ?? [];
+        partitionsByMember.set(memberKey, new Set([...earlierKeys, ...partitionKeys]));
+      }
+    }
+
+    this.#laggingPartitionsByMember = partitionsByMember;
   }
 
   #rewriteRequest(header: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
@@ -211,16 +249,23 @@ class LaggingConsumers {
 
   #raiseCommittedOffsets(header: ParsedRequestHeader): ParsedRequestHeader {
     const request = decodeRequestBody(header) as unknown as Request<'offsetCommit'>;
+    const laggingPartitions = this.#laggingPartitionsByMember.get(
+      toMemberKey(request.groupId, request.memberId),
+    );
 
     let isRaised = false;
     const topics = request.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((commit) => {
-        const clearedOffset = this.getClearedOffset(
-          this.#resolveTopicName(topic.name, topic.topicId),
-          commit.partitionIndex,
-        );
-        if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) return commit;
+        const topicName = this.#resolveTopicName(topic.name, topic.topicId);
+        const clearedOffset = this.getClearedOffset(topicName, commit.partitionIndex);
+
+        if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) {
+          // Only one negative offset is raised: the cleared offset may be out of range by now, too.
+          const key = toPartitionKey({ topic: topicName, partition: commit.partitionIndex });
+          const wasBehind = laggingPartitions?.delete(key) === true && clearedOffset > 0;
+          if (commit.committedOffset >= 0 || !wasBehind) return commit;
+        }
 
         isRaised = true;
         return {

@@ -18,6 +18,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ClockTimeSlicer, forEachConcurrently } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { createYieldingClient } from '../own-broker.ts';
+import { trackLaggingMembers } from './lagging-consumers.ts';
 
 interface LaggingGroup {
   readonly group: GroupDescription;
@@ -128,7 +129,7 @@ async function advanceEachGroup(
 ): Promise<void> {
   const groups = await describeGroups(listedGroups, kafka, kafka.sendToAnyBroker);
 
-  const laggingGroups: LaggingGroup[] = [];
+  const activeGroups: LaggingGroup[] = [];
   for (const group of groups) {
     const laggingPartitions = await findLaggingPartitions(
       runningBroker,
@@ -136,11 +137,13 @@ async function advanceEachGroup(
       group,
       endsByPartition,
     );
-    if (laggingPartitions.length > 0) laggingGroups.push({ group, laggingPartitions });
+    activeGroups.push({ group, laggingPartitions });
   }
+  trackLaggingMembers(runningBroker, activeGroups);
 
   const timeSlicer = new ClockTimeSlicer(runningBroker.services.clock);
   const countOffsets = ({ laggingPartitions }: LaggingGroup): number => laggingPartitions.length;
+  const laggingGroups = activeGroups.filter((group) => countOffsets(group) > 0);
   for (const chunk of chunkBySize(laggingGroups, MAX_PENDING_OFFSETS, countOffsets)) {
     await Promise.all(
       chunk.map((laggingGroup) => advanceGroupOffsets(runningBroker, laggingGroup)),
