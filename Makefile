@@ -1,10 +1,17 @@
-# All tools come from npm packages. Needs only Node.js 20.19 or newer, npm and make, except for `make compat`.
+# All tools come from npm packages. Needs only Node.js, npm and make, except for `make compat`.
 # This file must work with the make 3.81 and the Bash 3.2 of macOS.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 # Otherwise make searches its built-in rules for each source file, which takes more than a second.
 MAKEFLAGS += --no-builtin-rules
 .SUFFIXES:
+
+# An unfit Node.js stops make here, with one line, before any rule has installed something.
+ifneq ($(filter-out help clean,$(MAKECMDGOALS)),)
+node_problem := $(shell if ! command -v node > /dev/null; then echo 'node is not in the PATH; install Node.js in its latest LTS release'; \
+	elif ! line=$$(node clients/check-node.cjs 2>&1); then echo "$$line"; fi)
+$(if $(node_problem),$(error $(node_problem)))
+endif
 
 PORT ?= 9092
 DATA ?= ./data

@@ -49,11 +49,8 @@ function checkJdk() {
 }
 
 export function checkTools(tools) {
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (process.getBuiltinModule === undefined || (major === 20 && minor < 19))
-  fail(`Node.js ${process.versions.node} is too old; install Node.js 20.19, or 22.3 or newer`);
-for (const tool of tools) if (!runs(tool)) fail(`${tool} does not run; ${REMEDIES[tool]}`);
-if (tools.includes('mvn')) checkJdk();
+  for (const tool of tools) if (!runs(tool)) fail(`${tool} does not run; ${REMEDIES[tool]}`);
+  if (tools.includes('mvn')) checkJdk();
 }
 
 const changedAtMs = (path) => statSync(join(CHECKOUT, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;

@@ -359,7 +359,7 @@ describe('the code', () => {
 
     it('make all other files reachable, unless a script runs them', () => {
       // Scripts may combine the name of a suite and an extension to a file name.
-      const texts = ['package.json', 'clients/install.mjs', 'clients/pack.mjs', ...scripts].map((path) =>
+      const texts = ['package.json', 'clients/build-library.mjs', 'clients/write-package.mjs', ...scripts].map((path) =>
         readFileSync(path, 'utf8'),
       );
       const others = [...code].filter(([path]) => !/^(?:src|test)\//.test(path));

@@ -17,11 +17,12 @@ describe('The commands for packages', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   before(() => {
-    for (const name of listFolder('clients').filter((one) => one.endsWith('.mjs')))
+    for (const name of listFolder('clients').filter((one) => /\.[cm]js$/.test(one)))
       cpSync(join('clients', name), join(checkout, 'clients', name));
     mkdirSync(join(checkout, 'packaging'));
     writeFileSync(join(checkout, 'packaging/archived-commit.txt'), '1a2b3c4 tag: v1.2.3\n');
-    writeFileSync(join(checkout, 'package.json'), '{ "version": "1.2.3" }');
+    const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as object;
+    writeFileSync(join(checkout, 'package.json'), JSON.stringify({ ...manifest, version: '1.2.3' }));
   });
 
   it('name a wrong argument, a wrong folder or a missing tool, without a stack trace', () => {

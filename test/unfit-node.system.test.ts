@@ -1,0 +1,80 @@
+/** Runs `make` and the install commands with a Node.js that cannot build Blumfeld, and without one. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { transformSync } from 'esbuild';
+import { listFolder } from '../packaging/folders.ts';
+
+const REFUSAL = 'blumfeld: Node.js 22.3.0 cannot build Blumfeld; install Node.js 20.19, or 22.12 or newer';
+
+describe('an unfit Node.js', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-unfit-'));
+  const checkout = join(folder, 'checkout');
+  const pretence = join(folder, 'pretend.cjs');
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  before(() => {
+    const scripts = listFolder('clients').filter((name) => /\.[cm]js$/.test(name));
+    for (const path of ['Makefile', 'package.json', ...scripts.map((name) => `clients/${name}`)])
+      cpSync(path, join(checkout, path));
+    writeFileSync(pretence, `Object.defineProperty(process.versions, 'node', { value: '22.3.0' });`);
+  });
+
+  function run(command: string, PATH = process.env['PATH']) {
+    const { MAKEFLAGS: _flags, MAKELEVEL: _level, ...environment } = process.env;
+    const env = { ...environment, PATH, NODE_OPTIONS: `--require ${JSON.stringify(pretence)}` };
+    const { status, stdout, stderr } = spawnSync(command, { cwd: checkout, env, encoding: 'utf8', shell: true });
+
+    expect(readdirSync(checkout)).to.have.members(['Makefile', 'clients', 'package.json']);
+    return { status, lines: (stdout + stderr).trim().split('\n') };
+  }
+
+  const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly scripts: { readonly prepare: string } };
+  for (const [what, command = what] of [
+    ['make run'],
+    ['make test'],
+    ['make image'],
+    ['node clients/install.mjs java'],
+    ['node clients/install.mjs python --version'],
+    ['node clients/pack.mjs node'],
+    ['the script that npm runs after an install', scripts.prepare],
+  ] as const) {
+    it(`gets one line from ${what}`, () => {
+      const { status, lines } = run(command);
+
+      expect(lines).to.have.length(1);
+      expect(lines[0]).to.include(REFUSAL);
+      expect(status).to.be.above(0);
+    });
+  }
+
+  it('does not stop make help', () => {
+    expect(run('make help').status).to.equal(0);
+  });
+
+  it('gets one line from make if it is missing', () => {
+    const programs = join(folder, 'programs');
+    mkdirSync(programs);
+    symlinkSync(execFileSync('sh', ['-c', 'command -v make'], { encoding: 'utf8' }).trim(), join(programs, 'make'));
+
+    const { status, lines } = run('make run', programs);
+
+    expect(lines).to.have.length(1);
+    expect(lines[0]).to.include('node is not in the PATH; install Node.js');
+    expect(status).to.equal(2);
+  });
+
+  for (const [path, target] of [
+    ['clients/check-node.cjs', 'es5'],
+    ['clients/install.mjs', 'node12.20'],
+    ['clients/pack.mjs', 'node12.20'],
+  ] as const) {
+    it(`can parse ${path}, which needs only ${target}`, () => {
+      const source = readFileSync(path, 'utf8');
+
+      expect(transformSync(source, { target }).code).to.equal(transformSync(source).code);
+    });
+  }
+});
