@@ -33,6 +33,8 @@ import type { Interceptor } from './interceptor.ts';
 const SLOW_READER_CHECKS_PER_IDLE_PERIOD = 8;
 /** How long shutdown waits for requests in progress. */
 const STOP_GRACE_MS = 1000;
+/** A waiting connection takes a descriptor and memory, even after its client has left. */
+const MAX_WAITING_CONNECTIONS = 10_000;
 
 export interface ListenersOptions {
   readonly network: Network;
@@ -119,6 +121,7 @@ export class Listeners {
   readonly #maxIdleMs: number;
   #keepOpenUntilMs = 0;
   readonly #backlog: number;
+  #hasWarnedOfFullQueue = false;
   #isRefusingConnections = false;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly hasAnyQuota: boolean } = NO_QUOTAS;
@@ -335,14 +338,18 @@ export class Listeners {
 
   #accept(pendingConnection: PendingConnection): void {
     const { connection, listener } = pendingConnection;
-    const isOverBacklog =
-      this.#dispatch !== undefined && this.#pendingConnections.length > this.#backlog;
-    if (this.#isStopping || isOverBacklog) {
+    if (this.#isStopping) {
       connection.destroy();
       return;
     }
 
-    if (this.#dispatch !== undefined && this.#limits.isFull) {
+    const isServing = this.#dispatch !== undefined;
+    if (isServing && this.#pendingConnections.length > this.#backlog) {
+      this.#queueBeyondBacklog(pendingConnection);
+      return;
+    }
+
+    if (isServing && this.#limits.isFull) {
       this.#options.log.warn(
         'max.connections reached: a connection waits until another one closes',
         {
@@ -354,6 +361,31 @@ export class Listeners {
 
     this.#pendingConnections.push(pendingConnection);
     this.#admitPendingConnections();
+  }
+
+  /**
+   * Apache Kafka leaves these connections to the operating system, which ignores them until the
+   * backlog has room. Node.js accepts every connection, so they wait here.
+   *
+   * The newest goes first, because an unread connection does not show that its client has given up.
+   * In the order of arrival, a long queue would admit only such connections.
+   */
+  #queueBeyondBacklog(pendingConnection: PendingConnection): void {
+    const { network, log } = this.#options;
+    this.#pendingConnections.splice(this.#backlog + 1, 0, pendingConnection);
+
+    // The other half of the descriptors is left to served connections, and to other nodes.
+    const maxSockets = network.maxSockets ?? Number.POSITIVE_INFINITY;
+    const maxWaiting = Math.min(MAX_WAITING_CONNECTIONS, Math.floor(maxSockets / 2));
+    if (this.#pendingConnections.length <= maxWaiting) return;
+
+    this.#pendingConnections.pop()?.connection.destroy();
+    if (this.#hasWarnedOfFullQueue) return;
+
+    this.#hasWarnedOfFullQueue = true;
+    log.warn(
+      `more than ${maxWaiting} connections wait, so old ones are closed; raise max.connections or max.connection.creation.rate`,
+    );
   }
 
   #admitConnection(

@@ -39,6 +39,9 @@ export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),
   // The nodes of a cluster in this process get their network in the same way as a program's broker.
   udpStartupNotices: (customNetwork as Network).udpStartupNotices,
+  get maxSockets() {
+    return (customNetwork as Network).maxSockets;
+  },
   addressOf: (host) => customNetwork.addressOf(host),
   lookUp: async (host) => customNetwork.lookUp?.(host) ?? [],
   connectTo: (...args) =>

@@ -230,6 +230,9 @@ export class KillableWorld implements GivenWorld {
           this.#trackOperation(udpStartupNotices.post(...notice).then(trackSocket)),
         read: (...address) => this.#trackOperation(udpStartupNotices.read(...address)),
       },
+      get maxSockets() {
+        return network.maxSockets;
+      },
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),
       lookUp: (host) => this.#trackOperation(network.lookUp(host)),
       connectTo: (...args) =>

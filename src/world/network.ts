@@ -42,6 +42,8 @@ export interface GivenNetwork {
 /** The result of `lookUp` is empty if `connectTo` looks the name up itself. */
 export type Network = Required<GivenNetwork> & {
   readonly udpStartupNotices?: PortNotices | undefined;
+  /** The number of connections for which the process has file descriptors. */
+  readonly maxSockets?: number | undefined;
 };
 
 /** Short texts that say why a port refuses connections. Kafka's clients do not see them. */

@@ -721,6 +721,52 @@ describe('Connections', () => {
     expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2, 3]);
   });
 
+  for (const limit of ['max.connections', 'max.connection.creation.rate'])
+    it(`above ${limit} stay open, even if they are more than the backlog`, async () => {
+      const { network, port, serve } = await started({ [limit]: '1' });
+      serve();
+      const clients = Array.from({ length: 500 }, () => network.connect(port));
+      await turns();
+      expect(clients.filter(({ closed }) => closed)).to.have.length(0);
+    });
+
+  it('beyond the backlog are served newest first, because the clients of old ones may have given up', async () => {
+    const { network, port, requests, serve, warnings } = await started({
+      'max.connections': '1',
+      'socket.listen.backlog.size': '2',
+    });
+    serve();
+    const clients = [0, 1, 2, 3, 4, 5, 6].map((id) => {
+      const client = network.connect(port);
+      client.connection.write([heartbeat(id)]);
+      return client;
+    });
+    await turns();
+    expect(warnings, 'only those in the backlog are logged').to.have.length(3);
+
+    const order = [0, 1, 2, 3, 6, 5, 4];
+    for (const id of order) {
+      clients[id]?.connection.destroy();
+      await turns();
+    }
+    expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal(order);
+  });
+
+  for (const { maxSockets, maxWaiting } of [
+    { maxSockets: undefined, maxWaiting: 10_000 },
+    { maxSockets: 1_000_000, maxWaiting: 10_000 },
+    { maxSockets: 400, maxWaiting: 200 },
+  ])
+    it(`wait up to ${maxWaiting} with descriptors for ${maxSockets ?? 'all'}, and then the oldest beyond the backlog closes`, async () => {
+      const { network, port, serve, warnings } = await started({ 'max.connections': '0', 'socket.listen.backlog.size': '2' });
+      Object.assign(network, { maxSockets });
+      serve();
+      const clients = Array.from({ length: maxWaiting + 2 }, () => network.connect(port));
+      await turns();
+      expect(clients.flatMap(({ closed }, index) => (closed ? [index] : []))).to.deep.equal([3, 4]);
+      expect(warnings.filter((line) => line.startsWith(`more than ${maxWaiting} connections wait`))).to.have.length(1);
+    });
+
   it('above max.connections.per.ip are closed, and overrides apply to individual addresses', async () => {
     const { network, port, serve, listeners } = await started({
       'max.connections.per.ip': '2',

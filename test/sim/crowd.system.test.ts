@@ -34,7 +34,7 @@ describe('A simulated crowd that waits to be accepted', () => {
     });
   });
 
-  it('may exceed the backlog of a broker in its controlled shutdown', async () => {
+  it('stays connected beyond the backlog, until a broker in its controlled shutdown closes its port', async () => {
     const settings = { 'quota.window.num': '2', 'max.connection.creation.rate': '10' };
     const world = new SimulatedWorld({ seed: SEED, layout: 'one controller', faults: [], settings });
     const node = world.brokers[0] ?? expect.fail('there is no broker');
@@ -47,7 +47,7 @@ describe('A simulated crowd that waits to be accepted', () => {
       const links = Array.from({ length: 100 }, () => new Link(world, node.port, 'crowd', world.random));
       await world.until(() => links.some(({ isOpen }) => !isOpen));
 
-      expect(links.filter(({ isOpen }) => isOpen).length).to.be.above(50);
+      expect(world.network.inUse.ports).to.not.include(node.port);
       await stopped;
     });
   });

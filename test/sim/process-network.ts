@@ -149,11 +149,6 @@ export class ProcessNetwork implements Network {
     return [...this.sides].filter(({ remotePort }) => this.faultPortOf(remotePort) === port);
   }
 
-  /** The number of open connections to this port that the process has not begun to read. */
-  countWaitingConnections(port: number): number {
-    return [...this.sides].filter(({ localPort, isStarted, isClosed }) => localPort === port && !isStarted && !isClosed).length;
-  }
-
   /** How long a process that has closed everything may still run. */
   get lingerMs(): number {
     return this.lookUps > 0 ? LOOK_UP_TIMER_MS : 0;

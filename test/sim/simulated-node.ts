@@ -20,9 +20,6 @@ import { checkStoppedDisk } from './stopped-disk.ts';
 import { demand, Violation } from './violation.ts';
 import type { Environment } from './environment.ts';
 
-/** The default of socket.listen.backlog.size. */
-const LISTEN_BACKLOG = 50;
-
 export type Death = 'kill' | 'power cut';
 export type Harm = Death | 'lost disk';
 
@@ -203,9 +200,7 @@ export class SimulatedNode {
     side.onHangUp = () => {
       const isNotReady = clock.isRunning && this.state === state && !this.isFailing;
       const isUnanswered = side.takenBytes + side.peer.bufferedBytes === 0;
-      // A broker serves during its controlled shutdown. It closes connections beyond its backlog, as it does while it is up.
-      const isOverBacklog = this.process.countWaitingConnections(port) > LISTEN_BACKLOG;
-      const isTurnedAway = state === 'starting' ? isUnanswered : !side.isStarted && !isOverBacklog;
+      const isTurnedAway = state === 'starting' ? isUnanswered : !side.isStarted;
       if (isNotReady && isTurnedAway && world.network.inUse.ports.includes(port))
         world.fail(new Violation(`node ${id} accepts a connection and closes it while it is ${state}`));
     };

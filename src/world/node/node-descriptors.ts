@@ -68,7 +68,7 @@ function getDescriptorBudget(): number {
     : Math.max(descriptorLimit - RESERVED_DESCRIPTORS, descriptorLimit / 2);
 }
 
-const getMaxSockets = (): number =>
+export const getMaxSockets = (): number =>
   Math.max(getDescriptorBudget() - MIN_OPEN_FILES, getDescriptorBudget() / 2);
 
 /** `listener` is called once, at the next shortage. It replaces the previous listener. */

@@ -27,7 +27,11 @@ import {
   getConnectionAddresses,
   NodeConnection,
 } from './node-connection.ts';
-import { admitSocketWithinDescriptorLimit, trackSocketDescriptor } from './node-descriptors.ts';
+import {
+  admitSocketWithinDescriptorLimit,
+  getMaxSockets,
+  trackSocketDescriptor,
+} from './node-descriptors.ts';
 import { listenTcp } from './node-listening.ts';
 
 const createPlaintextConnection = (
@@ -85,6 +89,10 @@ export class NodeNetwork implements Network {
       ...options.ipv6Loopback,
       address: IPV6_LOOPBACK,
     };
+  }
+
+  get maxSockets(): number {
+    return getMaxSockets();
   }
 
   async listen(
