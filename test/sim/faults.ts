@@ -1,7 +1,7 @@
 /** Everything that can go wrong in a simulated world. Each seed uses a random part of the list. */
 import type { ClientEndpoint } from './environment.ts';
 import { hostOf } from './layouts.ts';
-import { Link } from './link.ts';
+import { Link, LONGEST_REQUEST_MS } from './link.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import type { Death, SimulatedNode } from './simulated-node.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -228,8 +228,12 @@ async function emptyMajority({ world, random }: Strike): Promise<boolean> {
   for (const one of emptied) one.replaceDisk(false);
 
   // With a slow disk, the voter listens seconds before it answers.
-  await world.until(() => world.network.inUse.ports.includes(intact.port));
-  const link = new Link(world, intact.port, 'operator', random);
+  await world.within(
+    LONGEST_REQUEST_MS,
+    () => `voter ${intact.id} does not open its port`,
+    () => world.network.inUse.ports.includes(intact.port),
+  );
+  const link = new Link(world, intact.port, 'operator', random).requireAnswers();
   await link.request('apiVersions', 0, {});
   link.close();
 

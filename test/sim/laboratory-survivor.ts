@@ -30,7 +30,7 @@ export async function outliveReset(world: SimulatedWorld, reset: () => Promise<v
   const { random } = consumer;
   await joinAlone(consumer, NAME, TOPIC, INDEX);
   // The leader after the reset is not known yet.
-  const links = new Map(world.brokers.map((node) => [node, new Link(world, node.port, NAME, random)]));
+  const links = new Map(world.brokers.map((node) => [node, new Link(world, node.port, NAME, random).requireAnswers()]));
   for (const link of links.values()) await link.request('apiVersions', 0, {}).catch(() => undefined);
 
   await reset();
@@ -40,7 +40,7 @@ export async function outliveReset(world: SimulatedWorld, reset: () => Promise<v
 
   const toLeader = links.get(leader);
   const { node: coordinator } = await consumer.leaderOf({ group: NAME });
-  const toCoordinator = consumer.linkTo(coordinator);
+  const toCoordinator = consumer.linkTo(coordinator)?.requireAnswers();
   if (toLeader?.isOpen !== true || toCoordinator === undefined) return;
 
   // Only the coordinator sees OffsetFetch. Another leader takes a second request for the end for one that asks for the lag.

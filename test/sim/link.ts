@@ -11,6 +11,9 @@ import type { SeededRandom } from './seeded-random.ts';
 import { demand, Violation } from './violation.ts';
 import type { Environment } from './environment.ts';
 
+/** A healthy node answers every request within this time. */
+export const LONGEST_REQUEST_MS = 60_000;
+
 /** The connection closed before the response arrived. The broker may have processed the request. */
 export class Disconnected extends Error {
   override readonly name = 'Disconnected';
@@ -32,6 +35,7 @@ export class Link {
   private received = Buffer.alloc(0);
   private correlationId: number;
   private losesResponses = false;
+  private requiresAnswers = false;
   private unsent: Buffer | undefined;
   isOpen = true;
 
@@ -74,6 +78,12 @@ export class Link {
     );
   }
 
+  /** Makes a request that stays unanswered fail the seed. Call it if no fault can hit the node while this link is open. */
+  requireAnswers(): this {
+    this.requiresAnswers = true;
+    return this;
+  }
+
   /** Sends a request whose response is only checked. */
   requestUnawaited<N extends ApiName>(api: N, apiVersion: number, body: ApiTypes[N]['requestDraft']): void {
     this.request(api, apiVersion, body).catch(() => undefined);
@@ -89,11 +99,16 @@ export class Link {
   }
 
   private ask<T>(api: string, send: () => void, decode: (frame: Buffer) => T): Promise<T> {
-    return new Promise((resolve, reject) => {
+    const answer = new Promise<T>((resolve, reject) => {
       if (!this.isOpen) throw new Disconnected(`${this.name} is closed`);
       send();
       this.asked.push({ api, askedAtMs: this.world.scheduler.nowMs, onResponse: (frame) => resolve(decode(frame)), reject });
     });
+    if (!this.requiresAnswers) return answer;
+
+    const fail = (): void => this.world.fail(new Violation(`${this.name} gets no answer to ${api} in ${LONGEST_REQUEST_MS} ms`));
+    const timer = this.world.scheduler.at(LONGEST_REQUEST_MS, `${this.name} times out`, fail);
+    return answer.finally(() => timer.cancel());
   }
 
   /** Sends a request for which the broker sends no response. */

@@ -17,7 +17,7 @@ async function logIn(world: ClientWorld, handshakeVersion: number, isRight: bool
   if (broker === undefined) return;
 
   const { running } = await broker.laboratory;
-  const link = new Link(world, port + SASL_PORTS, 'login', random);
+  const link = new Link(world, port + SASL_PORTS, 'login', random).requireAnswers();
 
   // A snapshot holds each step of a login, too.
   const holdSometimes = async <T>(answer: Promise<T>): Promise<T | undefined> => {

@@ -9,6 +9,7 @@ import { createTopic, setConfig } from './admin.ts';
 import { Client } from './client.ts';
 import type { TopicModel } from './cluster-model.ts';
 import { MIN_INSYNC_REPLICAS } from './layouts.ts';
+import { LONGEST_REQUEST_MS } from './link.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -17,8 +18,6 @@ import type { SimulatedWorld } from './world.ts';
 const BOUND_MS = 12_000;
 const PROBE = 'progress';
 const INTERVAL_MS = 1000;
-/** A single broker answers every request within this time. Its clients have no timeout. */
-const LONGEST_REQUEST_MS = 60_000;
 
 /** Since when this many of the times have passed. */
 const nthOldest = (times: readonly number[], count: number): number => times.toSorted((a, b) => a - b)[count - 1] ?? Infinity;
