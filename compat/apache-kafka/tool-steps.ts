@@ -266,7 +266,7 @@ export const STEPS: readonly Step[] = [
   }),
   configs(
     'configs: a quota of a host that nobody knows',
-    '--alter --ip no.such.host.invalid --add-config connection_creation_rate=5',
+    '--alter --ip unknown..invalid --add-config connection_creation_rate=5',
   ),
   configs('configs: describe quotas of users', '--describe --entity-type users', {
     says: /producer_byte_rate=1\.048576E8/,

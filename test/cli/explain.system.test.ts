@@ -180,6 +180,8 @@ describe('blumfeld explain', () => {
 
   it('reports invalid arguments', async () => {
     expect(await said('billing')).to.match(/^1: blumfeld explain takes group, topic or transaction, and a name/);
-    expect(await said('group', 'billing', '--control', 'nowhere')).to.match(/^1: --control nowhere is not a URL/);
+    expect(await said('group', 'billing', '--control', 'nowhere..invalid')).to.match(
+      /^1: --control nowhere\.\.invalid is not a URL/,
+    );
   });
 });

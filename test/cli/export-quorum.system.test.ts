@@ -11,7 +11,7 @@ import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { needs } from '../support/skips.ts';
 
-const CONTROLLERS = '101@one:9093,102@two:9093,103@[::1]:9094';
+const CONTROLLERS = '101@one..invalid:9093,102@two..invalid:9093,103@[::1]:9094';
 
 describe('blumfeld export-quorum', function () {
   this.timeout(60_000);
@@ -35,7 +35,7 @@ describe('blumfeld export-quorum', function () {
     const to = join(folder, 'controllers');
     const { code, stdout, stderr } = await run(own, '--controllers', CONTROLLERS, '--to', to);
     expect([code, stderr]).to.deep.equal([0, '']);
-    expect(stdout).to.contain('controller.quorum.bootstrap.servers=one:9093,two:9093,[::1]:9094');
+    expect(stdout).to.contain('controller.quorum.bootstrap.servers=one..invalid:9093,two..invalid:9093,[::1]:9094');
     const files = new NodeFiles();
     const clusterId = readMetaProperties(files, own)?.clusterId;
     expect(stdout).to.contain('--write-settings FILE').and.to.contain(`--cluster-id=${clusterId}`);
@@ -142,8 +142,8 @@ describe('blumfeld export-quorum', function () {
     const before = readdirSync(join(data, METADATA_DIRECTORY));
     const to = join(folder, 'refused');
     const messages = [
-      await run(data, '--controllers', '1@one:9093', '--to', to),
-      await run(data, '--controllers', 'one:9093', '--to', to),
+      await run(data, '--controllers', '1@one..invalid:9093', '--to', to),
+      await run(data, '--controllers', 'one..invalid:9093', '--to', to),
       await run(data, '--controllers', CONTROLLERS, '--to', folder, '--alone', data),
       await run(folder, '--controllers', CONTROLLERS, '--to', to),
       await run(data, '--alone', folder),

@@ -26,7 +26,7 @@ const SETS: Record<string, Found> = {
     variables: {
       ...ZOOKEEPER,
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: TWO_LISTENERS,
-      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://broker:OTHER,HOST://localhost:PORT',
+      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://broker..invalid:OTHER,HOST://localhost:PORT',
       KAFKA_CONFLUENT_LICENSE_TOPIC_REPLICATION_FACTOR: '1',
       KAFKA_JMX_PORT: '9101',
     },
@@ -36,11 +36,11 @@ const SETS: Record<string, Found> = {
     variables: {
       KAFKA_NODE_ID: '1',
       KAFKA_PROCESS_ROLES: 'broker,controller',
-      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@broker.invalid:29093',
+      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@broker..invalid:29093',
       KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: TWO_LISTENERS,
-      KAFKA_LISTENERS: 'PLAINTEXT://broker.invalid:OTHER,CONTROLLER://broker.invalid:29093,HOST://127.0.0.1:PORT',
-      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://broker:OTHER,HOST://localhost:PORT',
+      KAFKA_LISTENERS: 'PLAINTEXT://broker..invalid:OTHER,CONTROLLER://broker..invalid:29093,HOST://127.0.0.1:PORT',
+      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://broker..invalid:OTHER,HOST://localhost:PORT',
       CLUSTER_ID: '',
     },
     said: '',
@@ -112,11 +112,11 @@ describe('environment variables', () => {
   it('of a node of a cluster end it with the reason if the name in its listeners does not resolve', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-variables-'));
     const { code, stderr } = await runCommand(['start', '--no-control', '--data-dir', folder], {
-      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one.invalid:9093,2@two.invalid:9093,3@three.invalid:9093',
-      KAFKA_LISTENERS: 'PLAINTEXT://one.invalid:0,CONTROLLER://one.invalid:0',
+      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one..invalid:9093,2@two..invalid:9093,3@three..invalid:9093',
+      KAFKA_LISTENERS: 'PLAINTEXT://one..invalid:0,CONTROLLER://one..invalid:0',
     }).ended;
     rmSync(folder, { recursive: true, force: true });
     expect(code).to.be.above(0);
-    expect(stderr).to.match(/Address one\.invalid \(listener \w+\) cannot be resolved/);
+    expect(stderr).to.match(/Address one\.\.invalid \(listener \w+\) cannot be resolved/);
   });
 });

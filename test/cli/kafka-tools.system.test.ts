@@ -43,7 +43,7 @@ describe('the Kafka tools', function () {
   const tool = async (line: string, input = ''): Promise<(string | number | null)[]> => {
     const [name = '', ...args] = line.split(' ');
     const at = ['--bootstrap-server', broker.bootstrapServers];
-    const { code, stdout, stderr } = await runClient('nowhere:1', [name, ...at, ...args], input);
+    const { code, stdout, stderr } = await runClient('127.0.0.1:1', [name, ...at, ...args], input);
     return [code, stdout.toString(), stderr.split('\n')[0] ?? ''];
   };
 
@@ -162,7 +162,7 @@ describe('the Kafka tools', function () {
       early.close();
       socket.destroy();
     }).listen(port, '127.0.0.1');
-    const waiting = runClient('nowhere:1', ['kafka-topics', '--bootstrap-server', `127.0.0.1:${port}`, '--list']);
+    const waiting = runClient('127.0.0.1:1', ['kafka-topics', '--bootstrap-server', `127.0.0.1:${port}`, '--list']);
     await once(early, 'close');
     const late = await Broker.start({ port, topics: { late: 1 } });
     const { code, stdout } = await waiting;

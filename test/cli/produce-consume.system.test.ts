@@ -49,7 +49,7 @@ describe('blumfeld produce and consume', function () {
     };
     const of = (flag: string, hint: string, command: string) =>
       `2 blumfeld: Unknown option '${flag}'; did you mean ${hint}? See blumfeld ${command} --help\n`;
-    expect(await hintFor('consume', '-b', 'a:1', '-t', 'x')).to.equal(of('-b', '--bootstrap-server', 'consume'));
+    expect(await hintFor('consume', '-b', '127.0.0.1:1', '-t', 'x')).to.equal(of('-b', '--bootstrap-server', 'consume'));
     expect(await hintFor('consume', '-t', 'x')).to.equal(of('-t', 'blumfeld consume TOPIC', 'consume'));
     expect(await hintFor('consume', 'x', '-o', '-10')).to.equal(of('-o', '--from', 'consume'));
     expect(await hintFor('group', 'reset', 'x', '-o', 'end')).to.equal(of('-o', '--to', 'group'));

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { connect } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
@@ -38,20 +38,31 @@ describe('a set-up under --testcontainers', function () {
   describe('with an engine that cannot be used', () => {
     afterEach(() => docker.end());
 
-    for (const [variables, reason] of [
-      [{ TESTCONTAINERS_HOST_OVERRIDE: '192.0.2.1' }, 'its ports are on the host 192.0.2.1'],
-      [{ DOCKER_HOST: 'tcp://docker.invalid:2375' }, 'tcp://docker.invalid:2375 is on another host'],
-      [{ DOCKER_HOST: 'tcp://localhost:1', DOCKER_TLS_VERIFY: '1' }, 'needs TLS'],
-      [{ DOCKER_HOST: 'ssh://me:secret@engine.invalid' }, 'ssh://engine.invalid is on another host'],
+    // Blumfeld takes 0.0.0.0 for another host, but a connection to it would arrive on loopback.
+    for (const [url, variables, reason] of [
+      ['tcp://127.0.0.1:PORT', { TESTCONTAINERS_HOST_OVERRIDE: '0.0.0.0' }, 'its ports are on the host 0.0.0.0'],
+      ['tcp://0.0.0.0:PORT', {}, 'tcp://0.0.0.0:PORT is on another host'],
+      ['tcp://127.0.0.1:PORT', { DOCKER_TLS_VERIFY: '1' }, 'needs TLS'],
+      ['ssh://me:secret@0.0.0.0:PORT', {}, 'ssh://0.0.0.0:PORT is on another host'],
     ] as const) {
       it(`gets Kafka, and for another image the reason: ${reason}`, async () => {
-        docker = await openDockerApi(folder, RUN, variables);
+        let connectionCount = 0;
+        const engine = createServer((_request, response) => response.end('{}')).on('connection', () => connectionCount++);
+        await once(engine.listen(0, '127.0.0.1'), 'listening');
+        const withPort = (text: string) => text.replace('PORT', String((engine.address() as AddressInfo).port));
 
-        expect(await listTopics((await docker.startKafka()).address)).to.deep.equal([]);
-        expect(docker.variables['TESTCONTAINERS_HOST_OVERRIDE']).to.equal('localhost');
-        expect(await failureOf(docker.start({ Image: 'postgres:16' })))
-          .to.include(reason)
-          .and.not.include('secret');
+        try {
+          docker = await openDockerApi(folder, RUN, { ...variables, DOCKER_HOST: withPort(url) });
+
+          expect(await listTopics((await docker.startKafka()).address)).to.deep.equal([]);
+          expect(docker.variables['TESTCONTAINERS_HOST_OVERRIDE']).to.equal('localhost');
+          expect(await failureOf(docker.start({ Image: 'postgres:16' })))
+            .to.include(withPort(reason))
+            .and.not.include('secret');
+          expect(connectionCount).to.equal(0);
+        } finally {
+          await once(engine.close(), 'close');
+        }
       });
     }
 

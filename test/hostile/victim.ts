@@ -11,7 +11,7 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
-import { type ChildBroker, type Ended, runCommand, withoutSlowness } from '../support/child-broker.ts';
+import { type ChildBroker, type Ended, ONLY_THIS_MACHINE, runCommand, withoutSlowness } from '../support/child-broker.ts';
 import { type Address, PlainClient } from '../support/plain-client.ts';
 import { fetchedBatches } from '../support/fetched-batches.ts';
 
@@ -96,7 +96,7 @@ export class Victim {
     const topics = [KEPT, ALIVE, ...(this.#o.topics ?? [])].flatMap((topic) => ['--topic', topic]);
     const like = this.#o.like === undefined ? [] : ['--like', this.#o.like];
     const args = ['start', '--port', String(this.#port), '--data-dir', this.dataDir, ...like, ...topics, ...settings];
-    return runCommand(args, GIVES_BACK, undefined, COLLECTS);
+    return runCommand(args, GIVES_BACK, undefined, [...COLLECTS, ...ONLY_THIS_MACHINE]);
   }
 
   async #isUp(): Promise<void> {

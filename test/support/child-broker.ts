@@ -2,12 +2,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { pathOfBundle, pathOfModule } from './locations.ts';
+import { pathOfBundle, pathOfModule, urlOfModule } from './locations.ts';
 import { endsWithThis } from './own-children.ts';
 
 /** The bundled command that the npm package contains. */
 const BUNDLED = pathOfBundle('main.cjs');
 export const MAIN = existsSync(BUNDLED) ? BUNDLED : pathOfModule('src/cli/main.ts');
+
+/** Flags of Node.js that end a command if it tries to reach another machine, a name server, or Docker's default socket. */
+export const ONLY_THIS_MACHINE = ['--import', urlOfModule('test/support/only-this-machine.ts')];
 
 /** The speed of the machine decides whether a broker logs these warnings, so tests do not see them. */
 export const withoutSlowness = (log: string): string =>

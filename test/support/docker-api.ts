@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { packTar } from 'modern-tar';
 import type { ContainerConfig } from '../../src/containers/messages.ts';
-import { runCommand } from './child-broker.ts';
+import { ONLY_THIS_MACHINE, runCommand } from './child-broker.ts';
 
 const WAITING_PROGRAM = `
 process.on('SIGTERM', () => process.exit(0));
@@ -26,9 +26,15 @@ interface Description {
   readonly NetworkSettings: { readonly Ports: Record<string, { HostPort: string }[] | null> };
 }
 
-/** The engine is `engine.sock` in the folder, if the test serves it. */
+/** The engine is `engine.sock` in the folder, if the test serves it. No inherited variable leads to another one. */
 const isolateEngine = (folder: string) => ({
   HOME: folder,
+  XDG_RUNTIME_DIR: folder,
+  DOCKER_CONFIG: folder,
+  DOCKER_CONTEXT: '',
+  DOCKER_TLS_VERIFY: '',
+  TC_HOST: '',
+  TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE: '',
   DOCKER_HOST: `unix://${join(folder, 'engine.sock')}`,
   TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
 });
@@ -71,7 +77,7 @@ export function sendToDocker(socketPath: string, route: string, body?: object, u
 
 export async function openDockerApi(folder: string, args: readonly string[] = ['run', '--testcontainers'], environment = {}) {
   const command = [...args, '--', process.execPath, '-e', WAITING_PROGRAM];
-  const run = runCommand(command, { ...isolateEngine(folder), ...environment });
+  const run = runCommand(command, { ...isolateEngine(folder), ...environment }, undefined, ONLY_THIS_MACHINE);
   const variables = JSON.parse((await run.ready).replace('blumfeld is ready ', '')) as Record<string, string>;
   const socketPath = variables['DOCKER_HOST']?.replace('unix://', '') ?? '';
 

@@ -9,6 +9,7 @@
  */
 import type { Context, RootHookObject } from 'mocha';
 import { FOLDER_VARIABLE, startReports } from './file-report.ts';
+import './only-this-machine.ts';
 import { endChildren } from './own-children.ts';
 import { SEED } from './property.ts';
 

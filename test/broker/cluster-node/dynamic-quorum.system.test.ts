@@ -113,14 +113,17 @@ describe('A dynamic quorum', () => {
   it('names the variable and the mistake', async () => {
     for (const [variables, message] of [
       [
-        { KAFKA_INITIAL_CONTROLLERS: '1@one:9093' },
-        /KAFKA_INITIAL_CONTROLLERS: '1@one:9093' is not an initial controller; write/,
+        { KAFKA_INITIAL_CONTROLLERS: '1@one..invalid:9093' },
+        /KAFKA_INITIAL_CONTROLLERS: '1@one..invalid:9093' is not an initial controller; write/,
       ],
-      [{ STORAGE_FORMAT_ARGS: `-I 1@a:1:${DIRECTORIES[0]},1@b:1:${DIRECTORIES[1]}` }, /STORAGE_FORMAT_ARGS: .* node 1 twice/],
-      [{ STORAGE_FORMAT_ARGS: '--standalone --no-initial-controllers' }, /STORAGE_FORMAT_ARGS: .*can't be used with/],
-      [{ KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a.invalid:1,1@b.invalid:1' }, /controller.quorum.voters names node 1 twice/],
       [
-        { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a.invalid:1,2@b.invalid:1', KAFKA_LISTENERS: 'PLAINTEXT://127.0.0.1:0' },
+        { STORAGE_FORMAT_ARGS: `-I 1@a..invalid:1:${DIRECTORIES[0]},1@b..invalid:1:${DIRECTORIES[1]}` },
+        /STORAGE_FORMAT_ARGS: .* node 1 twice/,
+      ],
+      [{ STORAGE_FORMAT_ARGS: '--standalone --no-initial-controllers' }, /STORAGE_FORMAT_ARGS: .*can't be used with/],
+      [{ KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a..invalid:1,1@b..invalid:1' }, /controller.quorum.voters names node 1 twice/],
+      [
+        { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a..invalid:1,2@b..invalid:1', KAFKA_LISTENERS: 'PLAINTEXT://127.0.0.1:0' },
         /has no listener CONTROLLER/,
       ],
     ] as const) {

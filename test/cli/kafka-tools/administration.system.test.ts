@@ -31,7 +31,12 @@ describe('the Kafka tools for administration', function () {
   /** Returns standard output, or the first line of standard error. */
   const said = async (line: string): Promise<string> => {
     const [name = '', ...args] = line.split(' ');
-    const { code, stdout, stderr } = await runClient('nowhere:1', [name, ...args, '--bootstrap-server', broker.bootstrapServers]);
+    const { code, stdout, stderr } = await runClient('127.0.0.1:1', [
+      name,
+      ...args,
+      '--bootstrap-server',
+      broker.bootstrapServers,
+    ]);
     const text = stdout.toString();
     const problem = stderr.split('\n').find((one) => one !== '') ?? '';
     return text === '' && code !== 0 ? `${code} ${problem.replace(broker.bootstrapServers, 'BROKER')}` : text;

@@ -67,8 +67,8 @@ describe('JSON schemas', () => {
       [{ $ref: '#/definitions/a' }, '$ref "#/definitions/a" points to nothing'],
       [{ $ref: 'a.json' }, 'No schema reference has the name "a.json" of $ref "a.json"'],
       [
-        { $ref: 'https://example.com/a.json' },
-        'Remote schema reference fetching over HTTP(S) is disabled: https://example.com/a.json',
+        { $ref: 'https://schemas..invalid/a.json' },
+        'Remote schema reference fetching over HTTP(S) is disabled: https://schemas..invalid/a.json',
       ],
     ];
     for (const [schema, message] of refused) {

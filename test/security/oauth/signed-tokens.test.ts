@@ -22,7 +22,7 @@ function mechanismFor(url: string, configs: Readonly<Record<string, string>> = {
     'sasl.oauthbearer.expected.issuer': 'issuer',
     'sasl.oauthbearer.expected.audience': 'kafka, others',
     'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': '0',
-    [ALLOWED]: `https://example.com/keys, ${url}`,
+    [ALLOWED]: `https://issuer..invalid/keys, ${url}`,
   };
   return bearerMechanism({ configs: { ...usual, ...configs }, documents: new NodeDocumentFetcher() });
 }
@@ -215,14 +215,14 @@ describe('OAUTHBEARER with signed tokens', () => {
     ['com.example.Handler', { 'sasl.server.callback.handler.class': 'com.example.Handler' }],
     ['clock.skew.seconds is "-1"', { 'sasl.oauthbearer.clock.skew.seconds': '-1' }],
     ['https://, which is not an http', { 'sasl.oauthbearer.jwks.endpoint.url': 'https://' }],
-    ['ftp://example.com, which is not an http', { 'sasl.oauthbearer.jwks.endpoint.url': 'ftp://example.com' }],
-    [`-D${ALLOWED}=`, { [ALLOWED]: 'https://example.com' }],
-    ['url is [hidden], which is not allowed', { 'sasl.oauthbearer.jwks.endpoint.url': 'https://example.com/keys?key=a' }],
+    ['ftp://issuer..invalid, which is not an http', { 'sasl.oauthbearer.jwks.endpoint.url': 'ftp://issuer..invalid' }],
+    [`-D${ALLOWED}=`, { [ALLOWED]: 'https://issuer..invalid' }],
+    ['url is [hidden], which is not allowed', { 'sasl.oauthbearer.jwks.endpoint.url': 'https://issuer..invalid/keys?key=a' }],
     ['com.example.Validator', { 'sasl.oauthbearer.jwt.validator.class': 'com.example.Validator' }],
   ];
   for (const [named, configs] of MISTAKES) {
     it(`fails on startup with an error that contains: ${named}`, () => {
-      expect(() => mechanismFor('https://example.com/keys', configs)).to.throw(SettingsError, named);
+      expect(() => mechanismFor('https://issuer..invalid/keys', configs)).to.throw(SettingsError, named);
     });
   }
 });

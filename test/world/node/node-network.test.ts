@@ -155,7 +155,7 @@ describe('NodeNetwork', () => {
     listening = await network.listen('127.0.0.1', 0, (connection) => connection.destroy());
     expect(await network.lookUp('localhost')).to.include('127.0.0.1');
     for (const addresses of [['127.0.0.1'], ['::1', '127.0.0.1']]) {
-      const connection = await network.connectTo('node.invalid', listening.port, undefined, undefined, addresses);
+      const connection = await network.connectTo('node..invalid', listening.port, undefined, undefined, addresses);
       connection.destroy();
       expect(connection.remotePort).to.equal(listening.port);
     }

@@ -66,7 +66,11 @@ const QUORUM: readonly Case[] = [
   }),
   ...[1, 7, -1].map((controllerId) => one('unregisterController', `of node ${controllerId}`, () => ({ controllerId }))),
   ...VOTERS.flatMap(({ name, ...voter }) => [
-    one('addRaftVoter', name, () => ({ ...voter, timeoutMs: 1000, listeners: [{ name: 'CONTROLLER', host: 'a', port: 1 }] })),
+    one('addRaftVoter', name, () => ({
+      ...voter,
+      timeoutMs: 1000,
+      listeners: [{ name: 'CONTROLLER', host: 'localhost', port: 1 }],
+    })),
     one('removeRaftVoter', name, () => voter),
   ]),
 ];

@@ -94,7 +94,7 @@ const REFUSED = quotaCase('alterClientQuotas', 'that make no sense', async (x) =
       ],
       {},
     ],
-    [[['ip', 'no.such.host.invalid']], { connection_creation_rate: 1 }],
+    [[['ip', 'unknown..invalid']], { connection_creation_rate: 1 }],
     [[['ip', '10.0.0.1']], { producer_byte_rate: 1 }],
     [[['ip', '10.0.0.1']], { connection_creation_rate: 2 ** 31 }],
     [[['ip', '10.0.0.1']], { connection_creation_rate: 0.5 }],
