@@ -1,6 +1,7 @@
 /** Listeners and connections on a simulated network. The test controls the clock and the responses. */
 import { expect } from 'chai';
 import type { ResponseChunks, MutableConnection } from '../../src/server/dispatch.ts';
+import { ResponseWriter } from '../../src/server/connection/response-writer.ts';
 import { Listeners } from '../../src/server/listeners.ts';
 import type { Facts, Logger } from '../../src/server/logger.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
@@ -12,7 +13,9 @@ import { Reader } from '../../src/wire/reader.ts';
 import { readProduceRequest } from '../../src/wire/generated/produce.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
+import { allocatePooledBuffer, releaseBuffer, retainBuffer } from '../../src/wire/recycled-memory.ts';
 import { StorageFailure } from '../../src/world/files.ts';
+import type { Connection } from '../../src/world/network.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeNetwork, type FakeNetworkOptions, type FakeSide } from '../sim/fake-network.ts';
 import { correlationIdsIn, requestFrame } from '../support/requests.ts';
@@ -21,6 +24,8 @@ interface Started {
   readonly correlationId: number;
   readonly api: string;
   readonly connection: MutableConnection;
+  /** The request's own memory, not a copy. */
+  readonly frame: Buffer;
   answer(bytes?: number): void;
   send(answer: ResponseChunks): void;
   fail(error: Error): void;
@@ -79,6 +84,7 @@ async function started(
             correlationId: head.correlationId,
             api: head.servedApi.name,
             connection,
+            frame: head.body.buffer,
             answer: (bytes = 0) => resolve(answerOf(head, bytes)),
             send: resolve,
             fail: reject,
@@ -877,5 +883,82 @@ describe('Connections', () => {
     expect((failure as Error).message).to.equal(
       `Port ${port} (listener OTHER) is in use by another process; stop that one or choose another port`,
     );
+  });
+});
+
+describe('The memory of large messages', () => {
+  const PADDING_BYTES = 10_000;
+
+  function isRecycled(view: Buffer): boolean {
+    try {
+      retainBuffer(view);
+    } catch {
+      return true;
+    }
+
+    releaseBuffer(view);
+    return false;
+  }
+
+  /** The request comes in two parts, so the connection assembles it in recycled memory. */
+  async function startRequest(frame: Buffer) {
+    const server = await started();
+    server.serve();
+    const client = server.network.connect(server.port);
+    for (const part of [frame.subarray(0, 100), frame.subarray(100)]) {
+      client.connection.write([part]);
+      await turns();
+    }
+
+    return { ...server, client, request: server.requests[0] ?? expect.fail('the request has not started') };
+  }
+
+  it('is recycled once the Produce handler has answered', async () => {
+    const { request } = await startRequest(produce(1, PADDING_BYTES));
+    expect(isRecycled(request.frame)).to.equal(false);
+
+    request.answer();
+    await turns();
+    expect(isRecycled(request.frame)).to.equal(true);
+  });
+
+  it('stays with a Produce handler that still runs after a shutdown has timed out', async () => {
+    const { clock, listeners, client, request } = await startRequest(produce(1, PADDING_BYTES));
+
+    void listeners.stop();
+    while (!client.closed) await Promise.all([clock.advance(100), turns()]);
+
+    expect(correlationIdsIn(client.take())).to.deep.equal([1]);
+    expect(isRecycled(request.frame)).to.equal(false);
+  });
+
+  it('stays with a Produce handler whose connection has closed', async () => {
+    const { request } = await startRequest(produce(1, PADDING_BYTES));
+
+    request.connection.destroy();
+    await turns();
+    expect(isRecycled(request.frame)).to.equal(false);
+  });
+
+  it('stays with the socket until it has sent the response', () => {
+    const writeCallbacks: (() => void)[] = [];
+    const write = (_chunks: unknown, onWritten: () => void): boolean => writeCallbacks.push(onWritten) > 0;
+    const response = allocatePooledBuffer(PADDING_BYTES);
+
+    new ResponseWriter({ write } as unknown as Connection).write([response]);
+    expect(isRecycled(response)).to.equal(false);
+
+    for (const onWritten of writeCallbacks) onWritten();
+    expect(isRecycled(response)).to.equal(true);
+  });
+
+  it('stays with the handler of another API, which may keep a part of it', async () => {
+    const body = { groupId: 'g', generationId: 1, memberId: 'm' };
+    const { client, request } = await startRequest(requestFrame('heartbeat', 0, 1, body, PADDING_BYTES));
+
+    request.answer();
+    await turns();
+    expect(correlationIdsIn(client.take())).to.deep.equal([1]);
+    expect(isRecycled(request.frame)).to.equal(false);
   });
 });
