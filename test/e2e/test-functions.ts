@@ -1,7 +1,6 @@
 /**
  * One table of cases for `messages`, `tail` and `waitFor`. It runs on each kind of Kafka, through the library and over HTTP, and
- * all must give the same answers. With BLUMFELD_KAFKA, it runs only on that Kafka. The seed decides which kinds run in the worst
- * case, and THOROUGH=1 runs each kind in both ways.
+ * all must give the same answers.
  */
 import { expect } from 'chai';
 import kafkajs, { type Kafka, type Producer } from 'kafkajs';
@@ -18,11 +17,9 @@ import { runCommand } from '../support/child-broker.ts';
 import { type Control, controlOf } from '../support/control.ts';
 import { client, eventually, join, unique } from '../support/kafkajs.ts';
 import { adminOf, errorOf, fixtureOn, startServer } from '../support/other-kafka.ts';
-import { seedOfRun } from '../support/seed.ts';
+import { SEED, THOROUGH } from '../support/property.ts';
 
-const SEED = seedOfRun(process.env);
-const IS_THOROUGH = process.env['THOROUGH'] !== undefined;
-const ROUNDS = IS_THOROUGH ? 10 : 2;
+const ROUNDS = THOROUGH ? 10 : 2;
 const TIMEOUT_MS = 100_000;
 const PARTITIONS = 3;
 /** Recent, because retention would delete old records. */
@@ -55,22 +52,14 @@ async function startOther(worstCase: boolean): Promise<Started> {
 
 const startBroker = async (worstCase: boolean) => withLibrary(await Broker.start({ port: 0, control: true, worstCase }));
 
-const KINDS: Readonly<Record<string, (worstCase: boolean) => Promise<Started>>> = {
+const KINDS = {
   'a broker': startBroker,
-  'a cluster in this process': async (worstCase) => withLibrary(await Cluster.start({ brokers: 3, control: true, worstCase })),
-  'a cluster of processes': (worstCase) => (worstCase ? startProcesses('--worst-case') : startProcesses()),
+  'a cluster in this process': async (worstCase: boolean) =>
+    withLibrary(await Cluster.start({ brokers: 3, control: true, worstCase })),
+  'a cluster of processes': (worstCase: boolean) => (worstCase ? startProcesses('--worst-case') : startProcesses()),
   'another Kafka': startOther,
+  'the Kafka of BLUMFELD_KAFKA': startBroker,
 };
-
-const COLUMNS = process.env['BLUMFELD_KAFKA']
-  ? [{ name: 'the Kafka of BLUMFELD_KAFKA', start: () => startBroker(false), hasLibrary: true }]
-  : Object.entries(KINDS).flatMap(([kind, start], index) =>
-      (IS_THOROUGH ? [false, true] : [(SEED + index) % 2 === 0]).map((worstCase) => ({
-        name: worstCase ? `${kind}, in the worst case` : kind,
-        start: () => start(worstCase),
-        hasLibrary: kind !== 'a cluster of processes',
-      })),
-    );
 
 interface Read {
   readonly partition: number;
@@ -142,7 +131,10 @@ function expectedOf(logs: readonly (readonly Read[])[], { partition, from, limit
   return from === undefined ? all.slice(-limit) : all.slice(0, limit);
 }
 
-for (const { name, start, hasLibrary } of COLUMNS)
+export function describeTestFunctions(kind: keyof typeof KINDS, { worstCase = false } = {}): void {
+  const name = worstCase ? `${kind}, in the worst case` : kind;
+  const hasLibrary = kind !== 'a cluster of processes';
+
   describe(`the test functions of ${name}`, function () {
     this.timeout(3 * TIMEOUT_MS);
     let started: Started;
@@ -155,7 +147,7 @@ for (const { name, start, hasLibrary } of COLUMNS)
     let isSpoiled = false;
 
     async function open(): Promise<void> {
-      started = await start();
+      started = await KINDS[kind](worstCase);
       ways = [wayOfHttp(started), ...(started.library === undefined ? [] : [wayOfLibrary(started.library)])];
       kafka = client(...started.bootstrapServers.split(','));
       producer = kafka.producer();
@@ -442,3 +434,4 @@ for (const { name, start, hasLibrary } of COLUMNS)
         await all((way) => way.messages(topic).then(valuesOf), [value, value, value].join(' '));
       });
   });
+}

@@ -1,6 +1,6 @@
 /**
  * Runs the simulation. `SEED=n` begins with seed n, `SEEDS=n` runs n seeds, `FAULT=name` allows only one kind of fault, and
- * `TRACE=1` prints every step.
+ * `TRACE=1` prints every step. `compat/searches/new-seeds.ts` checks that the seeds reach every fault and event.
  */
 import { expect } from 'chai';
 import { getOrAdd } from '../../src/basics/map-entries.ts';
@@ -11,11 +11,11 @@ import { WORKLOADS, workloadOf } from './simulation.ts';
 const FIRST = Number(process.env['SEED'] ?? 1);
 const USUAL_SEEDS = THOROUGH ? 90 : 12;
 const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
-const SEEDS_PER_TEST = 10;
+const TIMEOUT_PER_SEED_MS = 120_000;
 const FAULT = process.env['FAULT'];
 
 describe('a simulated world', function () {
-  this.timeout(1_200_000);
+  this.timeout(Math.max(SEEDS, USUAL_SEEDS) * TIMEOUT_PER_SEED_MS);
 
   const search = new SeedSearch();
   const runBySeed = new Map<number, Promise<string>>();
@@ -27,32 +27,22 @@ describe('a simulated world', function () {
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) await runOnce(seed);
   }
 
-  for (let first = FIRST; first < FIRST + SEEDS; first += SEEDS_PER_TEST) {
-    const last = Math.min(FIRST + SEEDS, first + SEEDS_PER_TEST) - 1;
-    it(`keeps every promise with seeds ${first} to ${last}`, async () => {
-      let previousHash: string | undefined;
-      for (let seed = first; seed <= last; seed++) {
-        const hash = await runOnce(seed);
-        expect(hash).to.not.equal(previousHash);
-        previousHash = hash;
-      }
-    });
-  }
+  it('keeps every promise', async () => {
+    let previousHash: string | undefined;
+    for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+      const hash = await runOnce(seed);
+      expect(hash, `SEED=${seed}`).to.not.equal(previousHash);
+      previousHash = hash;
+    }
+  });
+
+  // These variables replay a failure of the test above, whose trace further runs would bury.
   if (process.env['SEED'] !== undefined || FAULT !== undefined) return;
 
   it('runs every workload in the usual seeds', () => {
     const workloads = Array.from({ length: USUAL_SEEDS }, (_, index) => workloadOf(FIRST + index));
     expect(workloads).to.include.members(Object.keys(WORKLOADS));
   });
-
-  if (THOROUGH)
-    it('reaches every fault, and the events of every workload', async function () {
-      // The number of seeds bounds the search. Its real time depends on the suites beside it, to which it gives way.
-      this.timeout(0);
-
-      await runAllSeeds();
-      expect(await search.reachEveryEvent(FIRST + SEEDS)).to.deep.equal([]);
-    });
 
   it('takes the same course as the first seed of a process, and later', async () => {
     await runAllSeeds();

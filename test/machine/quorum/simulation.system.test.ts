@@ -7,21 +7,18 @@ import { simulateQuorum } from './simulation.ts';
 const FIRST = Number(process.env['SEED'] ?? 1);
 const USUAL_SEEDS = THOROUGH ? 20_000 : 200;
 const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
-const SEEDS_PER_TEST = 1000;
+const TIMEOUT_PER_SEED_MS = 3000;
 const MAX_SEEDS_PER_MISTAKE = 5000;
 
 describe('a simulated quorum', function () {
   this.timeout(600_000);
 
-  for (let first = FIRST; first < FIRST + SEEDS; first += SEEDS_PER_TEST) {
-    const last = Math.min(FIRST + SEEDS, first + SEEDS_PER_TEST) - 1;
-    it(`has one leader in each epoch, keeps what is committed and recovers, with seeds ${first} to ${last}`, () => {
-      for (let seed = first; seed <= last; seed++) {
-        const { committed } = simulateQuorum(seed, process.env['TRACE'] === '1' ? console.log : undefined);
-        expect(committed, `SEED=${seed}`).to.be.greaterThan(0);
-      }
-    });
-  }
+  it('has one leader in each epoch, keeps what is committed and recovers', () => {
+    for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+      const { committed } = simulateQuorum(seed, process.env['TRACE'] === '1' ? console.log : undefined);
+      expect(committed, `SEED=${seed}`).to.be.greaterThan(0);
+    }
+  }).timeout(Math.max(SEEDS, USUAL_SEEDS) * TIMEOUT_PER_SEED_MS);
 
   it('takes the same steps for the same seed', () => {
     const traceOf = (): string[] => {
