@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { listFolder } from '../packaging/folders.ts';
-import { gitIn } from './support/git.ts';
+import { gitIn, needsGit } from './support/git.ts';
 
 describe('The commands for packages', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-pack-'));
@@ -41,7 +41,8 @@ describe('The commands for packages', () => {
     }
   });
 
-  it('keep the package of the same version, and name earlier and ignored packages', () => {
+  it('keep the package of the same version, and name earlier and ignored packages', function () {
+    needsGit(this);
     const project = join(folder, 'project');
     mkdirSync(join(project, 'our files'), { recursive: true });
     for (const name of ['blumfeld-1.2.3', 'blumfeld-1.2.2', 'other-1.2.2'])

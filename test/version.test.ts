@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { checkVersions, filesWithVersion } from '../packaging/clients/versions.ts';
 import { buildVersionOf, originOf } from '../packaging/origin.ts';
-import { gitIn } from './support/git.ts';
+import { gitIn, needsGit } from './support/git.ts';
 
 describe('The version', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-version-'));
@@ -18,7 +18,8 @@ describe('The version', () => {
     expect(() => checkVersions('0.0.1', paths)).to.throw(`clients/java/pom.xml has version ${version}, and package.json 0.0.1`);
   });
 
-  it('names the commit of a build, unless this commit is the unchanged release', () => {
+  it('names the commit of a build, unless this commit is the unchanged release', function () {
+    needsGit(this);
     const checkout = join(folder, 'checkout');
     const git = gitIn(checkout);
     const archived = (): string => {
@@ -48,7 +49,8 @@ describe('The version', () => {
     expect(originOf(checkout, '1.2.3')).to.equal(`built from commit ${commit} with changes`);
   });
 
-  it('of a package differs for different sources, and has no label only in the release', () => {
+  it('of a package differs for different sources, and has no label only in the release', function () {
+    needsGit(this);
     const checkout = join(folder, 'sources');
     const git = gitIn(checkout);
     const current = (): string => buildVersionOf(checkout, '1.2.3', 'node');

@@ -1,5 +1,5 @@
 /** Tests how the checks are chosen: the place of each suite, the suites of a change, and the seed. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -17,7 +17,7 @@ import { estimateSeconds } from '../../compat/schedule.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { listProjectFiles } from '../support/project-files.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
-import { needs } from '../support/skips.ts';
+import { needsGit } from '../support/git.ts';
 
 const run = (...args: string[]): string[] =>
   execFileSync('compat/run', args, { encoding: 'utf8', stdio: 'pipe' }).trimEnd().split('\n');
@@ -195,7 +195,7 @@ describe('the checks of a tree', () => {
 
   describe('in a repository', () => {
     beforeEach(function () {
-      needs(this, 'Git', spawnSync('git', ['--version']).status === 0);
+      needsGit(this);
       git('init');
       git('add', '.');
       git('commit', '-m', 'first');

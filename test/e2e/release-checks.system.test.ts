@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { until } from '../../compat/until.ts';
-import { gitIn } from '../support/git.ts';
+import { gitIn, needsGit } from '../support/git.ts';
 import { pathOfModule, urlOfModule } from '../support/locations.ts';
 import { needsLinux } from '../support/skips.ts';
 
@@ -70,6 +70,7 @@ describe('compat/run release', function () {
 
   before(function () {
     needsLinux(this, 'the runner of the suites uses flock and /proc');
+    needsGit(this);
   });
 
   beforeEach(() => {
