@@ -49,14 +49,28 @@ const launcher = buildSync({
   stdin: {
     contents:
       "import { getArgsWithKafkaToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\n" +
-      'process.argv = getArgsWithKafkaToolName(process.argv, process.argv0);\nrunCompiled(`${__dirname}/parts`, require);\n',
+      'process.argv = getArgsWithKafkaToolName(process.argv, process.argv0);\n' +
+      "runCompiled(`${__dirname}/parts`, require, (...args) => require('./user-caches.cjs').findUserCaches(...args));\n",
     resolveDir: here,
   },
+  external: ['./user-caches.cjs'],
   outfile: join(bin, 'main.cjs'),
   banner: { js: '#!/usr/bin/env node' },
 });
 // npm sets this mode only when it links the command, and a link to a checkout outlives the build.
 chmodSync(join(bin, 'main.cjs'), 0o755);
+
+// These files are separate from the launcher, so that a package whose caches fit does not read them.
+buildSync({
+  ...COMMON,
+  entryPoints: {
+    'user-caches': join(here, 'user-caches/lookup.js'),
+    'make-caches': join(here, 'user-caches/maker.js'),
+    compile: join(here, 'compile.js'),
+  },
+  outdir: bin,
+  outExtension: { '.js': '.cjs' },
+});
 
 const ofConsole = await bundleConsole(join(here, '../../src/console'), join(bin, 'console'));
 

@@ -1,7 +1,7 @@
 /**
- * `node compile.js FOLDER ARGUMENTS...` runs a command from the parts in FOLDER and stores V8's code caches of these parts. For
- * `start`, the caches cover the startup of a broker with a topic and the first requests of a client. This runs in a separate
- * process, because the command ends its process.
+ * `node compile.js FOLDER TARGET ARGUMENTS...` runs a command from the parts in FOLDER and stores V8's code caches of these parts
+ * in TARGET. For `start`, the caches cover the startup of a broker with a topic and the first requests of a client. This runs in a
+ * separate process, because the command ends its process.
  */
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
@@ -13,7 +13,7 @@ import { runCompiled } from './launcher.ts';
 // By default, V8 discards the bytecode of functions that have not run for a while, such as the startup code.
 setFlagsFromString('--no-flush-bytecode');
 
-const [folder = ''] = process.argv.splice(2, 1);
+const [folder = '', target = ''] = process.argv.splice(2, 2);
 
 /** The first requests of a client: ApiVersions version 3 and Metadata version 9. */
 const HELLO = Buffer.from('00000017001200030000000100036b697400046b697404312e3000', 'hex');
@@ -38,5 +38,5 @@ const parts = runCompiled(folder, createRequire(join(folder, 'command.cjs')));
 process.on('exit', () => {
   // V8 rejects caches that were created with other flags.
   setFlagsFromString('--flush-bytecode');
-  storeCompiled(parts);
+  storeCompiled(parts, target);
 });

@@ -1,15 +1,15 @@
 /** Stores V8's code caches of the parts where `runCompiled` looks for them. */
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { cacheOf, type Compiled } from './launcher.ts';
 
 /** Stores V8's code caches of the parts that ran. Keeps existing caches that V8 has accepted. */
-export function storeCompiled(parts: readonly Compiled[]): void {
+export function storeCompiled(parts: readonly Compiled[], target: string): void {
   for (const { filename, mark, script } of parts) {
     if (script.cachedDataRejected === false) continue;
-    const path = cacheOf(filename);
+    const path = join(target, basename(cacheOf(filename)));
     const temporary = `${path}.${process.pid}.tmp`;
     writeFileSync(temporary, Buffer.concat([Buffer.from(mark), script.createCachedData()]));
     renameSync(temporary, path);
@@ -25,19 +25,32 @@ export function compileParts(folder: string, node: string | undefined): void {
   if (node === undefined) return;
   const data = mkdtempSync(join(tmpdir(), 'blumfeld-compile-'));
   try {
-    // Each run replaces the caches of the parts that it loads. `start` runs last, because its startup matters most.
-    for (const args of [
-      ['run', '--report', '--', node, '--version'],
-      ['topic', '--help'],
-      ['start', '--host', '127.0.0.1', '--port', '0', '--topic', 'orders:2', '--data-dir', join(data, 'data')],
-    ]) {
-      const { status, stderr } = spawnSync(node, ['build/packaging/compile.js', folder, ...args], {
-        stdio: ['ignore', 'ignore', 'pipe'],
-        encoding: 'utf8',
-      });
-      if (status !== 0) throw new Error(`blumfeld ${args[0]} could not be run to compile it: ${stderr}`);
-    }
+    // Each run replaces the caches of the parts that it loads.
+    for (const args of listCompiledCommands(node, data))
+      compileCommand(node, ['build/packaging/compile.js', folder, folder, ...args]);
   } finally {
     rmSync(data, { recursive: true, force: true });
   }
+}
+
+/**
+ * The commands whose code gets caches. The last one matters most. They run beside the user's brokers, so they must take no
+ * default port. `scratch` is an empty folder.
+ */
+export const listCompiledCommands = (node: string, scratch: string): string[][] => [
+  ['run', '--report', '--', node, '--version'],
+  ['topic', '--help'],
+  ['start', '--host', '127.0.0.1', '--port', '0', '--control', '0', '--topic', 'orders:2', '--data-dir', join(scratch, 'data')],
+];
+
+/** `args` are the path of `compile.ts` as JavaScript, and its arguments. */
+export function compileCommand(node: string, args: readonly string[], options: SpawnSyncOptions = {}): void {
+  const { status, stderr } = spawnSync(node, args, {
+    ...options,
+    stdio: ['ignore', 'ignore', 'pipe'],
+    encoding: 'utf8',
+    killSignal: 'SIGKILL',
+    windowsHide: true,
+  });
+  if (status !== 0) throw new Error(`blumfeld ${args[3]} could not be run to compile it: ${stderr}`);
 }

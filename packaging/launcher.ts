@@ -4,7 +4,8 @@
  *
  * A cache is valid only for the source that it was made from, and for the same build of Node.js. V8 itself compares only the
  * length of the source and its own version, and crashes on the cache of another release of Node.js with that version. So the
- * launcher also compares a mark. If there is no valid cache, V8 compiles the source as usual.
+ * launcher also compares a mark. If the package's caches do not fit, it looks for the user's (`user-caches/lookup.ts`). Without a
+ * valid cache, V8 compiles the source as usual.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,31 +25,56 @@ export interface Compiled {
   readonly script: Script;
 }
 
+/** Passes the cache that the package has at `path`, or a replacement, to `use`. Returns undefined if there is none. */
+export type CacheReader = (path: string, use: (cache: Buffer) => Script | undefined) => Script | undefined;
+
+export const FIRST_PART = 'command.cjs';
+
 /**
  * Runs the command in `folder`, which reads its arguments from `process.argv`. `require` loads modules that are not parts. The
- * returned list grows as parts are loaded.
+ * returned list grows as parts are loaded. `findOtherCaches` is called if the first part has no cache that fits.
  */
-export function runCompiled(folder: string, require: NodeJS.Require): readonly Compiled[] {
+export function runCompiled(
+  folder: string,
+  require: NodeJS.Require,
+  findOtherCaches?: (folder: string, mark: string) => CacheReader | undefined,
+): readonly Compiled[] {
   const compiled: Compiled[] = [];
+  let readCache: CacheReader = read;
+
   const required = requireFrom(folder, require, (id) => {
     const filename = join(folder, id);
     const source = read(filename, (bytes) => bytes.toString('latin1'));
-    const mark = (source.slice(-HASH_LENGTH) + NODE_BUILD).padEnd(MARK_LENGTH);
+    const mark = getMark(source);
     const scriptOf = (cachedData?: Buffer): Script => new Script(source, { filename, ...(cachedData && { cachedData }) });
-    const script = compiledBy(scriptOf, cacheOf(filename), mark) ?? scriptOf();
+
+    let script = compiledBy(scriptOf, readCache, cacheOf(filename), mark);
+    if (compiled.length === 0 && script?.cachedDataRejected !== false && findOtherCaches !== undefined) {
+      readCache = findOtherCaches(folder, mark) ?? (() => undefined);
+      script ??= compiledBy(scriptOf, readCache, cacheOf(filename), mark);
+    }
+    script ??= scriptOf();
+
     compiled.push({ filename, mark, script });
     return script.runInThisContext() as Run;
   });
-  required('./command.cjs');
+  required(`./${FIRST_PART}`);
   return compiled;
 }
 
 export const cacheOf = (filename: string): string => filename.replace(/\.cjs$/, '.cache');
 
+export const getMark = (source: string): string => (source.slice(-HASH_LENGTH) + NODE_BUILD).padEnd(MARK_LENGTH);
+
 /** Returns undefined if there is no cache for the source with this mark. */
-function compiledBy(scriptOf: (cachedData: Buffer) => Script, path: string, mark: string): Script | undefined {
+function compiledBy(
+  scriptOf: (cachedData: Buffer) => Script,
+  readCache: CacheReader,
+  path: string,
+  mark: string,
+): Script | undefined {
   try {
-    return read(path, (found) =>
+    return readCache(path, (found) =>
       found.toString('latin1', 0, MARK_LENGTH) === mark ? scriptOf(found.subarray(MARK_LENGTH)) : undefined,
     );
   } catch {
@@ -62,23 +88,27 @@ type ResizableBuffers = new (
   options: { readonly maxByteLength: number },
 ) => ArrayBuffer & { resize(size: number): void };
 
-/**
- * Passes the content of a file to `use`, and then returns its memory to the system. Otherwise, an idle broker would keep these
- * megabytes, because V8 does not collect garbage while nothing happens.
- */
 function read<T>(path: string, use: (bytes: Buffer) => T): T {
   const file = openSync(path, 'r');
   try {
-    const { size } = fstatSync(file);
-    const memory = new (ArrayBuffer as unknown as ResizableBuffers)(size, { maxByteLength: size });
-    const bytes = Buffer.from(memory);
-    for (let position = 0, count = 1; count > 0 && position < size; position += count) {
-      count = readSync(file, bytes, position, size - position, position);
-    }
-    const result = use(bytes);
-    memory.resize(0);
-    return result;
+    return readRange(file, 0, fstatSync(file).size, use);
   } finally {
     closeSync(file);
   }
+}
+
+/**
+ * Passes bytes of a file to `use`, and then returns their memory to the system. Otherwise, an idle broker would keep these
+ * megabytes, because V8 does not collect garbage while nothing happens. Bytes beyond the end of the file are zero.
+ */
+export function readRange<T>(file: number, position: number, length: number, use: (bytes: Buffer) => T): T {
+  const memory = new (ArrayBuffer as unknown as ResizableBuffers)(length, { maxByteLength: length });
+  const bytes = Buffer.from(memory);
+  for (let offset = 0, count = 1; count > 0 && offset < length; offset += count) {
+    count = readSync(file, bytes, offset, length - offset, position + offset);
+  }
+
+  const result = use(bytes);
+  memory.resize(0);
+  return result;
 }

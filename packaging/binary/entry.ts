@@ -67,7 +67,7 @@ if (folder !== undefined) {
   // Executables for other platforms have no code caches, so the first run of a command stores them.
   process.on('exit', () => {
     try {
-      storeCompiled(parts);
+      storeCompiled(parts, folderOfParts);
     } catch {
       // If the cache cannot be stored, the next run compiles the code again.
     }

@@ -30,8 +30,9 @@ export const TARGETS = {
   'windows-x64.exe': { os: 'win32', cpu: 'x64', runtime: 'win-x64' },
 } satisfies Record<string, Target>;
 
-/** Node.js has its own zstd, and the script inside the executable replaces the launcher. */
-const UNUSED = /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|blumfeld\/build\/bin\/main\.)/;
+/** Node.js has its own zstd, and the script inside the executable replaces the launcher with its user caches. */
+const UNUSED =
+  /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|blumfeld\/build\/bin\/(?:main|user-caches|make-caches|compile)\.)/;
 
 /** The folder that caches the runtimes and the signing tool for macOS between builds. */
 const KEPT = resolve('build/binary');

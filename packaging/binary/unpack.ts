@@ -3,8 +3,9 @@
  * runs only check their sizes. Each file is written atomically, so that several processes can unpack at once, and a later run
  * completes an interrupted one.
  */
-import { accessSync, constants, lstatSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
+import { type Account, checkPrivateFolder, listUserCacheFolders } from '../cache-folder.ts';
 
 export interface Program {
   /** Unique for each build. The folder for the build's files has this name. */
@@ -14,21 +15,18 @@ export interface Program {
   contentOf(path: string): Uint8Array;
 }
 
-export interface Machine {
-  readonly platform: NodeJS.Platform;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly home: string;
+export interface Machine extends Account {
   readonly temporary: string;
   /** Undefined on Windows, where the folders always belong to the user. */
   readonly uid: number | undefined;
 }
 
 /** The usual folders for caches, then alternatives for containers without a home directory. */
-export function cacheFolders({ platform, env, home, temporary, uid }: Machine): string[] {
-  const own = platform === 'win32' ? env['LOCALAPPDATA'] : join(home, platform === 'darwin' ? 'Library/Caches' : '.cache');
-  const folders = [env['XDG_CACHE_HOME'], own].map((folder) => join(folder ?? '', 'blumfeld'));
+export function cacheFolders(machine: Machine): string[] {
+  const { platform, temporary, uid } = machine;
   const shared = platform === 'linux' ? [temporary, '/dev/shm'] : [temporary];
-  return [...folders, ...shared.map((folder) => join(folder, `blumfeld-${uid ?? 'cache'}`))].filter((path) => isAbsolute(path));
+  const alternatives = shared.map((folder) => join(folder, `blumfeld-${uid ?? 'cache'}`)).filter((path) => isAbsolute(path));
+  return [...listUserCacheFolders(machine), ...alternatives];
 }
 
 /**
@@ -40,7 +38,8 @@ export function unpack(program: Program, folders: readonly string[], uid: number
   let usable: string | undefined;
   for (const folder of folders) {
     try {
-      checkOwner(folder, uid);
+      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      checkPrivateFolder(folder, uid);
       const target = join(folder, program.name);
       for (const path of program.paths) complete(join(target, path), () => program.contentOf(path), path);
       if (runsNativeCode(target, program.paths)) return target;
@@ -51,15 +50,6 @@ export function unpack(program: Program, folders: readonly string[], uid: number
   }
   if (usable !== undefined) return usable;
   throw new Error(`no folder for the program's files; set XDG_CACHE_HOME to one that can be written\n  ${refusals.join('\n  ')}`);
-}
-
-/** Rejects folders that other users can write to, because the program runs code from there. */
-function checkOwner(folder: string, uid: number | undefined): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  if (uid === undefined) return;
-  const status = lstatSync(folder);
-  if (!status.isDirectory() || ![0, uid].includes(status.uid) || (status.mode & 0o022) !== 0)
-    throw new Error(`${folder} is not a directory that only this user can write`);
 }
 
 function complete(path: string, content: () => Uint8Array, name: string): void {
@@ -76,7 +66,7 @@ function complete(path: string, content: () => Uint8Array, name: string): void {
   }
 }
 
-/** Ignores the size of code caches, because a previous run may have replaced them. V8 validates the caches itself. */
+/** Ignores the size of code caches, because a previous run may have replaced them. */
 function isComplete(path: string, content: () => Uint8Array, name: string): boolean {
   const size = statSync(path, { throwIfNoEntry: false })?.size;
   return size !== undefined && (name.endsWith('.cache') || size === content().byteLength);

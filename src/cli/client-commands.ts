@@ -48,3 +48,6 @@ export const CLUSTER_NODE_COMMAND = 'cluster-node';
 
 /** The internal command with which `--testcontainers` runs a tool or a registry of a container. */
 export const CONTAINER_PROCESS_COMMAND = 'container-process';
+
+/** The event of `process` after the ready line. The launcher then has missing code caches made. */
+export const READY_EVENT = 'blumfeld:ready';

@@ -11,6 +11,7 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
 import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
+import { READY_EVENT } from '../client-commands.ts';
 import { defineCommand } from '../command.ts';
 import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node-control.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
@@ -122,6 +123,8 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
       formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())),
     );
   }
+
+  (process as NodeJS.EventEmitter).emit(READY_EVENT);
 
   if (tls === undefined && users === undefined) return;
   const { formatClientSettings } = await import('./client-settings.ts');

@@ -1,0 +1,106 @@
+/**
+ * The file with the code caches of one package for one build of Node.js. It has the length and the checksum of its index, the
+ * index as JSON, and the caches. V8 crashes on a damaged cache, so each has a checksum, too.
+ */
+import { closeSync, constants, fstatSync, openSync, type Stats } from 'node:fs';
+import { Script } from 'node:vm';
+import { crc32 } from 'node:zlib';
+import { isWritableByOthers } from '../cache-folder.ts';
+import { readRange } from '../launcher.ts';
+
+const HEADER_BYTES = 8;
+/** The beginning of every cache has hashes of V8's version and flags. */
+const V8_HEADER_BYTES = 16;
+
+/** Also matches the folder in which such a file is made. */
+export const CACHE_NAME_PATTERN = /^node-[\w.-]+-[0-9a-f]{24}\.(?:caches|work)$/;
+
+interface Entry {
+  /** Counts from the end of the index. */
+  readonly position: number;
+  readonly length: number;
+  readonly checksum: number;
+}
+
+interface Index {
+  /** False while the caches of further commands are being made. */
+  readonly isComplete: boolean;
+  readonly entries: Readonly<Record<string, Entry>>;
+}
+
+export interface CacheFile {
+  readonly isComplete: boolean;
+  readonly modifiedMs: number;
+  /** Passes a cache to `use`. Returns undefined if the file has none of this name, and throws if it is damaged. */
+  read<T>(name: string, use: (cache: Buffer) => T): T | undefined;
+}
+
+/** `mark` is that of the first part, whose hash depends on all other parts. */
+export function getCacheFileName(mark: string): string {
+  const v8Header = new Script('').createCachedData().subarray(0, V8_HEADER_BYTES);
+  const runtimeHash = crc32(v8Header, crc32(mark)).toString(16).padStart(8, '0');
+  return `node-${process.versions.node}-${mark.slice(0, 16)}${runtimeHash}.caches`;
+}
+
+export const getWorkFolder = (cacheFilePath: string): string => cacheFilePath.replace(/\.caches$/, '.work');
+
+export function encodeCacheFile(caches: ReadonlyMap<string, Buffer>, isComplete: boolean): Buffer {
+  const entries: Record<string, Entry> = {};
+  let position = 0;
+  for (const [name, cache] of caches) {
+    entries[name] = { position, length: cache.length, checksum: crc32(cache) };
+    position += cache.length;
+  }
+
+  const index = Buffer.from(JSON.stringify({ isComplete, entries } satisfies Index));
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeUInt32BE(index.length, 0);
+  header.writeUInt32BE(crc32(index), 4);
+  return Buffer.concat([header, index, ...caches.values()]);
+}
+
+/** Throws if the file is missing, if its index is damaged, or if another user could have written it. */
+export function loadCacheFile(path: string): CacheFile {
+  const { index, cachesPosition, modifiedMs } = withPrivateFile(path, (file, { size, mtimeMs }) => {
+    const { length, checksum } = readRange(file, 0, HEADER_BYTES, (header) => ({
+      length: Math.min(header.readUInt32BE(0), size),
+      checksum: header.readUInt32BE(4),
+    }));
+    const text = readChecked(file, { position: HEADER_BYTES, length, checksum }, (bytes) => bytes.toString());
+    return { index: JSON.parse(text) as Index, cachesPosition: HEADER_BYTES + length, modifiedMs: mtimeMs };
+  });
+
+  return {
+    isComplete: index.isComplete,
+    modifiedMs,
+    read(name, use) {
+      const entry = index.entries[name];
+      if (entry === undefined) return undefined;
+
+      // Parts are loaded at any time, and an open file would keep Windows from replacing it.
+      return withPrivateFile(path, (file) => readChecked(file, { ...entry, position: cachesPosition + entry.position }, use));
+    },
+  };
+}
+
+function readChecked<T>(file: number, { position, length, checksum }: Entry, use: (bytes: Buffer) => T): T {
+  return readRange(file, position, length, (bytes) => {
+    if (crc32(bytes) !== checksum) throw new Error(`the code cache at position ${position} is damaged`);
+    return use(bytes);
+  });
+}
+
+/** Checks the open file instead of its path, so that nobody can exchange it after the check. */
+function withPrivateFile<T>(path: string, use: (file: number, status: Stats) => T): T {
+  // Without O_NONBLOCK, a named pipe in this place would block the start.
+  const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  try {
+    const status = fstatSync(file);
+    if (!status.isFile() || isWritableByOthers(status, process.getuid?.())) {
+      throw new Error(`${path} is not a file that only this user can write`);
+    }
+    return use(file, status);
+  } finally {
+    closeSync(file);
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Finds code caches in the user's cache folder, and has missing ones made. The launcher loads this file only if the package's own
+ * caches do not fit. Caches only save time, so no failure here reaches the command.
+ */
+import { utimesSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { READY_EVENT } from '../../src/cli/client-commands.ts';
+import { checkPrivateFolder, listUserCacheFolders } from '../cache-folder.ts';
+import type { CacheReader } from '../launcher.ts';
+import { type CacheFile, getCacheFileName, loadCacheFile } from './cache-file.ts';
+import { startMaker } from './start-maker.ts';
+
+/** Clients connect as soon as they read the ready line, and their first requests should not wait for the start of a process. */
+const MAKER_DELAY_MS = 100;
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** `mark` is that of the first part in `partsFolder`. Returns undefined if the user has no caches for it. */
+export function findUserCaches(partsFolder: string, mark: string): CacheReader | undefined {
+  const { platform, env } = process;
+  const [folder] = listUserCacheFolders({ platform, env, home: env['HOME'] ?? '' });
+  if (folder === undefined || env['NODE_DISABLE_COMPILE_CACHE']) return undefined;
+
+  const path = join(folder, 'code-caches', getCacheFileName(mark));
+  const file = tryToLoad(path);
+  let needsMaker = file?.isComplete !== true;
+  let unreadableName: string | undefined;
+
+  const startMakerIfNeeded = (): void => {
+    // The maker of another start may have finished in the meantime.
+    if (needsMaker && !isWhole(tryToLoad(path), unreadableName)) startMaker(partsFolder, path);
+    needsMaker = false;
+  };
+  process.once(READY_EVENT, () => {
+    if (needsMaker) setTimeout(startMakerIfNeeded, MAKER_DELAY_MS).unref();
+  });
+  process.once('exit', startMakerIfNeeded);
+  if (file === undefined) return undefined;
+
+  recordUse(path, file);
+  return (cachePath, use) => {
+    try {
+      return file.read(basename(cachePath), use);
+    } catch {
+      needsMaker = true;
+      unreadableName = basename(cachePath);
+      return undefined;
+    }
+  };
+}
+
+function isWhole(file: CacheFile | undefined, doubtfulName: string | undefined): boolean {
+  try {
+    if (doubtfulName !== undefined) file?.read(doubtfulName, () => undefined);
+    return file?.isComplete === true;
+  } catch {
+    return false;
+  }
+}
+
+function tryToLoad(path: string): CacheFile | undefined {
+  try {
+    for (const folder of [dirname(dirname(path)), dirname(path)]) checkPrivateFolder(folder, process.getuid?.());
+    return loadCacheFile(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The maker removes files by their time of modification, because many file systems do not record reads. */
+function recordUse(path: string, { modifiedMs }: CacheFile): void {
+  const now = new Date();
+  if (now.getTime() - modifiedMs < DAY_MS) return;
+
+  try {
+    utimesSync(path, now, now);
+  } catch {
+    // A read-only folder keeps its files anyway.
+  }
+}
