@@ -26,9 +26,7 @@ describe('the schedule of a release', () => {
   });
 
   it('separates suites with the same lock', () => {
-    expect(
-      estimate('ci java a 10 0 p lock:maven', 'ci java b 10 0 p lock:maven', 'ci java c 10 0 p lock:ports'),
-    ).to.equal(20);
+    expect(estimate('ci java a 10 0 p lock:maven', 'ci java b 10 0 p lock:maven', 'ci java c 10 0 p lock:ports')).to.equal(20);
   });
 
   it('starts the users of packages after `make release`', () => {
