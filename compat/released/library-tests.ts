@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { listFolder } from '../../packaging/folders.ts';
-import { changedPaths, extract, git, releasedPaths, type Suite, type TestFile } from './release.ts';
+import { changedPaths, extract, type FileRun, git, releasedPaths, type Suite, type TestFile } from './release.ts';
 
 const JAVA_TESTS = 'clients/java/src/test';
 const PYTHON_TESTS = 'clients/python/tests';
@@ -16,7 +16,7 @@ const get = (...args: readonly string[]): string => execFileSync('compat/get', a
 export function javaSuite(commit: string, work: string): Suite {
   const project = join(work, 'clients/java');
   return {
-    files: filesOf(commit, JAVA_TESTS, /Test\.java$/, /@\w*Test\b/g),
+    files: filesOf(commit, JAVA_TESTS, /Test\.java$/, /@\w*Test\b.*?void (\w+)/gs),
     prepare(paths) {
       get('debian', 'javac', 'mvn');
       extract(commit, work, JAVA_TESTS, FIXTURE_RULES, ...INTERNAL.map((name) => `:!*/${name}`));
@@ -32,7 +32,7 @@ export function javaSuite(commit: string, work: string): Suite {
 }
 
 export function pythonSuite(commit: string, work: string): Suite {
-  const files = filesOf(commit, PYTHON_TESTS, /\/test_\w+\.py$/, /^(?: {4})?(?:async )?def test_/gm);
+  const files = filesOf(commit, PYTHON_TESTS, /\/test_\w+\.py$/, /^(?: {4})?(?:async )?def (test_\w+)/gm);
   const withPages = (file: TestFile): TestFile => ({
     ...file,
     isUnchanged: () => file.isUnchanged() && changedPaths(commit, ...PYTHON_PAGES).length === 0,
@@ -56,7 +56,7 @@ export function pythonSuite(commit: string, work: string): Suite {
   };
 }
 
-/** All other files of the folder are support files. */
+/** All other files of the folder are support files. `test` captures the name of a test. */
 function filesOf(commit: string, folder: string, testFile: RegExp, test: RegExp): TestFile[] {
   const changed = changedPaths(commit, folder);
   return releasedPaths(commit, folder)
@@ -68,7 +68,9 @@ function filesOf(commit: string, folder: string, testFile: RegExp, test: RegExp)
       return {
         path,
         declared: tests.length,
-        leftOut: INTERNAL.includes(basename(path)) ? tests.map(() => 'call internal functions') : [],
+        leftOut: INTERNAL.includes(basename(path))
+          ? tests.map(([, title = '']) => ({ title, reason: 'calls internal functions' }))
+          : [],
         isUnchanged: () => !hasOtherRules && changed.every((other) => other !== path && testFile.test(other)),
       };
     });
@@ -82,13 +84,14 @@ function outputOf(program: string, args: readonly string[], cwd: string, variabl
 }
 
 /** Reads the reports of a file in JUnit's XML. A nested class may have its own. */
-function resultsIn(folder: string, stem: string, output: string) {
+function resultsIn(folder: string, stem: string, output: string): FileRun {
   const names = existsSync(folder) ? listFolder(folder) : [];
   const reports = names.filter((name) => name === `${stem}.xml` || name.startsWith(`${stem}$`));
-  if (reports.length === 0) return { results: [{ name: 'runs to its end', fault: output }], skipped: 0 };
+  if (reports.length === 0) return { results: [{ name: 'runs to its end', fault: output }], skipped: [] };
   const cases = reports.flatMap((name) => readFileSync(join(folder, name), 'utf8').split('<testcase').slice(1));
+  const nameOf = (text: string): string => / name="([^"]*)"/.exec(text)?.[1] ?? '';
   const results = cases
     .filter((text) => !text.includes('<skipped'))
-    .map((text) => ({ name: / name="([^"]*)"/.exec(text)?.[1] ?? '', fault: /<(?:failure|error)\b.*/s.exec(text)?.[0] }));
-  return { results, skipped: cases.length - results.length };
+    .map((text) => ({ name: nameOf(text), fault: /<(?:failure|error)\b.*/s.exec(text)?.[0] }));
+  return { results, skipped: cases.filter((text) => text.includes('<skipped')).map(nameOf) };
 }

@@ -16,15 +16,15 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { buildSync } from 'esbuild';
+import { basename, dirname, join, resolve } from 'node:path';
+import { buildSync, transformSync } from 'esbuild';
 import { listFolder } from '../../packaging/folders.ts';
 import { reasonToLeaveOut } from './public-tests.ts';
-import { changedPaths, extract, releasedPaths, type Suite, type TestFile } from './release.ts';
-import { testReader } from './test-code.ts';
+import { changedPaths, extract, type FileRun, releasedPaths, type Suite, type TestFile } from './release.ts';
+import { changedTests, type TestCode, testReader } from './test-code.ts';
 
 const CACHE = resolve('build/released');
-const OPEN_RESOURCES = join(import.meta.dirname, 'open-resources.js');
+const OBSERVERS = ['open-resources.js', 'started-processes.js'].map((name) => join(import.meta.dirname, name));
 const ROOMS = ['src', 'test', 'compat', 'protocol', 'packaging'];
 const REPLACED = {
   'src/library/broker.js': "export { Broker } from '../../bin/broker.js';\n",
@@ -51,37 +51,44 @@ interface MochaTest {
   readonly err: { readonly stack?: string; readonly message?: string };
 }
 
+const readIfPresent = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+const stemOf = (path: string): string => basename(path).replace(/\..*/, '');
 const withJsImports = (code: string): string => code.replaceAll(/((?:from |import[ (])"\.[^"]*)\.ts"/g, '$1.js"');
 
 export function nodeSuite(commit: string, work: string, folders: readonly string[]): Suite {
   const root = transpiled(commit);
   const released = testReader((path) => readFileSync(join(root, path), 'utf8'));
-  const current = testReader((path) => (existsSync(path) ? readFileSync(path, 'utf8') : ''));
-  const hasOtherData = changedPaths(commit, 'test/fixtures', 'test/golden').length > 0;
+  const current = testReader(readIfPresent);
+  const changedData = changedDataNames(commit, root);
   const keptOf = (path: string) => released(path).tests.filter((test) => reasonToLeaveOut(test) === undefined);
+
+  const changedOf = (path: string): TestCode[] => {
+    const currentTests = currentPathsOf(path).flatMap((one) => current(one).tests);
+    const kept = keptOf(path);
+    const changed = changedTests(kept, currentTests);
+    const hasChangedData = (text: string) =>
+      /\b(?:fixtures|golden)\b/.test(text) && changedData.some((name) => text.includes(name));
+    return kept.filter((test) => changed.includes(test) || hasChangedData(test.text));
+  };
 
   const fileAt = (path: string): TestFile => {
     const { tests } = released(path);
-    return {
-      path,
-      declared: tests.length,
-      leftOut: tests.flatMap((test) => reasonToLeaveOut(test) ?? []),
-      isUnchanged() {
-        const texts = new Set(current(path).tests.map(({ text }) => text));
-        return keptOf(path).every(({ text }) => texts.has(text) && !(hasOtherData && /\b(?:fixtures|golden)\b/.test(text)));
-      },
-    };
+    const leftOut = tests.flatMap((test) => {
+      const reason = reasonToLeaveOut(test);
+      return reason === undefined ? [] : [{ title: test.title, reason }];
+    });
+    return { path, declared: tests.length, leftOut, isUnchanged: () => changedOf(path).length === 0 };
   };
 
-  const run = (path: string) => {
+  const run = (path: string, onlyChanged: boolean): FileRun => {
     const { code, tests } = released(path);
-    const kept = new Set(keptOf(path).flatMap(({ positions }) => positions));
-    const cuts = [...new Set(tests.flatMap(({ positions }) => positions))]
-      .filter((one) => !kept.has(one))
-      .toSorted((a, b) => a - b);
+    const chosen = (onlyChanged ? changedOf(path) : keptOf(path)).map(({ position }) => position);
+    const cuts = tests.map(({ position }) => position).filter((position) => !chosen.includes(position));
     const parts = [0, ...cuts].map((start, index) => code.slice(start, cuts[index]));
+
+    // Mocha runs no hook of a `describe` without tests.
     const file = join(root, 'build', path.replace(/\.ts$/, '.js'));
-    write(file, `it.leftOut = describe.leftOut = () => ({ timeout() {} });${withJsImports(parts.join('.leftOut'))}`);
+    write(file, withJsImports(parts.join('false && ')));
     return runMocha(root, file, join(work, 'report.json'));
   };
 
@@ -89,24 +96,44 @@ export function nodeSuite(commit: string, work: string, folders: readonly string
   return { files: paths.map(fileAt), prepare: () => run };
 }
 
-export function runMocha(root: string, file: string, report: string) {
+/** Today's files that may have the tests of a released file: a test moves between `X.test.ts` and `X.KIND.test.ts`. */
+export function currentPathsOf(path: string): string[] {
+  const folder = dirname(path);
+  const names = existsSync(folder) ? listFolder(folder) : [];
+  return names.filter((name) => name.endsWith('.test.ts') && stemOf(name) === stemOf(path)).map((name) => join(folder, name));
+}
+
+/** The changed entries of test/fixtures and test/golden, without their extensions. A program's comments do not count. */
+function changedDataNames(commit: string, root: string): string[] {
+  const programAt = (path: string): string => transformSync(readIfPresent(path), { minifyWhitespace: true }).code;
+  return changedPaths(commit, 'test/fixtures', 'test/golden')
+    .filter((path) => !path.endsWith('.mjs') || programAt(path) !== programAt(join(root, path)))
+    .map((path) => stemOf(path.split('/')[2] ?? ''));
+}
+
+export function runMocha(root: string, file: string, report: string): FileRun {
+  const processesFile = `${report}.processes`;
   rmSync(report, { force: true });
   const mocha = ['node_modules/mocha/bin/mocha.js', '--no-config', '--exit', '--timeout=120000', '--reporter=json'];
-  const requires = ['build/test/support/end-of-run.js', OPEN_RESOURCES].map((path) => `--require=${path}`);
+  const requires = ['build/test/support/end-of-run.js', ...OBSERVERS].map((path) => `--require=${path}`);
   const args = [...mocha, `--reporter-option=output=${report}`, ...requires, file];
-  const { status, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8', maxBuffer: Infinity });
-  const crash = { results: [{ name: 'runs to its end', fault: `exit code ${status}\n${stderr}` }], skipped: 0 };
+  const env = { ...process.env, RELEASED_PROCESSES: processesFile };
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8', maxBuffer: Infinity });
+
+  const crash = { results: [{ name: 'runs to its end', fault: `exit code ${status}\n${stderr}` }], skipped: [] };
   if (!existsSync(report)) return crash;
   const { passes, failures, pending } = JSON.parse(readFileSync(report, 'utf8')) as Record<
     'passes' | 'failures' | 'pending',
     MochaTest[]
   >;
   if (status !== 0 && failures.length === 0) return crash;
+
   const results = [
     ...passes.map(({ fullTitle }) => ({ name: fullTitle, fault: undefined })),
     ...failures.map(({ fullTitle, err }) => ({ name: fullTitle, fault: `${err.stack ?? err.message ?? 'failed'}\n${stderr}` })),
   ];
-  return { results, skipped: pending.length };
+  const processes = JSON.parse(readFileSync(processesFile, 'utf8')) as string[][];
+  return { results, skipped: pending.map(({ fullTitle }) => fullTitle), processes };
 }
 
 /** Returns a folder with the release's files. It is kept until the release or this file changes. */

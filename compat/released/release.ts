@@ -6,16 +6,24 @@ export interface TestFile {
   readonly path: string;
   /** The number of tests in the text of the file. A test in a loop counts once. */
   readonly declared: number;
-  /** A reason for each test that never runs. */
-  readonly leftOut: readonly string[];
+  /** The tests that never run. */
+  readonly leftOut: readonly { readonly title: string; readonly reason: string }[];
   /** Whether today's file has all other tests unchanged. */
   isUnchanged(): boolean;
 }
 
+export interface FileRun {
+  readonly results: Result[];
+  /** The tests that have skipped themselves. */
+  readonly skipped: readonly string[];
+  /** The arguments of each process that the tests have started, if the suite knows them. */
+  readonly processes?: readonly (readonly string[])[];
+}
+
 export interface Suite {
   readonly files: readonly TestFile[];
-  /** Prepares these files, and returns a function that runs one of them. */
-  prepare(paths: readonly string[]): (path: string) => { readonly results: Result[]; readonly skipped: number };
+  /** Prepares these files, and returns a function that runs one of them. With `onlyChanged`, it may omit other tests. */
+  prepare(paths: readonly string[]): (path: string, onlyChanged: boolean) => FileRun;
 }
 
 export const git = (...args: readonly string[]): string => execFileSync('git', args, { encoding: 'utf8' });

@@ -14,6 +14,7 @@ interface Syntax {
   readonly value?: unknown;
   readonly computed?: boolean;
   readonly callee?: Syntax;
+  readonly arguments?: readonly Syntax[];
   readonly id?: Syntax;
   readonly key?: Syntax;
   readonly property?: Syntax;
@@ -37,14 +38,18 @@ interface Module {
   readonly scope: Scope;
   /** The statements that run when the file is imported. */
   readonly effects: readonly Piece[];
-  readonly tests: readonly { readonly positions: readonly number[]; readonly pieces: readonly Piece[] }[];
+  readonly tests: readonly (Pick<TestCode, 'title' | 'position'> & { readonly pieces: readonly Piece[] })[];
 }
 
 export interface TestCode {
-  /** The ends of the words `describe` around the test, and of its `it`. */
-  readonly positions: readonly number[];
+  /** As it is written, with its quotes. */
+  readonly title: string;
+  /** The start of its call. */
+  readonly position: number;
   /** All code that the test uses, beginning with its own. It contains no types, and nothing of src/. */
   readonly text: string;
+  /** The part of `text` that is in the test's file. */
+  readonly ownText: string;
   /** The files of src/ that this code uses. */
   readonly sources: readonly string[];
 }
@@ -61,11 +66,19 @@ export function testReader(read: (path: string) => string): (path: string) => { 
   };
   return (path) => {
     const { code, tests } = moduleAt(path);
-    return { code, tests: tests.map(({ positions, pieces }) => ({ positions, ...usedBy(pieces, moduleAt) })) };
+    return { code, tests: tests.map(({ pieces, ...test }) => ({ ...test, ...usedBy(pieces, moduleAt) })) };
   };
 }
 
-function usedBy(pieces: readonly Piece[], moduleAt: (path: string) => Module): Omit<TestCode, 'positions'> {
+/** A change of a support file may touch hundreds of tests in the same way, so the first of them stands for the others. */
+export function changedTests(released: readonly TestCode[], current: readonly TestCode[]): TestCode[] {
+  const changed = released.filter(({ text }) => !current.some((test) => test.text === text));
+  const hasOwnChange = ({ ownText }: TestCode): boolean => !current.some((test) => test.ownText === ownText);
+  const firstWithOtherSupport = changed.find((test) => !hasOwnChange(test));
+  return changed.filter((test) => test === firstWithOtherSupport || hasOwnChange(test));
+}
+
+function usedBy(pieces: readonly Piece[], moduleAt: (path: string) => Module): Pick<TestCode, 'text' | 'ownText' | 'sources'> {
   const used = new Set(pieces);
   const sources = new Set<string>();
   const use = (piece: Piece, name: string): void => {
@@ -84,12 +97,14 @@ function usedBy(pieces: readonly Piece[], moduleAt: (path: string) => Module): O
       const declared = scope.get(name);
       if (declared !== undefined) use(declared, name);
     }
-  return { text: [...used].map(({ text }) => text).join('\n'), sources: [...sources] };
+  const textOf = (some: readonly Piece[]): string => some.map(({ text }) => text).join('\n');
+  const ownPieces = [...used].filter(({ path }) => path === pieces[0]?.path);
+  return { text: textOf([...used]), ownText: textOf(ownPieces), sources: [...sources] };
 }
 
 function moduleOf(path: string, code: string): Module {
   const tests: Module['tests'][number][] = [];
-  const visit = (parent: Syntax, outer: Scope, around: readonly Piece[], positions: readonly number[]) => {
+  const visit = (parent: Syntax, outer: Scope, around: readonly Piece[]) => {
     const scope = new Map(outer);
     const effects = [...around];
     const pieceOf = (node: Syntax): Piece => ({ path, node, scope, text: code.slice(node.start, node.end) });
@@ -102,18 +117,19 @@ function moduleOf(path: string, code: string): Module {
       if (names.length === 0) effects.push(piece);
     }
     for (const child of withTests) {
-      const { callee } = child;
-      if (callee?.name === 'it') tests.push({ positions: [...positions, callee.end], pieces: [pieceOf(child), ...effects] });
-      else visit(child, scope, effects, callee?.name === 'describe' ? [...positions, callee.end] : positions);
+      const title = isTest(child) ? child.arguments?.[0] : undefined;
+      if (title === undefined) visit(child, scope, effects);
+      else tests.push({ title: pieceOf(title).text, position: child.start, pieces: [pieceOf(child), ...effects] });
     }
     return { scope, effects };
   };
-  return { code, tests, ...visit(parseAst(code), new Map(), [], []) };
+  return { code, tests, ...visit(parseAst(code), new Map(), []) };
 }
 
 const isSyntax = (value: unknown): value is Syntax => typeof value === 'object' && value !== null && 'type' in value;
 const childrenOf = (node: Syntax): Syntax[] => Object.values(node).flat().filter(isSyntax);
-const hasTest = (node: Syntax): boolean => node.callee?.name === 'it' || childrenOf(node).some(hasTest);
+const isTest = ({ callee }: Syntax): boolean => callee?.name === 'it' || callee?.name === 'thorough';
+const hasTest = (node: Syntax): boolean => isTest(node) || childrenOf(node).some(hasTest);
 
 function declaredBy(node: Syntax): readonly string[] {
   if (node.specifiers !== undefined) return node.specifiers.flatMap(({ local }) => namesIn(local));

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { runMocha } from '../../compat/released/node-tests.ts';
+import { currentPathsOf, runMocha } from '../../compat/released/node-tests.ts';
 import { reasonToLeaveOut } from '../../compat/released/public-tests.ts';
-import { testReader } from '../../compat/released/test-code.ts';
+import { changedTests, testReader } from '../../compat/released/test-code.ts';
 import { type Result, verdictOfNames, verdictsOfChangelog, verdictsOfFile } from '../../compat/released/verdicts.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 
@@ -24,19 +24,39 @@ const FILES: Readonly<Record<string, string>> = {
       it('member', () => peek(broker));
       it('function', () => broker.reset({ parse }));
     });
-    it('unit', () => parse());`,
+    it('unit', () => parse());
+    it('command in a new way', () => spawn(locateCommand()));
+    it('command beside a function', () => parse(spawn(pathOfBundle('main.cjs'))));
+    it('host', () => spawn(locateCommand(), { DOCKER_HOST: 'tcp://docker.invalid:2375' }));
+    thorough('long', () => start());`,
 };
 const testsWith = (old = '', replacement = '') =>
   testReader((path) => FILES[path]?.replace(old, replacement) ?? '')('test/a.ts').tests;
 
 describe('the tests of the last release', () => {
-  it('run only if they use public interfaces alone', () => {
-    expect(testsWith().map(reasonToLeaveOut)).to.deep.equal([
-      undefined,
-      'use internal members',
-      'call internal functions',
-      'use neither the library nor the command',
+  let folder: string;
+  beforeEach(() => void (folder = temporaryFolder('released')));
+  afterEach(() => removeFolder(folder));
+
+  it('run unless they have a reason not to', () => {
+    expect(testsWith().map((test) => [JSON.parse(test.title) as string, reasonToLeaveOut(test)])).to.deep.equal([
+      ['public', undefined],
+      ['member', 'uses the internal member laboratory'],
+      ['function', "calls the release's own src/lab/parse.ts"],
+      ['unit', "calls the release's own src/lab/parse.ts"],
+      ['command in a new way', undefined],
+      ['command beside a function', undefined],
+      ['host', 'names the outside host docker.invalid'],
+      ['long', "is skipped in the release unless THOROUGH is set; today's version runs instead"],
     ]);
+  });
+
+  it("are compared with today's files of the same name, whichever command runs those", () => {
+    const names = ['run.system.test.ts', 'run.test.ts'];
+    for (const name of [...names, 'run-report.test.ts', 'run.ts']) writeFileSync(join(folder, name), '');
+
+    expect(currentPathsOf(join(folder, 'run.test.ts'))).to.have.members(names.map((name) => join(folder, name)));
+    expect(currentPathsOf(join(folder, 'gone', 'run.test.ts'))).to.deep.equal([]);
   });
 
   it('count as changed only if code that they use has changed', () => {
@@ -51,6 +71,15 @@ describe('the tests of the last release', () => {
       ["it('member'", "it('new', () => 1); it('member'", false],
     ] as const)
       expect(testsWith(old, replacement)[0]?.text !== testsWith()[0]?.text, old).to.equal(isChanged);
+  });
+
+  it('run in CI after each change of their own, and once in a file after a change of a support file', () => {
+    const titlesAfter = (old: string, replacement: string) =>
+      changedTests(testsWith(), testsWith(old, replacement)).map(({ title }) => JSON.parse(title) as string);
+
+    expect(titlesAfter('', '')).to.deep.equal([]);
+    expect(titlesAfter('start();', 'start(1);')).to.deep.equal(['public', 'member', 'function']);
+    expect(titlesAfter('port: 0', 'port: 1')).to.deep.equal(['public']);
   });
 
   it('may fail only if a correction names them', () => {
@@ -73,7 +102,6 @@ describe('the tests of the last release', () => {
   });
 
   it('name what a hook that never ends has left open', () => {
-    const folder = temporaryFolder('released');
     const file = join(folder, 'hangs.cjs');
     writeFileSync(
       file,
@@ -83,11 +111,23 @@ describe('the tests of the last release', () => {
       });`,
     );
 
-    try {
-      const faults = runMocha('.', file, join(folder, 'report.json')).results.flatMap(({ fault }) => fault ?? []);
-      expect(faults.join()).to.match(/Timeout of 1ms exceeded[^]*Open after the last test: .*TCP/);
-    } finally {
-      removeFolder(folder);
-    }
+    const faults = runMocha('.', file, join(folder, 'report.json')).results.flatMap(({ fault }) => fault ?? []);
+    expect(faults.join()).to.match(/Timeout of 1ms exceeded[^]*Open after the last test: .*TCP/);
+  });
+
+  it('report the processes that they have started', () => {
+    const file = join(folder, 'starts.mjs');
+    writeFileSync(
+      file,
+      `${importOf('execFile, execFileSync, spawnSync', 'node:child_process')}
+      it('starts', (done) => {
+        spawnSync(process.execPath, ['-p', '1']);
+        execFileSync(process.execPath, ['-p', '2'], { encoding: 'utf8' });
+        execFile(process.execPath, ['-p', '3'], done);
+      });`,
+    );
+
+    const { processes } = runMocha('.', file, join(folder, 'report.json'));
+    expect(processes).to.deep.equal(['1', '2', '3'].map((code) => [process.execPath, '-p', code]));
   });
 });
