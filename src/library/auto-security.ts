@@ -14,6 +14,8 @@ import { listLocalHosts } from '../world/node/node-addresses.ts';
 import { isWildcardHost } from '../server/listener-config.ts';
 import type { BrokerSources } from './options.ts';
 import type { SettingsSource } from '../broker/settings/settings.ts';
+import { createIgnoredDirectory } from '../log/directories/ignored-directory.ts';
+import { willBeRemoved } from '../world/node/node-temporary.ts';
 
 export interface AutoSecurity {
   /** Overrides all other sources. */
@@ -54,10 +56,10 @@ export async function createAutoSecurity(
 
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
+  const folder = getFirstDataDirectory(sources);
+  if (tls !== undefined) createIgnoredDirectory(files, folder, willBeRemoved(folder));
   const certificates =
-    tls === undefined
-      ? undefined
-      : await loadOrCreateCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
+    tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
 
   const values = buildSecurityOverrides(explicitSettings, {
     certificates,

@@ -29,6 +29,7 @@ import type { World } from '../../world/world.ts';
 import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { isError } from '../../basics/thrown.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 export interface DataDirectories {
   /** The directories in `log.dirs`, including offline directories. */
@@ -116,7 +117,7 @@ export async function openDirectories(
   const { logDirs: paths, metadata: metadataPath } = resolveDirectoryPaths(settings);
   const nodeId = settings.int('node.id');
   const inspections = [...new Set([...paths, metadataPath])].map((path) =>
-    inspectDirectory(world, path, path === metadataPath),
+    inspectDirectory(world, path, path === metadataPath, isTemporary(path)),
   );
 
   checkNoDuplicatePaths(paths, inspections);
@@ -190,9 +191,10 @@ function inspectDirectory(
   { files }: World,
   path: string,
   isMetadata: boolean,
+  isTemporary: boolean,
 ): DirectoryInspection {
   try {
-    files.makeDirectory(path);
+    createIgnoredDirectory(files, path, isTemporary);
     const meta = readMetaProperties(files, path);
     if (meta === undefined) checkNoUnexpectedFolders(files, path);
 

@@ -43,6 +43,7 @@ import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
 import { isTemporaryPath, PARENT_TEMPORARY_DIR_VARIABLE } from '../../world/node/node-temporary.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 /**
  * This broker creates the topics before it is ready. The active controller creates them again after
@@ -264,7 +265,7 @@ export class ClusterProcesses {
 
       for (const [id, { address, values }] of buildSettingsByNodeId(options, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
-        files.makeDirectory(`${dataDir}/${getNodeFolderName(id)}`);
+        createIgnoredDirectory(files, `${dataDir}/${getNodeFolderName(id)}`, isTemporary);
         const file = await control.writeNodeFiles(id, formatProperties(values));
 
         const flags = Object.entries(options.nodeOptions).flatMap(optionToFlagArgs);

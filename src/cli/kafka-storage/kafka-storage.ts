@@ -28,6 +28,7 @@ import { buildStorageFormatOptions, parseStorageOptions } from './format-options
 import { findFormerDirectoryId } from './former-directory.ts';
 import { listLogDirectories } from './log-directories.ts';
 import type { ToolOptions } from '../kafka-tools/tool-options.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 const USAGE =
   'usage: kafka-storage format -t CLUSTER_ID -c FILE [--ignore-formatted] [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY_ID,... | --no-initial-controllers] [--release-version VERSION] [--feature NAME=LEVEL]... [--add-scram SCRAM-SHA-256=[name=USER,password=PASSWORD]]... ' +
@@ -121,7 +122,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
   }
 
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
-    files.makeDirectory(path);
+    createIgnoredDirectory(files, path);
     await discardProvisionalBootstrap(files, path);
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);

@@ -6,6 +6,7 @@ import { readCheckpoint, readOffsetCheckpoint } from '../../log/files/checkpoint
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {
+  REMOTE_INDEX_CACHE_DIRECTORY,
   formatPartitionDirectoryName,
   parsePartitionDirectoryName,
 } from '../../log/directories/partition-directory-name.ts';
@@ -20,11 +21,15 @@ import {
   LOG_START_FILE,
   RECOVERY_POINT_FILE,
 } from '../../log/directories/checkpoints.ts';
-import { hasMetadataLog, LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { hasMetadataLog } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/directories/clean-shutdown.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
+import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
+import {
+  isBrokerFileName,
+  UNFINISHED_BOOTSTRAP_PATTERN,
+} from '../../broker/storage/directory-entries.ts';
 
 /** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
 const OFFSET_LABEL_BY_CHECKPOINT_FILE: Readonly<Record<string, string>> = {
@@ -33,22 +38,6 @@ const OFFSET_LABEL_BY_CHECKPOINT_FILE: Readonly<Record<string, string>> = {
   [LOG_START_FILE]: 'log start',
   [CLEANER_CHECKPOINT_FILE]: 'first dirty offset',
 };
-
-const KNOWN_FILE_NAMES = new Set([
-  ...Object.keys(OFFSET_LABEL_BY_CHECKPOINT_FILE),
-  META_PROPERTIES_FILE,
-  CLEAN_SHUTDOWN_FILE,
-  LOCK_FILE,
-  LEGACY_BOOTSTRAP_FILE,
-  // The authorizer and `--tls auto` write these, which Apache Kafka does not have.
-  '.acls-are-enforced',
-  'tls-ca.pem',
-  'tls-ca.key',
-  'tls-server.pem',
-]);
-
-/** Formatting writes bootstrap.checkpoint under the name of a snapshot, and then renames it. */
-const TEMPORARY_FILE_PATTERN = /\.tmp$|^0{20}-0{10}\.checkpoint(\.part)?$/;
 
 export function verifyDirectory(files: Files, path: string, findings: VerifyFindings): void {
   const isCleanShutdown = verifyCleanShutdown(files, path, findings);
@@ -106,9 +95,10 @@ function verifyMetaProperties(files: Files, path: string, findings: VerifyFindin
 
 function verifyFileName(path: string, name: string, findings: VerifyFindings): void {
   findings.fileCount++;
-  if (KNOWN_FILE_NAMES.has(name)) return;
+  if (isBrokerFileName(name) || name === GITIGNORE_FILE) return;
 
-  const note = TEMPORARY_FILE_PATTERN.test(name)
+  const isTemporary = name.endsWith('.tmp') || UNFINISHED_BOOTSTRAP_PATTERN.test(name);
+  const note = isTemporary
     ? 'a temporary file of an interrupted change'
     : 'an unknown file, which the broker ignores';
   findings.addNote(path, note);
@@ -128,7 +118,7 @@ function verifyPartitionDirectory(
   { isCleanShutdown, image, partitions, recoveryPoints }: DirectoryState,
   findings: VerifyFindings,
 ): void {
-  if (name === 'remote-log-index-cache') return;
+  if (name === REMOTE_INDEX_CACHE_DIRECTORY) return;
 
   const parsedName = parsePartitionDirectoryName(name);
   if (parsedName === undefined) {

@@ -27,6 +27,7 @@ import {
   writeSnapshot,
 } from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 export interface MetadataCopy {
   readonly state: MetadataState;
@@ -90,6 +91,7 @@ export async function formatControllerDirectory(
   nowMs: number,
 ): Promise<void> {
   const directory = `${path}/${METADATA_DIRECTORY}`;
+  createIgnoredDirectory(files, path);
   files.makeDirectory(directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
 

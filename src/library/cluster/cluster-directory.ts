@@ -17,6 +17,9 @@ import {
   type NodeCounts,
 } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
+import { isTemporaryPath } from '../../world/node/node-temporary.ts';
+import { NODE_FOLDER_PATTERN } from '../../broker/storage/directory-entries.ts';
 
 /**
  * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the
@@ -43,9 +46,7 @@ export async function inspectClusterDirectory(
   const folders = files
     .list(path)
     .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
-  const unexpectedFolder = folders.find(
-    ({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name),
-  );
+  const unexpectedFolder = folders.find(({ name }) => !NODE_FOLDER_PATTERN.test(name));
   if (unexpectedFolder !== undefined) {
     throw new SettingsError(
       `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory`,
@@ -121,7 +122,7 @@ function checkControllers(
  * has written their settings.
  */
 export async function lockClusterDirectory(files: Files, path: string): Promise<() => void> {
-  files.makeDirectory(path);
+  createIgnoredDirectory(files, path, isTemporaryPath(path));
   const unlock = await files.lock(`${path}/${LOCK_FILE}`);
   if (unlock === undefined) throw createInUseError(path);
   return unlock;

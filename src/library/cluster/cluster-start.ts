@@ -31,6 +31,7 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import {
+  isTemporaryPath,
   untrackTemporaryPath,
   removeTemporaryDirectory,
   reserveTemporaryPath,
@@ -78,6 +79,7 @@ import type { InspectionSource } from '../../lab/sources/source.ts';
 import type { TestTarget } from '../test-kafka.ts';
 import { createClusterTestTarget } from './cluster-target.ts';
 import { withLoadedClusterProfile } from '../like-option.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 interface ClusterComponents {
   readonly brokers: readonly ClusterBroker[];
@@ -152,6 +154,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     (await inspectClusterDirectory(files, directory.path, sources)) ??
     sharedSources.clusterId ??
     randomUuid(random);
+  createIgnoredDirectory(files, directory.path, isTemporaryPath(directory.path));
 
   const world = {
     clock,

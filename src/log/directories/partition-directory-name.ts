@@ -82,7 +82,7 @@ export function formatShortenedPartitionName(
 }
 
 /** A directory of Apache Kafka's tiered storage, not of a partition. */
-const REMOTE_INDEX_CACHE_DIRECTORY = 'remote-log-index-cache';
+export const REMOTE_INDEX_CACHE_DIRECTORY = 'remote-log-index-cache';
 
 export interface PartitionFolder extends PartitionDirectory {
   readonly name: string;
@@ -110,3 +110,10 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
 
   return folders;
 }
+
+/** Segments with their indexes and snapshots, and the two files without an offset in their name. */
+const LOG_FILE_PATTERN = /^(?:\d{20}[.-]|partition\.metadata|leader-epoch-checkpoint)/;
+
+/** A user's folder may have the name of a partition, such as `2024-01`, but has none of its files. */
+export const hasLogFiles = (fileNames: readonly string[]): boolean =>
+  fileNames.some((name) => LOG_FILE_PATTERN.test(name));
