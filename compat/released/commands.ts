@@ -10,7 +10,6 @@ export const UNTESTED_COMMANDS: readonly string[] = [
   'kafka-delete-records',
   'kafka-groups',
   'kafka-log-dirs',
-  'schema-registry',
 ];
 
 /** `surface` is the release's list of commands and flags. `processes` has the arguments of each started process. */
