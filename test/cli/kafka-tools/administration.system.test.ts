@@ -137,4 +137,27 @@ describe('the Kafka tools for administration', function () {
       'Valid replica already elected for partitions p-0\n',
     );
   });
+
+  it('list the versions of each API', async () => {
+    expect(await said('kafka-broker-api-versions')).to.match(/\(id: 1 .*\) -> \(\n\tProduce\(0\): 0 to \d+ \[usable: \d+\],\n/);
+  });
+
+  it('delete the records before an offset', async () => {
+    for (const value of ['a', 'b', 'c']) await broker.produce('p', value, { partition: 0 });
+    const file = join(folder, 'offsets.json');
+    writeFileSync(file, JSON.stringify({ version: 1, partitions: [{ topic: 'p', partition: 0, offset: 2 }] }));
+
+    expect(await said(`kafka-delete-records --offset-json-file ${file}`)).to.include('partition: p-0\tlow_watermark: 2\n');
+    expect(await said('kafka-get-offsets --topic p --partitions 0 --time earliest')).to.equal('p:0:2\n');
+  });
+
+  it('list groups with their type', async () => {
+    await said('kafka-consumer-groups --reset-offsets --group billing --topic p --to-earliest --execute');
+    expect(await said('kafka-groups --list')).to.match(/^GROUP +TYPE +PROTOCOL *\nbilling +Classic *\n$/);
+  });
+
+  it('describe the partitions in each log directory', async () => {
+    const output = await said('kafka-log-dirs --describe --topic-list p');
+    expect(output.match(/"partition":"[^"]+"/g)).to.have.members(['"partition":"p-0"', '"partition":"p-1"']);
+  });
 });
