@@ -1,5 +1,5 @@
 /**
- * Runs the simulation. `SEED=n` begins with seed n, `SEEDS=n` runs n seeds, `FAULT=name` allows only one kind of fault, and
+ * In the first test, `SEED=n` begins with seed n, `SEEDS=n` runs n seeds, `FAULT=name` allows only one kind of fault, and
  * `TRACE=1` prints every step. `compat/searches/new-seeds.ts` checks that the seeds reach every fault and event.
  */
 import { expect } from 'chai';
@@ -18,34 +18,28 @@ describe('a simulated world', function () {
   this.timeout(Math.max(SEEDS, USUAL_SEEDS) * TIMEOUT_PER_SEED_MS);
 
   const search = new SeedSearch();
-  const runBySeed = new Map<number, Promise<string>>();
+  const runByName = new Map<string, Promise<string>>();
 
   /** Several tests need the same seeds, and a seed takes seconds. */
-  const runOnce = (seed: number): Promise<string> => getOrAdd(runBySeed, seed, () => search.run(seed, FAULT));
-
-  async function runAllSeeds(): Promise<void> {
-    for (let seed = FIRST; seed < FIRST + SEEDS; seed++) await runOnce(seed);
-  }
+  const runOnce = (seed: number, fault?: string): Promise<string> =>
+    getOrAdd(runByName, `${seed} ${fault}`, () => search.run(seed, fault));
 
   it('keeps every promise', async () => {
     let previousHash: string | undefined;
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
-      const hash = await runOnce(seed);
+      const hash = await runOnce(seed, FAULT);
       expect(hash, `SEED=${seed}`).to.not.equal(previousHash);
       previousHash = hash;
     }
   });
 
-  // These variables replay a failure of the test above, whose trace further runs would bury.
-  if (process.env['SEED'] !== undefined || FAULT !== undefined) return;
-
   it('runs every workload in the usual seeds', () => {
-    const workloads = Array.from({ length: USUAL_SEEDS }, (_, index) => workloadOf(FIRST + index));
+    const workloads = Array.from({ length: USUAL_SEEDS }, (_, index) => workloadOf(1 + index));
     expect(workloads).to.include.members(Object.keys(WORKLOADS));
   });
 
   it('takes the same course as the first seed of a process, and later', async () => {
-    await runAllSeeds();
+    for (let seed = 1; seed <= USUAL_SEEDS; seed++) await runOnce(seed);
     for (const workload of someOf(Object.keys(WORKLOADS), 3)) expect(search.replayLastSeed(workload)).to.equal(undefined);
   });
 });
