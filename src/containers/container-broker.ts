@@ -94,6 +94,8 @@ export async function startContainerBroker(
     formatting,
     ...(clusterId && { clusterId }),
     dataDir,
+    // Named volumes end with the run, too, and `chooseDataDir` refuses bind mounts.
+    isTemporaryPath: () => true,
     configuredFiles: container.files,
     world: { network: container.ports.createBrokerNetwork(() => container.buildOwnRoutes()) },
     log,

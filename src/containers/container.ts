@@ -162,8 +162,11 @@ export class Container {
     });
   }
 
-  stop(exitCode: number): Promise<void> {
-    return this.#change(() => this.#exit(exitCode));
+  /** The container is killed if it has not stopped after `timeoutMs`. */
+  stop(exitCode: number, timeoutMs?: number): Promise<void> {
+    return this.#change(() =>
+      this.#exit(timeoutMs === 0 ? EXIT_CODE_AFTER.kill : exitCode, timeoutMs),
+    );
   }
 
   remove(): Promise<void> {
@@ -210,8 +213,13 @@ export class Container {
     }
   }
 
-  async #exit(exitCode: number): Promise<void> {
+  async #exit(exitCode: number, timeoutMs?: number): Promise<void> {
     if (!this.isRunning) return;
+
+    // Without its clients, the server has nothing more to wait for.
+    let portsClosedByTimeout: Promise<void> | undefined;
+    const kill = (): void => void (portsClosedByTimeout = this.ports.close());
+    const killTimer = timeoutMs === undefined ? undefined : this.#clock.after(timeoutMs, kill);
 
     try {
       // After a kill, clients must not get the responses of a clean shutdown.
@@ -220,11 +228,12 @@ export class Container {
       }
       await this.#server?.stop();
     } finally {
-      await this.ports.close();
+      killTimer?.cancel();
+      await (portsClosedByTimeout ?? this.ports.close());
       this.#server = undefined;
       this.zooKeeperPort = undefined;
       this.status = 'exited';
-      this.exitCode = exitCode;
+      this.exitCode = portsClosedByTimeout === undefined ? exitCode : EXIT_CODE_AFTER.kill;
       this.finishedAtMs = this.#clock.now();
       this.log.setOpen(false);
     }

@@ -245,11 +245,12 @@ async function stopOnRequest(container: Container, request: EngineRequest): Prom
   const timeoutSeconds =
     readNumber(request, 't') ?? config.StopTimeout ?? DEFAULT_STOP_TIMEOUT_SECONDS;
   const exitCode = findExitCodeAfter(request.query.get('signal') || config.StopSignal || 'TERM');
-  if (exitCode !== undefined) return container.stop(exitCode);
+  const timeoutMs = timeoutSeconds < 0 ? undefined : timeoutSeconds * 1000;
+  if (exitCode !== undefined) return container.stop(exitCode, timeoutMs);
 
   const hasExited = await container.waiters.waitUntil(
     () => !container.isRunning || container.finishedAtMs !== finishedAtMs,
-    timeoutSeconds < 0 ? undefined : timeoutSeconds * 1000,
+    timeoutMs,
   );
   if (!hasExited) await container.stop(EXIT_CODE_AFTER.kill);
 }

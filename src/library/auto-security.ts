@@ -35,6 +35,7 @@ export async function createAutoSecurity(
   }: Pick<BrokerSources, 'tls' | 'users' | 'published'>,
   sources: readonly SettingsSource[],
   files: Files,
+  checkDirectory: (path: string) => void,
 ): Promise<AutoSecurity> {
   const explicitSettings = new Map([
     ['listeners', DEFAULT_LISTENERS],
@@ -57,7 +58,11 @@ export async function createAutoSecurity(
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
   const folder = getFirstDataDirectory(sources);
-  if (tls !== undefined) createIgnoredDirectory(files, folder, willBeRemoved(folder));
+  if (tls !== undefined) {
+    checkDirectory(folder);
+    createIgnoredDirectory(files, folder, willBeRemoved(folder));
+  }
+
   const certificates =
     tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
 

@@ -58,6 +58,11 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { ReportOptions } from '../lab/failure-report.ts';
 import type { NodeSummaryWriter } from './run/summary-writer.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
+import {
+  createNewDirectoryCheck,
+  findDataDirOptionName,
+} from '../broker/storage/foreign-entries.ts';
+import { resolveDirectoryPaths } from '../broker/storage/data-directories.ts';
 
 async function loadProcessMetricsCollector(): Promise<ProcessMetricsCollector> {
   const { NodeProcessMetricsCollector } = await import('../world/node/node-vitals.ts');
@@ -207,7 +212,13 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         ephemeralDir,
         files: world.files,
       });
-      const autoSecurity = await loadAutoSecurity(options, sources, world.files);
+      const log = loggers.getLogger('kafka.server.BrokerServer');
+      const checkDirectory = createNewDirectoryCheck({
+        files: world.files,
+        optionName: findDataDirOptionName(sources),
+        warn: (message) => log.warn(message),
+      });
+      const autoSecurity = await loadAutoSecurity(options, sources, world.files, checkDirectory);
 
       const buildSettings = (extraSources: readonly SettingsSource[]): Settings => {
         const securitySources = autoSecurity === undefined ? [] : [autoSecurity.source];
@@ -220,7 +231,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       };
 
       const settings = buildSettings([]);
-      const log = loggers.getLogger('kafka.server.BrokerServer');
+      const { logDirs, metadata: metadataDir } = resolveDirectoryPaths(settings);
+      for (const path of [...logDirs, metadataDir]) {
+        if (path !== ephemeralDir) checkDirectory(path);
+      }
+
       for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined) {
         const { formatClusterSetupAdvice } = await import('../broker/settings/joining-advice.ts');

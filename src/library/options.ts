@@ -195,7 +195,7 @@ export interface BrokerSources
    * and of a slow stop.
    */
   readonly ownsProcess?: boolean;
-  /** @internal Lets the simulation treat its data directories as temporary ones. */
+  /** @internal Lets the simulation and containers treat their data directories as temporary. */
   readonly isTemporaryPath?: (path: string) => boolean;
 }
 

@@ -37,10 +37,11 @@ export async function loadAutoSecurity(
   options: BrokerSources,
   sources: readonly SettingsSource[],
   files: Files,
+  checkDirectory: (path: string) => void,
 ): Promise<AutoSecurity | undefined> {
   if (options.tls === undefined && Object.keys(options.users ?? {}).length === 0) return undefined;
   const { createAutoSecurity } = await import('./auto-security.ts');
-  return createAutoSecurity(options, sources, files);
+  return createAutoSecurity(options, sources, files, checkDirectory);
 }
 
 export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
@@ -85,7 +86,9 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
     files === undefined
       ? createWorkerThreads()
       : createInlineThreads(clock, (parent) => registerWorkerJobHandlers(parent, files));
-  const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
+  const { dataDir, isTemporaryPath } = options;
+  const isTemporary = isEphemeral(options) || isTemporaryPath?.(dataDir ?? '') === true;
+  const disk = files ?? (isTemporary ? new NodeUnsyncedFiles() : new NodeFiles());
 
   return { clock, files: disk, random, threads: world.threads ?? threads };
 }

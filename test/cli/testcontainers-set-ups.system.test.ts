@@ -8,7 +8,7 @@ import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { type DockerApi, failureOf, inNetwork, openDockerApi } from '../support/docker-api.ts';
-import { client, createTopic, listTopics } from '../support/kafkajs.ts';
+import { byValue, client, createTopic, listTopics, readAll } from '../support/kafkajs.ts';
 import { TokenServer } from '../support/token-server.ts';
 
 const LIST_TOPICS = 'kafka-topics --list --bootstrap-server';
@@ -182,6 +182,23 @@ describe('a set-up under --testcontainers', function () {
 
       await Promise.all([docker.call(`POST /containers/${id}/stop?t=0`), expiry]);
       expect((await docker.inspect(id)).State).to.include({ Status: 'exited', ExitCode: 137 });
+    });
+
+    it('is killed by a stop whose timeout has passed, and keeps its records', async () => {
+      const { id, address } = await docker.startKafka();
+      const topic = await createTopic(client(address), 'kept', 3);
+      const producer = client(address).producer();
+      await producer.connect();
+      await producer.send({ topic, messages: [{ value: 'first' }] });
+      await producer.disconnect();
+
+      await docker.call(`POST /containers/${id}/stop?t=0`);
+      expect((await docker.inspect(id)).State).to.include({ Status: 'exited', ExitCode: 137 });
+
+      await docker.call(`POST /containers/${id}/start`);
+      expect((await readAll(client(address), [topic], 1)).map(byValue)).to.deep.equal(['first']);
+      await docker.call(`POST /containers/${id}/stop?t=30`);
+      expect((await docker.inspect(id)).State).to.include({ Status: 'exited', ExitCode: 143 });
     });
 
     it('cannot use the published port from a tool or a registry', async () => {

@@ -23,7 +23,7 @@ import type { RecordBatchWorkerThread } from '../../log/appending/batch-thread.t
 import { TailCacheMemory } from '../../log/reading/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { type Files, StorageFailure } from '../../world/files.ts';
+import { StorageFailure } from '../../world/files.ts';
 import { willBeRemoved } from '../../world/node/node-temporary.ts';
 import type { World } from '../../world/world.ts';
 import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
@@ -61,6 +61,8 @@ export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
   onStray(this: void, folder: string, reason?: string): void;
+  /** Called for a user's folder that has the name of a partition. */
+  onForeignFolder(this: void, folder: string): void;
   /** Called for each deleted file or folder that the operating system refuses to remove. */
   onRemovalRefused(this: void, failure: StorageFailure): void;
   readonly onDamage: DamageListener;
@@ -81,7 +83,7 @@ interface DirectoryInspection {
  * Absolute paths. `log.dirs` takes precedence over `log.dir`, and its first path is the default of
  * `metadata.log.dir`.
  */
-function resolveDirectoryPaths(settings: BrokerConfigs): {
+export function resolveDirectoryPaths(settings: BrokerConfigs): {
   readonly logDirs: readonly string[];
   readonly metadata: string;
 } {
@@ -196,7 +198,6 @@ function inspectDirectory(
   try {
     createIgnoredDirectory(files, path, isTemporary);
     const meta = readMetaProperties(files, path);
-    if (meta === undefined) checkNoUnexpectedFolders(files, path);
 
     return {
       path,
@@ -358,7 +359,7 @@ function buildDirectoryOptions(
   settings: BrokerConfigs,
   path: string,
   identity: MetaProperties,
-  { onFailure, onStray, onRemovalRefused, onDamage }: DirectoryEvents,
+  { onFailure, onStray, onForeignFolder, onRemovalRefused, onDamage }: DirectoryEvents,
 ) {
   return {
     files,
@@ -384,6 +385,7 @@ function buildDirectoryOptions(
     producerIdExpirationCheckIntervalMs: settings.int('producer.id.expiration.check.interval.ms'),
     onFailure: (failure: StorageFailure) => onFailure(path, failure),
     onStrayPartition: onStray,
+    onForeignFolder,
     onRemovalRefused,
     onDamage,
   };
@@ -412,20 +414,5 @@ function withRemedy(path: string, error: unknown): unknown {
 
   return new SettingsError(
     `the data directory ${path} cannot be used: ${(error as StorageFailure).message}: ${remedy}`,
-  );
-}
-
-/**
- * Checks a directory without meta.properties. Throws SettingsError if it contains subdirectories
- * that are not partitions.
- */
-function checkNoUnexpectedFolders(files: Files, path: string): void {
-  const unexpectedFolder = files
-    .list(path)
-    .find(({ name, directory }) => directory && parsePartitionDirectoryName(name) === undefined);
-  if (unexpectedFolder === undefined) return;
-
-  throw new SettingsError(
-    `${path} is not a data directory: it contains ${unexpectedFolder.name}, which is not a partition; name an empty one, such as ${path}/kafka`,
   );
 }

@@ -132,7 +132,8 @@ function mapLogFolders(
 
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatPartitionDirectoryName(topic, partition);
-      const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
+      // A user's folder `2024-01` is not the partition `2024-1`.
+      const isLog = name === key || (state === 'future' && directory === assignedDirectory);
       if (isLog && !folderByPartition.has(key)) {
         folderByPartition.set(key, `${directory.path}/${name}`);
       }

@@ -35,6 +35,7 @@ import { isBroker, isBrokerOnly, parseQuorumVoters, hasMultipleControllers } fro
 import type { ClusterNode, StorageOptions } from '../cluster-node/cluster-node.ts';
 import type { NodeListeners } from '../cluster-node/listening.ts';
 import type { Cleanup } from '../cleanup.ts';
+import { findRemovalFailure } from './removed-directory.ts';
 
 export interface Storage extends ClusterNode {
   readonly directories: DataDirectories;
@@ -71,6 +72,10 @@ export async function openStorage(
       onStray: (folder, reason = 'the metadata has no such partition in this directory') =>
         getLogManagerLogger(options).warn(
           `${folder} is a stray and gets the suffix -stray: ${reason}`,
+        ),
+      onForeignFolder: (folder) =>
+        getLogManagerLogger(options).warn(
+          `${folder} has no log files, so the broker leaves it alone; move it out of the data directory, since Apache Kafka would take it for a partition`,
         ),
       onRemovalRefused: ({ path, code }) =>
         getLogManagerLogger(options).warn(
@@ -119,7 +124,9 @@ export async function openStorage(
   cleanups.push(async () => {
     options.onStopStep?.('disconnects from other nodes and closes its metadata log');
     await node.close?.();
-    await controller.stop();
+    await controller.stop().catch((error: unknown) => {
+      throw findRemovalFailure(world.files, directories.metadata) ?? error;
+    });
     // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
     stopOptions.clean = true;
     stopOptions.isOnlyBroker = isOnlyBroker();
@@ -448,7 +455,13 @@ async function stopDirectories(
   const failures: unknown[] = [];
   for (const directory of directories) {
     options.onStopStep?.(`syncs the logs in ${directory.path} to disk`);
-    await directory.stop(stopOptions).catch((error: unknown) => failures.push(error));
+
+    // A clean shutdown would create parts of a removed directory again.
+    const removal = findRemovalFailure(options.world.files, directory);
+    if (removal !== undefined && directory.failure === undefined) failures.push(removal);
+    await directory
+      .stop(removal === undefined ? stopOptions : { ...stopOptions, clean: false })
+      .catch((error: unknown) => failures.push(error));
   }
 
   if (failures.length > 0) throw failures[0];
@@ -482,18 +495,21 @@ function handleDirectoryFailure(
   path: string,
   failure: StorageFailure,
 ): void {
-  const log = getLogManagerLogger(options);
-  log.error(`data directory ${path} is offline: ${failure.message}`);
-
   const directory: LogDirectory | undefined = directories.logDirs.find(
     (candidate) => candidate.path === path,
   );
+  const removal = findRemovalFailure(options.world.files, directory ?? directories.metadata);
+  getLogManagerLogger(options).error(
+    removal?.message ?? `data directory ${path} is offline: ${failure.message}`,
+  );
+
   if (directory !== undefined) partitions.handleDirectoryFailure(directory);
 
   const haveAllFailed = directories.logDirs.every(
     (candidate) => candidate === directory || candidate.failure !== undefined,
   );
-  if (haveAllFailed || path === directories.metadata.path) return options.onFatal(failure);
+  if (haveAllFailed || path === directories.metadata.path)
+    return options.onFatal(removal ?? failure);
 
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Pending assignments go first. Otherwise the controller would not know all replicas in the

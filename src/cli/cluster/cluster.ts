@@ -46,6 +46,7 @@ async function runCluster(options: ClusterCommandOptions): Promise<number> {
     return outcome === 'stopped' ? 0 : 1;
   } finally {
     await processes?.stop();
+    processes?.throwIfDirectoryGone();
   }
 }
 

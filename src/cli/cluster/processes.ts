@@ -44,6 +44,8 @@ import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
 import { isTemporaryPath, PARENT_TEMPORARY_DIR_VARIABLE } from '../../world/node/node-temporary.ts';
 import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
+import { describeRemovedDirectory } from '../../broker/storage/removed-directory.ts';
+import { tryRead } from '../../broker/storage/known-directories.ts';
 
 /**
  * This broker creates the topics before it is ready. The active controller creates them again after
@@ -127,7 +129,7 @@ export class ClusterProcesses {
     if (node.child !== child) return this.#watchNodeExit(node);
 
     node.hasExitedUnexpectedly = true;
-    if (!this.#isStopping && (await child.readyLine) !== undefined) {
+    if (!this.#isStopping && (await child.readyLine) !== undefined && !this.#isDirectoryGone()) {
       process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#options));
     }
   }
@@ -223,10 +225,15 @@ export class ClusterProcesses {
     const { dataDir } = options;
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-    for (const warning of options.warnings) log.warn(warning);
+    const warn = (message: string): void => log.warn(message);
+    for (const warning of options.warnings) warn(warning);
 
     const clusterId =
-      (await inspectClusterDirectory(files, dataDir, options)) ?? randomUuid(new NodeRandom());
+      (await inspectClusterDirectory(
+        { files, optionName: '--data-dir', warn },
+        dataDir,
+        options,
+      )) ?? randomUuid(new NodeRandom());
     const { addresses, registryPort } = await findFreeAddresses(options);
     const unlock = await lockClusterDirectory(files, dataDir);
 
@@ -333,6 +340,15 @@ export class ClusterProcesses {
     await this.control.close();
     await stopAll(this.nodes);
     this.#unlock();
+  }
+
+  #isDirectoryGone(): boolean {
+    const files = new NodeFiles();
+    return this.nodes.every(({ file }) => tryRead(() => files.stat(file)) === undefined);
+  }
+
+  throwIfDirectoryGone(): void {
+    if (this.#isDirectoryGone()) throw new Error(describeRemovedDirectory(this.#options.dataDir));
   }
 
   kill(): void {

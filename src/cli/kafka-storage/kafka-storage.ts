@@ -29,6 +29,7 @@ import { findFormerDirectoryId } from './former-directory.ts';
 import { listLogDirectories } from './log-directories.ts';
 import type { ToolOptions } from '../kafka-tools/tool-options.ts';
 import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
+import { warnOfForeignEntries } from '../../broker/storage/foreign-entries.ts';
 
 const USAGE =
   'usage: kafka-storage format -t CLUSTER_ID -c FILE [--ignore-formatted] [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY_ID,... | --no-initial-controllers] [--release-version VERSION] [--feature NAME=LEVEL]... [--add-scram SCRAM-SHA-256=[name=USER,password=PASSWORD]]... ' +
@@ -99,11 +100,8 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
   }
 
-  const formatPlan = buildStorageFormatOptions(
-    options,
-    settings,
-    (message) => void process.stderr.write(`${message}\n`),
-  );
+  const warn = (message: string): void => void process.stderr.write(`${message}\n`);
+  const formatPlan = buildStorageFormatOptions(options, settings, warn);
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');
@@ -123,6 +121,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
 
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
     createIgnoredDirectory(files, path);
+    warnOfForeignEntries(path, { files, optionName: 'log.dirs', warn });
     await discardProvisionalBootstrap(files, path);
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);

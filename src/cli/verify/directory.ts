@@ -2,10 +2,12 @@
  * Verifies a data directory: its meta.properties, the metadata log, every partition, and whether
  * the checkpoint files match the logs.
  */
+import { dirname } from 'node:path';
 import { readCheckpoint, readOffsetCheckpoint } from '../../log/files/checkpoint-file.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {
+  isForeignFolder,
   REMOTE_INDEX_CACHE_DIRECTORY,
   formatPartitionDirectoryName,
   parsePartitionDirectoryName,
@@ -126,6 +128,9 @@ function verifyPartitionDirectory(
       path,
       'a directory that is not a partition: neither this broker nor Apache Kafka starts with it',
     );
+  }
+  if (isForeignFolder(files, dirname(path), name)) {
+    return findings.addNote(path, 'a directory without log files, which the broker leaves alone');
   }
   if (parsedName.state === 'delete') {
     return findings.addNote(path, 'a deleted partition: the next start removes it');

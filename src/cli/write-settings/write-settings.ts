@@ -11,6 +11,11 @@ import { NodeRandom } from '../../world/node/node-random.ts';
 import type { StartOptions } from '../start/options.ts';
 import { listApacheKafkaDifferences } from './apache-kafka-differences.ts';
 import { completeForApacheKafka } from './apache-kafka-settings.ts';
+import {
+  createNewDirectoryCheck,
+  findDataDirOptionName,
+} from '../../broker/storage/foreign-entries.ts';
+import { warn } from '../warn.ts';
 
 /** Returns the warnings. Rejects with SettingsError. */
 export async function writeSettings(
@@ -89,6 +94,8 @@ async function collectSources(
     ephemeralDir: createEphemeralPath(options, { random: new NodeRandom() }),
     files,
   });
-  const autoSecurity = await loadAutoSecurity(options, sources, files);
+  const optionName = findDataDirOptionName(sources);
+  const checkDirectory = createNewDirectoryCheck({ files, optionName, warn });
+  const autoSecurity = await loadAutoSecurity(options, sources, files, checkDirectory);
   return autoSecurity === undefined ? sources : [...sources, autoSecurity.source];
 }

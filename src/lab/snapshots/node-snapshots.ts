@@ -384,6 +384,7 @@ export class NodeSnapshots implements SnapshotNode {
       files: this.#broker.files,
       clock,
       folders: folders.map(toUnfinishedSnapshotFolder),
+      isTemporary: logDirectories.every(({ isTemporary }) => isTemporary),
     };
   }
 

@@ -11,6 +11,7 @@ import { forEachConcurrently, type TimeSlicerClock } from '../../world/slices.ts
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
+import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
 /** A larger active segment is rolled first, because closed segments are shared and not copied. */
 const MAX_COPIED_SEGMENT_BYTES = 1024 * 1024;
@@ -56,6 +57,7 @@ export interface LogCopyContext {
   readonly files: Files;
   readonly clock: TimeSlicerClock;
   readonly folders: readonly string[];
+  readonly isTemporary: boolean;
 }
 
 const getTargetFolder = (
@@ -129,7 +131,7 @@ export async function copyLogs(
  * shared.
  */
 function forEachFlushedLog(
-  { listLogs, files, clock, folders }: LogCopyContext,
+  { listLogs, files, clock, folders, isTemporary }: LogCopyContext,
   run: (logToCopy: LogToCopy) => Promise<void>,
 ): Promise<void> {
   const logs = listLogs().map(({ log }) => log);
@@ -142,7 +144,8 @@ function forEachFlushedLog(
       await log.flush();
     });
 
-    for (const folder of folders) files.makeDirectory(folder);
+    // Earlier releases cannot list the snapshots if there is a file beside their folders.
+    for (const folder of folders) createIgnoredDirectory(files, folder, isTemporary);
     await forEachConcurrently(listLogs(), clock, async (logToCopy) => {
       // A closed log is passed on so that its copy fails. It would otherwise be missing without
       // notice.

@@ -20,16 +20,21 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 import { isTemporaryPath } from '../../world/node/node-temporary.ts';
 import { NODE_FOLDER_PATTERN } from '../../broker/storage/directory-entries.ts';
+import {
+  type DirectoryCheckContext,
+  warnOfForeignEntries,
+} from '../../broker/storage/foreign-entries.ts';
 
 /**
  * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the
  * directory is unsuitable or in use. Removes what an earlier run has left.
  */
 export async function inspectClusterDirectory(
-  files: Files,
+  context: DirectoryCheckContext,
   path: string,
   counts: NodeCounts,
 ): Promise<string | undefined> {
+  const { files, optionName } = context;
   const { brokers } = counts;
   const stat = files.stat(path);
   if (stat === undefined) return undefined;
@@ -48,8 +53,10 @@ export async function inspectClusterDirectory(
     .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
   const unexpectedFolder = folders.find(({ name }) => !NODE_FOLDER_PATTERN.test(name));
   if (unexpectedFolder !== undefined) {
+    // Only the command has a default directory, which its user has not named.
+    const option = optionName === '--data-dir' ? ` with ${optionName}` : '';
     throw new SettingsError(
-      `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory`,
+      `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory${option}`,
     );
   }
 
@@ -87,7 +94,11 @@ export async function inspectClusterDirectory(
     );
   }
 
-  if (firstFormattedId === undefined) return undefined;
+  if (firstFormattedId === undefined) {
+    warnOfForeignEntries(path, context);
+    return undefined;
+  }
+
   await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
   return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
 }

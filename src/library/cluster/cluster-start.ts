@@ -150,8 +150,14 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     files,
   );
 
+  const log = createLoggers(sharedSources, clock).getLogger('kafka.server.BrokerServer');
+  const warn = (message: string): void => log.warn(message);
   const clusterId =
-    (await inspectClusterDirectory(files, directory.path, sources)) ??
+    (await inspectClusterDirectory(
+      { files, optionName: 'dataDir', warn },
+      directory.path,
+      sources,
+    )) ??
     sharedSources.clusterId ??
     randomUuid(random);
   createIgnoredDirectory(files, directory.path, isTemporaryPath(directory.path));
@@ -245,7 +251,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     dataDir,
     files,
     clock,
-    log: createLoggers(sharedSources, clock).getLogger('kafka.server.BrokerServer'),
+    log,
     remove,
   };
   const cluster = new RunningCluster(components);

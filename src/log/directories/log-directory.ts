@@ -4,7 +4,7 @@
  *
  * Invariants: `.kafka_cleanshutdown` is removed before anything else is changed, and is the last
  * file written by a clean shutdown; a partition has one Log; checkpoint files are only replaced as
- * a whole. The directory has no files that Apache Kafka does not know. Source: Apache Kafka's
+ * a whole. The directory has no folders that Apache Kafka does not know. Source: Apache Kafka's
  * LogManager; KIP-858 (directory ids), KIP-966 (broker epoch in the clean shutdown file).
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';

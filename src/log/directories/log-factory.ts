@@ -2,7 +2,7 @@
 import { prepareToCompress, ZSTD } from '../../wire/compression/codec.ts';
 import type { LogTruncation } from '../log-contract.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
-import type { StorageFailure } from '../../world/files.ts';
+import { StorageFailure } from '../../world/files.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import { CompactionGate } from '../compaction/compaction-gate.ts';
 import type { DormantLogOwner, LogIdentity } from '../lifecycle/dormant-log.ts';
@@ -13,7 +13,7 @@ import type { DynamicLogSettings, LogDirectoryOptions } from './log-directory-op
 import { LeaderEpochs } from '../leader-epochs.ts';
 import { formatFirstSegmentPath, NO_WRITE_LISTENERS } from '../lifecycle/log-open.ts';
 import { Log } from '../log.ts';
-import { formatPartitionDirectoryName } from './partition-directory-name.ts';
+import { isForeignFolder, formatPartitionDirectoryName } from './partition-directory-name.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import type { TailCacheMemory } from '../reading/tail-cache.ts';
 
@@ -69,6 +69,9 @@ export interface LogFactory {
 }
 
 export type NewLogRequest = LogIdentity & { readonly config: LogConfig };
+
+const FOREIGN_FOLDER_REASON =
+  'a partition needs this name, but the folder has other files; move it out of the data directory';
 
 export function createLogFactory(options: LogOpenerOptions): LogFactory {
   const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
@@ -156,6 +159,11 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
     const isNew =
       request.isKnownToBeNew === true ||
       (fileNames === undefined && files.stat(directory) === undefined);
+    // The deletion of the topic would remove the user's files with the log.
+    if (!isNew && fileNames === undefined && isForeignFolder(files, path, folderName)) {
+      throw new StorageFailure('use', directory, FOREIGN_FOLDER_REASON);
+    }
+
     const isFutureLog = folderName !== partitionKey;
     if (isNew) await checkpoints.removeStaleEntries(partitionKey);
     if (isNew && !isFutureLog) {

@@ -102,7 +102,7 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
     const parsedName = parsePartitionDirectoryName(name);
     if (parsedName === undefined) {
       throw new Error(
-        `${path}/${name} is not in the form of topic-partition; a data directory may hold nothing but Kafka's topic data`,
+        `${path}/${name} is not in the form of topic-partition; a data directory may hold nothing but Kafka's topic data: move this folder, or name another directory with --data-dir, dataDir or log.dirs`,
       );
     }
     folders.push({ ...parsedName, name });
@@ -117,3 +117,16 @@ const LOG_FILE_PATTERN = /^(?:\d{20}[.-]|partition\.metadata|leader-epoch-checkp
 /** A user's folder may have the name of a partition, such as `2024-01`, but has none of its files. */
 export const hasLogFiles = (fileNames: readonly string[]): boolean =>
   fileNames.some((name) => LOG_FILE_PATTERN.test(name));
+
+/**
+ * Whether the folder `name` in `path` has only the name of a partition. An empty folder may be a
+ * partition's after a crash, unless its number has a leading zero.
+ */
+export function isForeignFolder(files: Files, path: string, name: string): boolean {
+  if (name === METADATA_DIRECTORY || parsePartitionDirectoryName(name)?.state !== 'live') {
+    return false;
+  }
+
+  const entryNames = files.list(`${path}/${name}`).map((entry) => entry.name);
+  return entryNames.length === 0 ? /-0\d+$/.test(name) : !hasLogFiles(entryNames);
+}

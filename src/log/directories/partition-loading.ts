@@ -6,6 +6,8 @@ import type { LogConfig } from '../log-config.ts';
 import type { LogDirectoryOptions } from './log-directory-options.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
+  hasLogFiles,
+  isForeignFolder,
   formatPartitionDirectoryName,
   type PartitionFolder,
   listPartitionFolders,
@@ -63,7 +65,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<str
 
     const openResult = await startOpeningPartition(context, folder);
     if (typeof openResult === 'string') stateByObsoleteFolder.set(folder, openResult);
-    else pendingOpens.push(openResult.pendingLog);
+    else if (openResult !== undefined) pendingOpens.push(openResult.pendingLog);
 
     if (pendingOpens.length >= MAX_CONCURRENT_OPENS) await Promise.all(pendingOpens.splice(0));
     if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
@@ -87,6 +89,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<str
   return deletedFolders;
 }
 
+/** Returns undefined for a folder that is no partition, and stays as it is. */
 async function startOpeningPartition(
   {
     options,
@@ -99,13 +102,23 @@ async function startOpeningPartition(
     wasDeleted,
   }: PartitionLoadContext,
   { topic, partition, name, state }: PartitionFolder,
-): Promise<{ readonly pendingLog: Promise<unknown> } | ObsoleteFolderState> {
+): Promise<{ readonly pendingLog: Promise<unknown> } | ObsoleteFolderState | undefined> {
   const { files } = options;
   const directory = `${options.path}/${name}`;
   const fileNames = listFileNames(files, directory);
+  const hasLog = hasLogFiles(fileNames);
+  if (!hasLog && isForeignFolder(files, options.path, name)) {
+    options.onForeignFolder?.(directory);
+    return undefined;
+  }
+
   const hasMetadata = fileNames.includes(PARTITION_METADATA_FILE);
   let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
   const config = getConfig(topic, partition, topicId);
+
+  // An empty folder may be a user's, unless the checkpoints know it.
+  const isListed = checkpoints.recoveryPoints.has(name) || checkpoints.logStartOffsets.has(name);
+  if (config === undefined && state === 'live' && !hasLog && !isListed) return undefined;
 
   // Only a recorded deletion allows removing the records. A topic that is merely unknown may be
   // missing from the metadata by accident, so its directory is kept as a stray.
