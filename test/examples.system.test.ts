@@ -165,6 +165,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     let there = /--port|listeners=/i.test(text) ? text : text.replace('blumfeld start', 'blumfeld start --port 9092');
     // `--port 0` selects free ports. By default, the cluster uses consecutive ports, and some of them may be in use.
     there = there.replace('blumfeld cluster', 'blumfeld cluster --port 0');
+    there = there.replace('--for-containers', '--for-containers --port 0');
     there = there.replace('registry.example', '127.0.0.1');
     const ports = new Map<string, number>();
     if (text.includes('--bootstrap-server localhost:9092')) ports.set('9092', Number(broker.bootstrapServers.split(':')[1]));

@@ -9,10 +9,10 @@ import { type Check, docker, inContainer, run } from './docker.ts';
 import { partOf } from './manual.ts';
 
 /** The start of a command line that runs Node.js in the client's place. */
-type Client = readonly string[];
+export type Client = readonly string[];
 
 const ON_HOST: Client = [process.execPath];
-const HOST_PRIVATE_ADDRESS = '10.0.0.254';
+export const HOST_PRIVATE_ADDRESS = '10.0.0.254';
 const HOST_PUBLIC_ADDRESS = '192.0.2.10';
 const OTHER_MACHINE_ID = 7;
 
@@ -26,11 +26,12 @@ const PRINT_ADVERTISED = `
     socket.destroy();
   });
 `;
-const PRINT_STATUS = 'fetch(process.argv[1]).then(({ status }) => process.stdout.write(String(status)))';
+export const PRINT_STATUS = 'fetch(process.argv[1]).then(({ status }) => process.stdout.write(String(status)))';
 
-const runNode = ([command = '', ...args]: Client, ...nodeArgs: string[]): Promise<string> => run(command, [...args, ...nodeArgs]);
+export const runNode = ([command = '', ...args]: Client, ...nodeArgs: string[]): Promise<string> =>
+  run(command, [...args, ...nodeArgs]);
 
-const askAdvertised = (client: Client, host: string, port: number): Promise<string> =>
+export const askAdvertised = (client: Client, host: string, port: number): Promise<string> =>
   runNode(client, '--eval', PRINT_ADVERTISED, host, String(port));
 
 const findAddress = async (container: string): Promise<string> =>
@@ -50,7 +51,7 @@ function readGuideOptions(text: string): string[] {
 }
 
 /** The other machine has a private and a public address, and no route to any container. */
-async function withOtherMachine(test: (otherMachine: Client) => Promise<void>): Promise<void> {
+export async function withOtherMachine(test: (otherMachine: Client) => Promise<void>): Promise<void> {
   const network = await Network.open([OTHER_MACHINE_ID]);
   try {
     await network.addSubnet(HOST_PUBLIC_ADDRESS);

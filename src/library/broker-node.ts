@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { BrokerServices } from '../api/context.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { MetadataLog } from '../host/metadata/metadata-log.ts';
 import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
@@ -14,6 +15,7 @@ import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { SlowStopReporter } from '../broker/slow-stop.ts';
+import { CONTAINER_LISTENER_NAME } from '../server/listener-config.ts';
 import type { Logger } from '../server/logger.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
@@ -50,6 +52,7 @@ import {
   formatConnectableHost,
   createWorld,
   isEphemeral,
+  withContainerListener,
 } from './setup.ts';
 import { listSettingsSources, loadOlderRelease } from './settings-sources.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -102,11 +105,22 @@ function listInitialTopics({
 }
 
 /** How clients reach a broker. `Broker` describes the members. */
-type BrokerAddresses = { readonly bootstrapServers: string } & {
+type BrokerAddresses = {
+  readonly bootstrapServers: string;
+  readonly containerBootstrapServers?: string;
+} & {
   readonly [Name in 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl']:
     | string
     | undefined;
 };
+
+function findContainerAddress({
+  services: { nodeId, image },
+}: RunningBroker): Pick<BrokerAddresses, 'containerBootstrapServers'> {
+  const endpoints = image.brokers.get(nodeId)?.endpoints;
+  const endpoint = endpoints?.find(({ name }) => name === CONTAINER_LISTENER_NAME);
+  return endpoint === undefined ? {} : { containerBootstrapServers: formatHostAndPort(endpoint) };
+}
 
 /** A node, or the stand-in for another Kafka. */
 export interface BrokerTarget
@@ -169,7 +183,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
     this.dataDirs = runningBroker.services.logDirectories.map(({ path }) => path);
     this.addresses = {
+      ...(options.forContainers && findContainerAddress(runningBroker)),
       bootstrapServers: runningBroker.listeners
+        .filter(({ name }) => name !== CONTAINER_LISTENER_NAME)
         .map(({ host, port }) => `${formatConnectableHost(host)}:${port}`)
         .join(','),
       ca: certificates?.ca,
@@ -206,12 +222,15 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         : undefined;
       const worstCase = worstCaseModule?.createWorstCaseSetup(options, world.clock, olderRelease);
 
-      const sources = listSettingsSources(options, {
+      const baseSources = listSettingsSources(options, {
         olderRelease,
         worstCaseDefaults: worstCase?.defaults,
         ephemeralDir,
         files: world.files,
       });
+      const sources = options.forContainers
+        ? await withContainerListener(options, baseSources)
+        : baseSources;
       const log = loggers.getLogger('kafka.server.BrokerServer');
       const checkDirectory = createNewDirectoryCheck({
         files: world.files,

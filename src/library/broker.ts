@@ -29,6 +29,8 @@ export type { BrokerOptions, BrokerSources } from './options.ts';
 export class Broker extends TestKafka {
   /** `host:port` of each listener, separated by commas. */
   readonly bootstrapServers: string;
+  /** @internal With `--for-containers`: the address for containers. */
+  declare readonly containerBootstrapServers?: string | undefined;
   /** With `tls: 'auto'`: the certificate that clients have to trust, as PEM text. */
   readonly ca: string | undefined;
   /** Path of the file that contains `ca`. */

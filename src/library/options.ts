@@ -162,6 +162,8 @@ export interface BrokerSources
   readonly configuredFiles?: World['files'];
   /** @internal True if a fixture or `blumfeld run` has set the listeners' host, and not the user. */
   readonly hasDefaultHost?: boolean;
+  /** @internal Adds a listener for the containers of this machine. */
+  readonly forContainers?: boolean;
   /** Undefined: no control interface. */
   readonly control?: ControlConfig;
   /** Undefined: the broker has no schema registry of its own. */

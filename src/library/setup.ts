@@ -44,6 +44,16 @@ export async function loadAutoSecurity(
   return createAutoSecurity(options, sources, files, checkDirectory);
 }
 
+/** Adds the listener of `forContainers` to `sources`, which contain all other settings. */
+export async function withContainerListener(
+  options: BrokerSources,
+  sources: readonly SettingsSource[],
+): Promise<readonly SettingsSource[]> {
+  const { createContainerListenerSource } = await import('./container-listener.ts');
+  const listenersSource = options.sources.findLast(({ values }) => values.has('listeners'));
+  return [...sources, createContainerListenerSource(sources, listenersSource?.origin)];
+}
+
 export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
   const sink = log ?? createLogger(clock, (line) => void process.stderr.write(line));
   const loggers = new Loggers(sink, logLevel ?? (log === undefined ? 'warn' : 'debug'));
@@ -64,6 +74,7 @@ export function createNetwork(settings: Settings, options: BrokerSources, log: L
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
     publishedAddress,
+    warn: (message) => log.warn(message),
     ipv6Loopback: createIpv6LoopbackOption(options, log),
     ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
   });

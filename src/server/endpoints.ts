@@ -4,7 +4,8 @@
  * container's name and a second network all work at once. TLS clients get the host name that they
  * requested, because the certificate has to match that name. In a cluster with several brokers,
  * clients get the address that each broker has registered: clients close their connections to a
- * broker whose address differs from the previous response.
+ * broker whose address differs from the previous response. If the brokers have registered loopback
+ * addresses, they share a machine, and a client from outside gets the host to which it connected.
  */
 import type { ConnectionInfo, Endpoint } from '../api/context.ts';
 import { unmapIpv4Address } from '../basics/java-address.ts';
@@ -55,17 +56,14 @@ export function createEndpointLookup({
 }: EndpointsOptions) {
   return (brokerId: number, connection: ConnectionInfo): Endpoint | undefined => {
     const broker = image.brokers.get(brokerId);
-    const registeredEndpoint = broker?.endpoints.find(
-      ({ name }) => name === connection.listenerName,
-    );
+    const registeredEndpoint = findEndpoint(broker, connection);
+    const advertisedAddress = advertisedByListener.get(connection.listenerName);
 
     const usesLocalAddress =
       brokerId === nodeId &&
       (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection));
     if (usesLocalAddress) {
-      const advertisedAddress = advertisedByListener.get(connection.listenerName);
-      const host =
-        advertisedAddress?.host || connection.serverName || unmapIpv4Address(connection.localHost);
+      const host = advertisedAddress?.host || getConnectedHost(connection);
       const port =
         advertisedAddress === undefined || advertisedAddress.port === 0
           ? connection.localPort
@@ -74,14 +72,27 @@ export function createEndpointLookup({
     }
 
     if (broker === undefined || registeredEndpoint === undefined) return undefined;
+
+    const isOnThisMachine =
+      !advertisedAddress?.host &&
+      !isReachable(registeredEndpoint, connection) &&
+      !isReachable(findEndpoint(image.brokers.get(nodeId), connection), connection);
     return {
       nodeId: brokerId,
-      host: registeredEndpoint.host,
+      host: isOnThisMachine ? getConnectedHost(connection) : registeredEndpoint.host,
       port: registeredEndpoint.port,
       rack: broker.rack,
     };
   };
 }
+
+const findEndpoint = (
+  broker: { readonly endpoints: readonly ListenerEndpoint[] } | undefined,
+  { listenerName }: ConnectionInfo,
+): ListenerEndpoint | undefined => broker?.endpoints.find(({ name }) => name === listenerName);
+
+const getConnectedHost = ({ serverName, localHost }: ConnectionInfo): string =>
+  serverName || unmapIpv4Address(localHost);
 
 /** Returns false for a registered loopback address if the client is on another machine. */
 const isReachable = (

@@ -34,6 +34,9 @@ export interface ListenerConfigs {
   readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
+/** A listener with this name also accepts containers on the bridges of their engine. */
+export const CONTAINER_LISTENER_NAME = 'FOR_CONTAINERS';
+
 const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
 const WILDCARD_HOSTS = new Set(['', '0.0.0.0', toNormalizedAddressKey('::')]);
 const LOOPBACK_PATTERN = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;

@@ -14,14 +14,18 @@ import type { ServedApis } from '../wire/header.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { ListenerTls } from '../security/tls.ts';
 import type { Connection, ListeningSocket, Network, TlsListener } from '../world/network.ts';
-import { describePortFailure, ReservedPortError } from '../world/port-failures.ts';
+import {
+  describeHostFailure,
+  describePortFailure,
+  ReservedPortError,
+} from '../world/port-failures.ts';
 import { ClientConnection, type ListenerSecurity } from './connection.ts';
 import { ConnectionLimits, loadConnectionLimits } from './connection-limits.ts';
 import { ConnectionRates } from './connection-rates.ts';
 import type { Dispatch } from './dispatch.ts';
 import { ClosedConnectionLogger } from './closed-clients.ts';
 import { createHandshakeFailureLogger } from './failed-handshakes.ts';
-import type { Listener } from './listener-config.ts';
+import { CONTAINER_LISTENER_NAME, type Listener } from './listener-config.ts';
 import type { Logger } from './logger.ts';
 import { readQuotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
@@ -77,10 +81,6 @@ interface ListenerPort {
 const BIND_FAILURE_MESSAGES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'is in use by another process; stop that one or choose another port',
   EACCES: 'may not be opened by this user; choose a port above 1023',
-  EADDRNOTAVAIL: 'is not an address of this machine; see listeners',
-  ENOTFOUND: 'cannot be resolved; see listeners',
-  EAI_AGAIN:
-    'cannot be resolved, since no name server answers; start again later, or see listeners',
 };
 
 function createBindError({ name, host, port }: Listener, error: unknown): SettingsError {
@@ -94,6 +94,13 @@ function createBindError({ name, host, port }: Listener, error: unknown): Settin
   if (error instanceof ReservedPortError) {
     return new SettingsError(
       `Port ${port} (listener ${name}) ${describePortFailure(error)}; choose another port`,
+    );
+  }
+
+  const hostProblem = describeHostFailure(error);
+  if (hostProblem !== undefined) {
+    return new SettingsError(
+      `Address ${host} (listener ${name}) ${hostProblem}; see --host or listeners`,
     );
   }
 
@@ -186,8 +193,11 @@ export class Listeners {
     const accept = (connection: Connection): void =>
       this.#accept({ listener, security, connection, isCountedInRate: false });
 
+    const { network } = this.#options;
     try {
-      port.socket = await this.#options.network.listen(listener.host, listener.port, accept, tls);
+      port.socket = await (listener.name === CONTAINER_LISTENER_NAME && network.listenForContainers
+        ? network.listenForContainers(listener.host, listener.port, accept, tls)
+        : network.listen(listener.host, listener.port, accept, tls));
       port.listener = { ...listener, port: port.socket.port };
     } catch (error) {
       throw createBindError(listener, error);

@@ -33,8 +33,8 @@ export interface GivenNetwork {
    */
   lookUp?(host: string): Promise<readonly string[]>;
   /**
-   * Resolves a name to an address in the format of `remoteHost`; an empty name to the address of
-   * this machine.
+   * Resolves a name to an address in the format of `remoteHost`; an empty name to loopback,
+   * as in Java.
    */
   addressOf(host: string): Promise<string>;
 }
@@ -44,6 +44,8 @@ export type Network = Required<GivenNetwork> & {
   readonly udpStartupNotices?: PortNotices | undefined;
   /** The number of connections for which the process has file descriptors. */
   readonly maxSockets?: number | undefined;
+  /** @internal Like `listen`, but the containers of this machine can connect, too. */
+  readonly listenForContainers?: GivenNetwork['listen'] | undefined;
 };
 
 /** Short texts that say why a port refuses connections. Kafka's clients do not see them. */

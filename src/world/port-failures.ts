@@ -16,6 +16,16 @@ export class ReservedPortError extends Error {
   }
 }
 
+const HOST_FAILURES: Readonly<Record<string, string>> = {
+  EADDRNOTAVAIL: 'is not an address of this machine',
+  ENOTFOUND: 'cannot be resolved',
+  EAI_AGAIN: 'cannot be resolved, since no name server answers at the moment',
+};
+
+/** Continues a sentence that begins with the host. Undefined if another port might help. */
+export const describeHostFailure = (error: unknown): string | undefined =>
+  HOST_FAILURES[(error as { readonly code?: string } | undefined)?.code ?? ''];
+
 /** Continues a sentence that begins with the port. */
 export function describePortFailure(error: unknown): string {
   if (isPortInUse(error)) return 'is in use by another process';

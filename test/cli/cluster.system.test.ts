@@ -1,13 +1,13 @@
 /** `blumfeld cluster`: starting, stopping and invalid options. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Cluster } from '../../src/library/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
-import { NodeNetwork } from '../../src/world/node/node-network.ts';
 import { controlOf } from '../support/control.ts';
 import { ask } from '../support/one-question.ts';
+import { needs } from '../support/skips.ts';
 
 const isAlive = (pid: number): boolean => {
   try {
@@ -45,16 +45,23 @@ describe('blumfeld cluster', function () {
     });
   }
 
-  it('creates topics on all brokers, and advertises an address that other machines can reach', async () => {
+  it('creates topics on all brokers, and advertises an address that other machines can reach', async function () {
+    const machine = Object.values(networkInterfaces())
+      .flat()
+      .find((one) => one?.family === 'IPv4' && !one.internal)?.address;
+    needs(this, 'an address besides loopback', machine !== undefined);
+
     const command = ['cluster', '--port', '0', '--data-dir', folder, '--host', '0.0.0.0', '--topic', 'orders:2'];
     const child = runCommand(command);
     const port = await child.port();
-    const { brokers, topics } = await ask(port, '127.0.0.1', 'metadata', 12, { topics: null });
+    const { brokers, topics } = await ask(port, machine, 'metadata', 12, { topics: null });
     expect(topics.map(({ name, partitions }) => [name, partitions.map(({ replicaNodes }) => replicaNodes.length)])).to.deep.equal(
       [['orders', [3, 3]]],
     );
-    const machine = await new NodeNetwork().addressOf('');
     expect(brokers.map(({ host }) => host)).to.deep.equal([machine, machine, machine]);
+
+    const { brokers: localBrokers } = await ask(port, '127.0.0.1', 'metadata', 12, { topics: [] });
+    expect(localBrokers.map(({ host }) => host)).to.deep.equal(['localhost', 'localhost', 'localhost']);
     child.process.kill('SIGTERM');
     expect((await child.ended).code).to.equal(0);
   });

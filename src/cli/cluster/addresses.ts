@@ -5,7 +5,11 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import type { ListeningSocket } from '../../world/network.ts';
-import { describePortFailure, isPortInUse } from '../../world/port-failures.ts';
+import {
+  describeHostFailure,
+  describePortFailure,
+  isPortInUse,
+} from '../../world/port-failures.ts';
 import type { ClusterCommandOptions } from './options.ts';
 
 const CONTROLLER_HOST = 'localhost';
@@ -13,8 +17,10 @@ const CONTROLLER_HOST = 'localhost';
 export interface NodeAddress {
   /** `host:port` that the node binds. */
   readonly listener: string;
-  /** `host:port` that the node advertises. */
+  /** `host:port` at which clients on this machine reach the node. */
   readonly address: string;
+  /** With `--for-containers`: the broker's port for containers. */
+  readonly containerPort?: number | undefined;
 }
 
 interface ClusterAddresses {
@@ -31,10 +37,9 @@ export async function findFreeAddresses({
   host,
   port: firstPort,
   schemaRegistry,
+  forContainers,
 }: ClusterCommandOptions): Promise<ClusterAddresses> {
   const network = new NodeNetwork();
-  // The empty name resolves to the address of this computer.
-  const advertisedHost = isWildcardHost(host) ? await network.addressOf('') : host;
   const sockets: ListeningSocket[] = [];
   const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
@@ -47,13 +52,26 @@ export async function findFreeAddresses({
       sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
     }
 
-    const addresses = sockets.map(({ port }, i) => {
+    const nodePorts = sockets.map(({ port }) => port);
+    if (forContainers) {
+      const { deriveContainerPort } = await import('../../library/container-listener.ts');
+      // All ports are on the same side of the first one, even near the end of the range.
+      const lastPort = firstPort + brokers - 1;
+      const distance = deriveContainerPort(lastPort) - lastPort;
+      for (let i = 0; i < brokers; i++) {
+        const port = firstPort === 0 ? 0 : firstPort + i + distance;
+        sockets.push(await probePort(network, 'localhost', port, 'for containers'));
+      }
+    }
+
+    const addresses = nodePorts.map((port, i) => {
       if (i >= brokers) {
         return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
       }
       return {
         listener: formatHostAndPort({ host, port }),
-        address: formatHostAndPort({ host: advertisedHost, port }),
+        address: formatHostAndPort({ host: isWildcardHost(host) ? 'localhost' : host, port }),
+        containerPort: sockets[nodePorts.length + i]?.port,
       };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
@@ -87,6 +105,11 @@ async function probePort(
     await socket.close();
     return socket;
   } catch (error) {
+    const hostProblem = describeHostFailure(error);
+    if (hostProblem !== undefined) {
+      throw new SettingsError(`--host ${host} ${hostProblem}; name another one, or leave it out`);
+    }
+
     const remedy = isPortInUse(error) ? 'stop that one or choose' : 'choose';
     throw new SettingsError(
       `Port ${port} (${ownerLabel}) ${describePortFailure(error)}; ${remedy} other ports with --port`,

@@ -36,7 +36,14 @@ async function runCluster(options: ClusterCommandOptions): Promise<number> {
     const { ready, allProcessesExited, control } = processes;
     const startupOutcome = await Promise.race([ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      process.stdout.write(formatReadyMessage(options, processes, control, process.stdout.isTTY));
+      const containerRecipe = options.forContainers
+        ? (await import('../start/container-recipe.ts')).formatContainerRecipe(
+            processes.containerAddresses,
+          )
+        : '';
+      process.stdout.write(
+        formatReadyMessage(options, processes, control, process.stdout.isTTY) + containerRecipe,
+      );
       if (options.tls !== undefined || options.users !== undefined) {
         process.stdout.write(`\n${await formatClusterClientSettings(options, processes)}`);
       }

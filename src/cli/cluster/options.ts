@@ -76,6 +76,8 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly host: string;
   /** True if a fixture or `blumfeld run` has set `host`, and not the user. */
   readonly hasDefaultHost: boolean;
+  /** Whether each broker has a listener for the containers of this machine. */
+  readonly forContainers: boolean;
   readonly dataDir: string;
   readonly stopAtEof: boolean;
   /** The topics to create, in the format of `blumfeld start --topic`. */
@@ -151,6 +153,7 @@ export async function parseClusterOptions({
     port,
     host,
     hasDefaultHost: process.env[DEFAULT_HOST_VARIABLE] === 'true',
+    forContainers: values['for-containers'],
     dataDir,
     stopAtEof: values['stop-at-eof'],
     topics,

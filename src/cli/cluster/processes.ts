@@ -18,6 +18,10 @@ import {
   buildNodeSettings,
   describeNodeIds,
 } from '../../library/cluster/cluster-settings.ts';
+import type * as ContainerListener from '../../library/container-listener.ts';
+import { isWildcardHost } from '../../server/listener-config.ts';
+import type { ContainerAddresses } from '../start/container-recipe.ts';
+import { isInsideContainer } from '../start/container.ts';
 import { IPV6_PORT_IN_USE_TEXT } from '../../library/default-host.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
@@ -68,6 +72,8 @@ const EXCLUDED_ENV_PATTERN = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|
 export interface NodeProcess {
   readonly id: number;
   readonly address: string;
+  /** With `--for-containers`: the address at which containers reach this broker. */
+  readonly containerAddress: string | undefined;
   /** The properties file. */
   readonly file: string;
   /** The flags that `blumfeld start` needs in addition to the file. */
@@ -267,15 +273,32 @@ export class ClusterProcesses {
 
     const nodes: NodeProcess[] = [];
     try {
-      const security = await setUpSecurity(options, files);
+      const containerListener = options.forContainers
+        ? await import('../../library/container-listener.ts')
+        : undefined;
+      const security = await setUpSecurity(
+        options,
+        files,
+        containerListener?.HOST_NAME_IN_CONTAINERS,
+      );
       await control.open(security !== undefined, security?.certificates?.ca);
 
-      for (const [id, { address, values }] of buildSettingsByNodeId(options, addresses, security)) {
+      // Clients of a container's published ports cannot reach the address to which they seem to connect.
+      const isPublished = isWildcardHost(options.host) && isInsideContainer(files, process.env);
+
+      const settingsByNodeId = buildSettingsByNodeId(
+        options,
+        addresses,
+        security,
+        containerListener,
+      );
+      for (const [id, { address, containerAddress, values }] of settingsByNodeId) {
         // A path with a comma in a properties file counts as one directory only if it exists.
         createIgnoredDirectory(files, `${dataDir}/${getNodeFolderName(id)}`, isTemporary);
         const file = await control.writeNodeFiles(id, formatProperties(values));
 
         const flags = Object.entries(options.nodeOptions).flatMap(optionToFlagArgs);
+        if (isPublished && !isController(id)) flags.push('--published', 'localhost');
         if (id === FIRST_BROKER_ID && registryPort !== undefined) {
           flags.push('--schema-registry', `${registryPort}`);
         }
@@ -308,6 +331,7 @@ export class ClusterProcesses {
         nodes.push({
           id,
           address,
+          containerAddress,
           file,
           flags,
           start,
@@ -332,6 +356,14 @@ export class ClusterProcesses {
       .filter(({ id }) => !isController(id))
       .map(({ address }) => address)
       .join(',');
+  }
+
+  get containerAddresses(): ContainerAddresses {
+    return {
+      containerBootstrapServers: this.nodes.flatMap((node) => node.containerAddress ?? []).join(),
+      schemaRegistryUrl: this.control.registryUrl,
+      caFile: this.security?.certificates?.caFile,
+    };
   }
 
   async stop(): Promise<void> {
@@ -392,6 +424,7 @@ async function forkCluster(
       ...options,
       port: 0,
       dataDir,
+      forContainers: false,
       topics: [],
       warnings: [],
       control: { port: 0, token },
@@ -440,11 +473,18 @@ async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
 async function setUpSecurity(
   options: ClusterCommandOptions,
   files: NodeFiles,
+  containerHost: string | undefined,
 ): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = options;
   if (!hasTlsUsersOrAuthorizer(options, overrides)) return undefined;
   const { createClusterSecurity } = await import('../../library/cluster/cluster-security.ts');
-  return createClusterSecurity(options, { files, random: new NodeRandom(), folder, host });
+  return createClusterSecurity(options, {
+    files,
+    random: new NodeRandom(),
+    folder,
+    host,
+    containerHost,
+  });
 }
 
 function formatNodeExitMessage(
@@ -463,6 +503,7 @@ function formatNodeExitMessage(
 
 interface NodeSettings {
   readonly address: string;
+  readonly containerAddress: string | undefined;
   readonly values: ReadonlyMap<string, string>;
 }
 
@@ -471,6 +512,7 @@ function buildSettingsByNodeId(
   options: ClusterCommandOptions,
   addresses: readonly NodeAddress[],
   security: ClusterSecurity | undefined,
+  containerListener: typeof ContainerListener | undefined,
 ): ReadonlyMap<number, NodeSettings> {
   const { brokers, dataDir, overrides, nodeOptions } = options;
   const defaults = buildClusterDefaults({
@@ -483,21 +525,29 @@ function buildSettingsByNodeId(
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
 
   return new Map(
-    nodes.map(({ id, listener, address }) => {
+    nodes.map(({ id, listener, address, containerPort }) => {
       const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
-      const advertisedListenerEntries =
-        listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
+      const containerAccess =
+        containerListener === undefined || containerPort === undefined
+          ? undefined
+          : {
+              address: `${containerListener.HOST_NAME_IN_CONTAINERS}:${containerPort}`,
+              settings: containerListener.buildContainerListenerSettings(
+                nodeSpecificSettings,
+                containerPort,
+              ),
+            };
       const settingsWithoutSecurity = new Map([
         ...defaults,
         ...overrides,
         ...nodeSpecificSettings,
-        ...advertisedListenerEntries,
+        ...(containerAccess?.settings ?? []),
         ['log.dirs', `${dataDir}/${getNodeFolderName(id)}`],
       ]);
 
       const securitySettings = security?.buildSettings(settingsWithoutSecurity) ?? [];
       const values = new Map([...settingsWithoutSecurity, ...securitySettings]);
-      return [id, { address, values }];
+      return [id, { address, containerAddress: containerAccess?.address, values }];
     }),
   );
 }

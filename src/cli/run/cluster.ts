@@ -49,6 +49,7 @@ export async function startCluster(
   const { bootstrapServers, security } = processes;
   return {
     bootstrapServers,
+    containerBootstrapServers: processes.containerAddresses.containerBootstrapServers,
     ca: security?.certificates?.ca,
     caFile: security?.certificates?.caFile,
     controlUrl: processes.control.url,

@@ -10,7 +10,7 @@ import { isProfilePath } from '../../library/like-option.ts';
 import type { RunOptions } from './options.ts';
 
 /** A running broker or cluster. */
-export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop'>;
+export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop' | 'containerBootstrapServers'>;
 
 /** Adds the variables to those of this process. Without the address, the others would mislead. */
 export function buildCommandEnvironment(

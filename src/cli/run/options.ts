@@ -22,6 +22,7 @@ import { CONTROL_FLAGS, parseControlConfig, parseSchemaFlags } from '../start/co
 import { parseSecurityOptions } from '../start/security-options.ts';
 import {
   BROKER_FLAGS,
+  FOR_CONTAINERS_FLAG,
   parseNodeOptions,
   parseFlagSettingsSource,
   WORST_CASE_FLAGS,
@@ -50,6 +51,7 @@ export const RUN_FLAGS = {
     'serves each Kafka container of [Testcontainers](testcontainers.md) with a broker; IMAGE names further images, separated by commas',
     { parse: (text) => splitCommaList(text) },
   ),
+  'for-containers': FOR_CONTAINERS_FLAG,
   brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
     parse: createIntegerParser(1, MAX_BROKERS),
     defaultDescription: 'a single broker, or 3 with `--controllers`',
@@ -131,6 +133,7 @@ export function parseRunOptions(
       ...parseSecurityOptions(values, environment, new NodeFiles()),
       ...(control === undefined ? {} : { control }),
       ...parseNodeOptions(values, environment),
+      ...(values['for-containers'] && { forContainers: true }),
       port: values.port ?? 0,
       schemaRegistry: {
         port: values['schema-registry'] ?? 0,

@@ -134,6 +134,9 @@ async function runWithBroker(
       socket = await serveContainers(options);
     }
     broker = await startKafka();
+    const containerVariables = options.broker.forContainers
+      ? (await import('../start/container-recipe.ts')).announceToCommand(broker)
+      : {};
     // If a signal arrives during startup, the command does not run.
     if (signalDuringStartup !== undefined) {
       return { exitCode: signalToExitStatus(signalDuringStartup), hasCommandStarted: false };
@@ -144,6 +147,7 @@ async function runWithBroker(
       ...process.env,
       ...fixtureVariables,
       ...socket?.variables,
+      ...containerVariables,
     });
     let hasCommandStarted = true;
     program = runProgram(options.command, environment, (code) => {

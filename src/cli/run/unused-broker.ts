@@ -21,6 +21,7 @@ const FLAGS_NOT_FOR_CONTAINERS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
   'controllers',
   'control',
+  'for-containers',
   'tls',
   'user',
 ];

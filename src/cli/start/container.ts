@@ -5,10 +5,18 @@
 import type { Environment } from '../../basics/environment.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { isLoopback } from '../../server/listener-config.ts';
+import type { Files } from '../../world/files.ts';
 import type { PublishedAddress } from '../../world/node/node-addresses.ts';
 
 /** Kubernetes sets it in every container. */
 const POD_VARIABLE = 'KUBERNETES_SERVICE_HOST';
+
+/** Docker and Podman create these files in every container. */
+const CONTAINER_MARKER_FILES = ['/.dockerenv', '/run/.containerenv'];
+
+export const isInsideContainer = (files: Files, environment: Environment): boolean =>
+  Boolean(environment[POD_VARIABLE]) ||
+  CONTAINER_MARKER_FILES.some((path) => files.stat(path) !== undefined);
 
 /** `text` is the value of `--published`. */
 export function resolvePublishedAddress(

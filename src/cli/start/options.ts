@@ -98,6 +98,10 @@ export const WORST_CASE_FLAGS = {
   ),
 };
 
+export const FOR_CONTAINERS_FLAG = booleanFlag(
+  'also serves [containers on this machine](../containers.md), at `host.docker.internal` and a port of their own',
+);
+
 /** Flags of `blumfeld start` and `blumfeld cluster`. */
 export const NODE_FLAGS = {
   temporary: booleanFlag('keeps the data in a new temporary directory, and deletes it at the end'),
@@ -107,6 +111,7 @@ export const NODE_FLAGS = {
   requests: booleanFlag(
     '[records requests](testing.md#requests) from startup on, instead of from the first call that returns them',
   ),
+  'for-containers': FOR_CONTAINERS_FLAG,
   ...BROKER_FLAGS,
   ...WORST_CASE_FLAGS,
   property: repeatableFlag(
@@ -153,7 +158,7 @@ export const START_FLAGS = {
     defaultDescription: '`listeners`, else 9092',
   }),
   host: valueFlag('HOST', 'address or name of this machine for all listeners', {
-    defaultDescription: '`listeners`, else all addresses',
+    defaultDescription: '`listeners`, else all addresses, or `localhost` with `--for-containers`',
   }),
   'data-dir': valueFlag('DIR', 'data directory', {
     defaultDescription: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\``,
@@ -218,6 +223,18 @@ export function parseStartOptions(
     throw new SettingsError('--for-apache-kafka needs --write-settings FILE');
   }
 
+  const forContainers = values['for-containers'];
+  if (forContainers && values['in-container']) {
+    throw new SettingsError(
+      "--for-containers is for a broker on the host; leave it out, since other containers reach this one by the container's name",
+    );
+  }
+  if (forContainers && values['write-settings'] !== undefined) {
+    throw new SettingsError(
+      '--write-settings does not write the listener of --for-containers; give that flag to the start with the written file',
+    );
+  }
+
   const { 'log-level': logLevel, port, 'in-container': isInContainer } = values;
   const nodeOptions = parseNodeOptions(values, environment);
 
@@ -235,7 +252,9 @@ export function parseStartOptions(
     port,
   );
   const sources = [...withContainerImageSecurity(resolvedSources, environment, files, rules)];
-  if (values.host !== undefined) sources.push(createHostOverride(values.host, sources));
+  const hasListeners = sources.some((source) => source.values.has('listeners'));
+  const host = values.host ?? (forContainers && !hasListeners ? 'localhost' : undefined);
+  if (host !== undefined) sources.push(createHostOverride(host, sources));
 
   const isTemporary = shouldUseTemporaryDir(values);
   const dataDir = isTemporary
@@ -293,6 +312,7 @@ export function parseStartOptions(
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
     ...(hasDefaultHost ? { hasDefaultHost } : {}),
+    ...(forContainers ? { forContainers } : {}),
     ...(effectiveControl === undefined ? {} : { control: effectiveControl }),
     clusterNodePropertiesFile: usesClusterToken ? propertiesFile : undefined,
     ...(clusterId === undefined ? {} : { clusterId }),

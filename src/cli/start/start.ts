@@ -117,7 +117,12 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   }
   await writeReadyFile(readyFile, broker.bootstrapServers);
 
-  process.stdout.write(formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY));
+  const containerRecipe = options.forContainers
+    ? (await import('./container-recipe.ts')).formatContainerRecipe(broker)
+    : '';
+  process.stdout.write(
+    formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY) + containerRecipe,
+  );
   if (isInContainer) {
     process.stdout.write(
       formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())),

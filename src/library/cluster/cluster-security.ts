@@ -3,6 +3,7 @@
  * with certificates of one CA. Nodes connect to each other through separate loopback listeners,
  * where they authenticate as a super user. Loaded only by secured clusters.
  */
+import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import {
   createNodePassword,
@@ -21,7 +22,7 @@ import { NodeClock } from '../../world/node/node-clock.ts';
 import { listLocalHosts } from '../../world/node/node-addresses.ts';
 import type { Random } from '../../world/random.ts';
 import type { ClusterSecurityOptions } from './cluster-settings.ts';
-import { isWildcardHost } from '../../server/listener-config.ts';
+import { CONTAINER_LISTENER_NAME, isWildcardHost } from '../../server/listener-config.ts';
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
@@ -38,6 +39,8 @@ export interface ClusterLocation {
   /** Folder of the whole cluster, where the certificates are stored. */
   readonly folder: string;
   readonly host: string;
+  /** Another name for the certificate. */
+  readonly containerHost?: string | undefined;
 }
 
 const INTER_NODE_LISTENER = `${INTER_NODE_LISTENER_NAME}://127.0.0.1:0`;
@@ -48,7 +51,7 @@ export async function createClusterSecurity(
   { tls, users = {} }: ClusterSecurityOptions,
   location: ClusterLocation,
 ): Promise<ClusterSecurity> {
-  const { files, random, folder, host } = location;
+  const { files, random, folder, host, containerHost } = location;
   if (Object.hasOwn(users, NODE_USER)) {
     throw new SettingsError(
       `${NODE_USER} is the super user that the nodes of a cluster log in as; choose another name`,
@@ -58,6 +61,7 @@ export async function createClusterSecurity(
   const hosts = new Set([
     ...listLocalHosts(isWildcardHost(host)),
     ...(isWildcardHost(host) ? [] : [host]),
+    ...(containerHost === undefined ? [] : [containerHost]),
   ]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
@@ -81,10 +85,12 @@ function* generateInterNodeSettings(
   nodeSettings: ReadonlyMap<string, string>,
   password: string,
 ): Iterable<readonly [string, string]> {
+  const containerProtocol = parseSecurityProtocolMap(nodeSettings).get(CONTAINER_LISTENER_NAME);
   const protocolMappings = [
     ...PROTOCOLS.map((name) => `${name}:${name}`),
     `CONTROLLER:SASL_PLAINTEXT`,
     `${INTER_NODE_LISTENER_NAME}:SASL_PLAINTEXT`,
+    ...(containerProtocol ? [`${CONTAINER_LISTENER_NAME}:${containerProtocol}`] : []),
   ];
   yield ['listener.security.protocol.map', protocolMappings.join(',')];
   yield ['sasl.mechanism.controller.protocol', 'PLAIN'];

@@ -6,7 +6,7 @@ import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import { listenHttp } from '../../world/node/node-http.ts';
 import { describePortFailure, isPortInUse, ReservedPortError } from '../../world/port-failures.ts';
-import { parseListenerConfigs } from '../../server/listener-config.ts';
+import { CONTAINER_LISTENER_NAME, parseListenerConfigs } from '../../server/listener-config.ts';
 import type { ControlConfig, ControlServer } from './control-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { readRegistryCa } from './registry-config.ts';
@@ -95,7 +95,9 @@ export function readControlAccessSettings(
 
   return {
     isSecured: hasSecuredListener || settings.string('authorizer.class.name') !== '',
-    // Host names that requests may have in their Host header.
-    names: [...advertisedByListener.values()].map(({ host }) => host),
+    // Host names that requests may have in their Host header. Containers get no access to the console.
+    names: [...advertisedByListener.values()]
+      .filter(({ name }) => name !== CONTAINER_LISTENER_NAME)
+      .map(({ host }) => host),
   };
 }

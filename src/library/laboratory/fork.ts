@@ -74,6 +74,7 @@ function inheritSources(
     port: _port,
     dataDir: _dataDir,
     published: _published,
+    forContainers: _forContainers,
     control: _control,
     faults: _faults,
     ...sharedOptions

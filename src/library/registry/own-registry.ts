@@ -11,10 +11,16 @@ import type { Clock } from '../../world/clock.ts';
 import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
+import { loadContainerListening } from '../../world/node/node-network.ts';
 import type { Threads } from '../../world/threads.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
-import { isLoopback, type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
+import {
+  CONTAINER_LISTENER_NAME,
+  isLoopback,
+  type Listener,
+  parseListenerConfigs,
+} from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker } from '../../broker/roles.ts';
 import type { RegistryHost } from './registry-access.ts';
@@ -56,7 +62,8 @@ export async function openEmbeddedRegistry(
 ): Promise<EmbeddedRegistry | undefined> {
   context.hostBrokerReady.catch(() => undefined);
 
-  const [listener] = parseListenerConfigs(context.settings).clientListeners;
+  const { clientListeners } = parseListenerConfigs(context.settings);
+  const [listener] = clientListeners;
   if (!isBroker(context.settings) || listener === undefined) return undefined;
 
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
@@ -84,6 +91,9 @@ export async function openEmbeddedRegistry(
       port,
       host: address,
       tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined,
+      openPort: clientListeners.some(({ name }) => name === CONTAINER_LISTENER_NAME)
+        ? await loadContainerListening((message) => context.log.warn(message))
+        : undefined,
     };
     const server = await openRegistryServer(
       listenOptions,

@@ -4,7 +4,7 @@ import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import { isWildcardHost } from '../../world/node/node-addresses.ts';
 import { type HttpListenOptions, listenHttp } from '../../world/node/node-http.ts';
-import { describePortFailure } from '../../world/port-failures.ts';
+import { describeHostFailure, describePortFailure } from '../../world/port-failures.ts';
 
 export interface RegistryServerConfig {
   /** 0 selects a free port. */
@@ -13,6 +13,7 @@ export interface RegistryServerConfig {
   readonly host: string;
   /** If it is set, connections use TLS. */
   readonly tls?: HttpListenOptions['loadTlsListener'];
+  readonly openPort?: HttpListenOptions['openPort'];
 }
 
 export interface RegistryServer {
@@ -23,11 +24,11 @@ export interface RegistryServer {
 
 /** Throws SettingsError if the port cannot be opened. */
 export async function openRegistryServer(
-  { port, host, tls }: RegistryServerConfig,
+  { port, host, tls, openPort }: RegistryServerConfig,
   loadHandler: () => Promise<HttpHandler>,
 ): Promise<RegistryServer> {
   try {
-    const socket = await listenHttp(host, port, loadHandler, { loadTlsListener: tls });
+    const socket = await listenHttp(host, port, loadHandler, { loadTlsListener: tls, openPort });
     const scheme = tls === undefined ? 'http' : 'https';
     const urlHost = isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
     return {
@@ -35,6 +36,13 @@ export async function openRegistryServer(
       close: () => socket.close(),
     };
   } catch (error) {
+    const hostProblem = describeHostFailure(error);
+    if (hostProblem !== undefined) {
+      throw new SettingsError(
+        `Address ${host} of the schema registry ${hostProblem}; see --host or listeners`,
+      );
+    }
+
     throw new SettingsError(
       `Port ${port} of the schema registry ${describePortFailure(error)}; choose another one, or 0`,
     );

@@ -60,8 +60,8 @@ export async function resolveConnectAddresses(host: string): Promise<readonly st
 }
 
 /**
- * Returns the first address of a name, IPv4 before IPv6. For an empty name, returns the address of
- * this machine.
+ * Returns the first address of a name, IPv4 before IPv6. An empty name means loopback, as in
+ * Java.
  */
 export async function resolveFirstAddress(host: string): Promise<string> {
   const bracketedAddress = /^\[(.*)\]$/.exec(host)?.[1] ?? '';

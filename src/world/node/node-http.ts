@@ -13,6 +13,7 @@ import { listenTcp } from './node-listening.ts';
 export interface HttpListenOptions {
   /** If it is set, connections use TLS. Called with the first connection. */
   readonly loadTlsListener?: (() => Promise<TlsListener>) | undefined;
+  readonly openPort?: typeof listenTcp | undefined;
 }
 
 /** Each client may keep several connections. */
@@ -26,7 +27,7 @@ export async function listenHttp(
   host: string,
   port: number,
   loadHandler: () => Promise<HttpHandler>,
-  { loadTlsListener }: HttpListenOptions = {},
+  { loadTlsListener, openPort = listenTcp }: HttpListenOptions = {},
 ): Promise<ListeningSocket> {
   const loadServer = async (): Promise<HttpConnectionServer> => {
     const { HttpConnectionServer: ServerClass } = await import('./node-http-serving.ts');
@@ -70,7 +71,7 @@ export async function listenHttp(
   };
 
   const addresses = await resolveBindAddresses(host);
-  const listeningSocket = await listenTcp(addresses, port, createAddressServer);
+  const listeningSocket = await openPort(addresses, port, createAddressServer);
 
   const close = async (): Promise<void> => {
     await listeningSocket.close();

@@ -63,6 +63,15 @@ function createStaticLookup(addresses: readonly string[]): LookupFunction {
     );
 }
 
+/** Returns a replacement of `listenTcp` whose ports the containers of this machine reach, too. */
+export async function loadContainerListening(
+  warn: (message: string) => void,
+): Promise<typeof listenTcp> {
+  const { listenTcpForContainers } = await import('./node-container-bridges.ts');
+  return (addresses, port, createAddressServer, options) =>
+    listenTcpForContainers(addresses, port, createAddressServer, { ...options, warn });
+}
+
 export interface NodeNetworkOptions {
   /** Length of the operating system's queue of connections (`socket.listen.backlog.size`). */
   readonly backlog?: number;
@@ -70,6 +79,8 @@ export interface NodeNetworkOptions {
   readonly publishedAddress?: PublishedAddress | undefined;
   /** If it is set, a port of 127.0.0.1 is opened on ::1 as well, where that is possible. */
   readonly ipv6Loopback?: Pick<OptionalAddress, 'onPortInUse'> | undefined;
+  /** Gets the problems of the ports for containers. */
+  readonly warn?: (message: string) => void;
 }
 
 export class NodeNetwork implements Network {
@@ -81,9 +92,11 @@ export class NodeNetwork implements Network {
   readonly #backlog: number;
   readonly #publishedAddress: PublishedAddress | undefined;
   readonly #ipv6Loopback: OptionalAddress | undefined;
+  readonly #warn: (message: string) => void;
 
   constructor(options: NodeNetworkOptions = {}) {
     this.#backlog = options.backlog ?? 511;
+    this.#warn = options.warn ?? (() => undefined);
     this.#publishedAddress = options.publishedAddress;
     this.#ipv6Loopback = options.ipv6Loopback && {
       ...options.ipv6Loopback,
@@ -95,7 +108,16 @@ export class NodeNetwork implements Network {
     return getMaxSockets();
   }
 
-  async listen(
+  listen(...args: Parameters<Network['listen']>): Promise<ListeningSocket> {
+    return this.#listen(listenTcp, ...args);
+  }
+
+  async listenForContainers(...args: Parameters<Network['listen']>): Promise<ListeningSocket> {
+    return this.#listen(await loadContainerListening(this.#warn), ...args);
+  }
+
+  async #listen(
+    openPort: typeof listenTcp,
     host: string,
     port: number,
     accept: (connection: Connection) => void,
@@ -116,7 +138,7 @@ export class NodeNetwork implements Network {
       );
 
     const addresses = addsIpv6Loopback ? LOOPBACK_ADDRESSES : await resolveBindAddresses(host);
-    return listenTcp(addresses, port, createAddressServer, {
+    return openPort(addresses, port, createAddressServer, {
       backlog: this.#backlog,
       optionalAddress: addsIpv6Loopback ? this.#ipv6Loopback : undefined,
     });

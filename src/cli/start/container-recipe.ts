@@ -1,0 +1,53 @@
+/** Tells how containers reach the brokers of `--for-containers`. */
+import type { Environment } from '../../basics/environment.ts';
+import { HOST_NAME_IN_CONTAINERS } from '../../library/container-listener.ts';
+import { listBridgeAddresses } from '../../world/node/node-container-bridges.ts';
+import { warn } from '../warn.ts';
+
+export interface ContainerAddresses {
+  readonly containerBootstrapServers?: string | undefined;
+  /** The URL for the host's clients. */
+  readonly schemaRegistryUrl?: string | undefined;
+  readonly caFile?: string | undefined;
+}
+
+const toContainerUrl = (url: string): string =>
+  url.replace(/\/\/.*:/, `//${HOST_NAME_IN_CONTAINERS}:`);
+
+function findMissingBridgeWarning(): string | undefined {
+  if (process.platform !== 'linux' || listBridgeAddresses().length > 0) return undefined;
+  return "Docker's bridge docker0 does not exist yet. Start Docker, and containers can connect a second later. Docker Desktop needs no bridge, and a rootless engine is not served.";
+}
+
+/** For `blumfeld run`: warns of a missing bridge, and returns the variables for the command. */
+export function announceToCommand({
+  containerBootstrapServers,
+  schemaRegistryUrl,
+}: ContainerAddresses): Environment {
+  const warning = findMissingBridgeWarning();
+  if (warning !== undefined) warn(warning);
+
+  // A broker that the command starts would take a variable `KAFKA_...` for a setting.
+  return {
+    BLUMFELD_CONTAINER_BOOTSTRAP_SERVERS: containerBootstrapServers,
+    BLUMFELD_CONTAINER_SCHEMA_REGISTRY_URL: schemaRegistryUrl && toContainerUrl(schemaRegistryUrl),
+  };
+}
+
+/** The lines that follow the ready message. */
+export function formatContainerRecipe({
+  containerBootstrapServers: servers,
+  schemaRegistryUrl,
+  caFile,
+}: ContainerAddresses): string {
+  const lines = [
+    `Containers connect to ${servers}. In a Compose file, add to the service:`,
+    `    extra_hosts: ['${HOST_NAME_IN_CONTAINERS}:host-gateway']`,
+    '    environment:',
+    `      KAFKA_BOOTSTRAP_SERVERS: ${servers}`,
+    schemaRegistryUrl && `      SCHEMA_REGISTRY_URL: ${toContainerUrl(schemaRegistryUrl)}`,
+    caFile && `Containers need a copy of ${caFile}, which they must trust.`,
+    findMissingBridgeWarning(),
+  ];
+  return `${lines.filter(Boolean).join('\n')}\n`;
+}

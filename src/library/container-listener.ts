@@ -1,0 +1,114 @@
+/**
+ * The listener of `--for-containers`. Containers need a port of their own: those of Docker Desktop
+ * arrive from loopback, like the host's clients, but have to get another address.
+ */
+import type { SettingsSource } from '../broker/settings/settings.ts';
+import { splitCommaList } from '../config/list.ts';
+import { resolveListenerProtocols } from '../config/listener-protocols.ts';
+import { SettingsError } from '../config/settings-error.ts';
+import { CONTAINER_LISTENER_NAME, isLoopback } from '../server/listener-config.ts';
+
+export const HOST_NAME_IN_CONTAINERS = 'host.docker.internal';
+
+const FLAG = '--for-containers';
+const PORT_DISTANCE = 10_000;
+const MAX_PORT = 65_535;
+const PROTOCOL_MAP_SETTING = 'listener.security.protocol.map';
+const STANDARD_PROTOCOL_MAP =
+  'PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL';
+const LISTENER_PATTERN = /^([\w-]+):\/\/\[?(.*?)\]?:(\d+)$/;
+
+type SettingValues = ReadonlyMap<string, string>;
+
+/** The port for containers that belongs to a port for the host's clients. */
+export function deriveContainerPort(hostPort: number): number {
+  if (hostPort === 0) return 0;
+  return hostPort + (hostPort + PORT_DISTANCE > MAX_PORT ? -PORT_DISTANCE : PORT_DISTANCE);
+}
+
+/** Leaves out malformed listeners, which the validation of the settings reports. */
+function parseListeners(settings: SettingValues) {
+  return splitCommaList(settings.get('listeners') ?? '').flatMap((text) => {
+    const [, name, host = '', port] = LISTENER_PATTERN.exec(text) ?? [];
+    return name === undefined ? [] : { text, name: name.toUpperCase(), host, port: Number(port) };
+  });
+}
+
+const listControllerNames = (settings: SettingValues): readonly string[] =>
+  splitCommaList(settings.get('controller.listener.names')?.toUpperCase() ?? 'CONTROLLER');
+
+function listClientListeners(settings: SettingValues) {
+  const controllerNames = listControllerNames(settings);
+  return parseListeners(settings).filter(({ name }) => !controllerNames.includes(name));
+}
+
+/** Returns the settings that add the listener. `tls` and `users` then secure it like the others. */
+export function buildContainerListenerSettings(
+  settings: SettingValues,
+  port: number,
+): SettingValues {
+  // Without a host, a listener advertises what it does without the setting.
+  const advertisedListeners =
+    settings.get('advertised.listeners') ||
+    listClientListeners(settings).map((listener) => `${listener.name}://:${listener.port}`);
+  const protocolMap = settings.get(PROTOCOL_MAP_SETTING) || [
+    STANDARD_PROTOCOL_MAP,
+    ...listControllerNames(settings).map((name) => `${name}:PLAINTEXT`),
+  ];
+
+  const append = (list: string | string[], entry: string): string => [list, entry].flat().join();
+  const formatListener = (host: string): string => `${CONTAINER_LISTENER_NAME}://${host}:${port}`;
+  return new Map([
+    ['listeners', append(settings.get('listeners') ?? [], formatListener('localhost'))],
+    ['advertised.listeners', append(advertisedListeners, formatListener(HOST_NAME_IN_CONTAINERS))],
+    [PROTOCOL_MAP_SETTING, append(protocolMap, `${CONTAINER_LISTENER_NAME}:PLAINTEXT`)],
+  ]);
+}
+
+/**
+ * For a single broker, whose listeners the user may have configured. `listenersOrigin` is where
+ * they come from. Throws SettingsError.
+ */
+export function createContainerListenerSource(
+  sources: readonly SettingsSource[],
+  listenersOrigin: string | undefined,
+): SettingsSource {
+  const settings = new Map(sources.flatMap(({ values }) => [...values]));
+  const listeners = parseListeners(settings);
+  // A node of `blumfeld cluster` has the listener in its file.
+  if (listeners.some(({ name }) => name === CONTAINER_LISTENER_NAME)) {
+    return { origin: FLAG, values: new Map() };
+  }
+
+  const [firstListener] = listClientListeners(settings);
+  if (firstListener === undefined) {
+    throw new SettingsError(
+      `${FLAG} needs a listener for clients, but listeners=${settings.get('listeners')} has none; add one, such as PLAINTEXT://localhost:9092`,
+    );
+  }
+
+  const openListener = listeners.find(({ host }) => !isLoopback(host));
+  if (openListener !== undefined && listenersOrigin !== '--host') {
+    throw new SettingsError(
+      `${FLAG} opens no address of the network, but listeners (${listenersOrigin}) has ${openListener.text}; write localhost as its host, or give blumfeld start a --host for all listeners`,
+    );
+  }
+
+  // A listener without security would let containers around the login.
+  const protocol = resolveListenerProtocols(settings).get(firstListener.name) ?? '';
+  if (/^SASL_|^SSL$/.test(protocol)) {
+    throw new SettingsError(
+      `${FLAG} cannot copy the security of listener ${firstListener.name} (${protocol}); use --tls auto and --user instead, or configure a listener ${CONTAINER_LISTENER_NAME}://localhost:PORT that advertises ${HOST_NAME_IN_CONTAINERS}:PORT`,
+    );
+  }
+
+  const port = deriveContainerPort(firstListener.port);
+  const rivalListener = listeners.find((listener) => port !== 0 && listener.port === port);
+  if (rivalListener !== undefined) {
+    throw new SettingsError(
+      `${FLAG} needs port ${port}, which listener ${rivalListener.name} has; remove that listener, or choose another --port`,
+    );
+  }
+
+  return { origin: FLAG, values: buildContainerListenerSettings(settings, port) };
+}
