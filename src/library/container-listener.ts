@@ -75,10 +75,6 @@ export function createContainerListenerSource(
 ): SettingsSource {
   const settings = new Map(sources.flatMap(({ values }) => [...values]));
   const listeners = parseListeners(settings);
-  // A node of `blumfeld cluster` has the listener in its file.
-  if (listeners.some(({ name }) => name === CONTAINER_LISTENER_NAME)) {
-    return { origin: FLAG, values: new Map() };
-  }
 
   const [firstListener] = listClientListeners(settings);
   if (firstListener === undefined) {
@@ -91,6 +87,20 @@ export function createContainerListenerSource(
   if (openListener !== undefined && listenersOrigin !== '--host') {
     throw new SettingsError(
       `${FLAG} opens no address of the network, but listeners (${listenersOrigin}) has ${openListener.text}; write localhost as its host, or give blumfeld start a --host for all listeners`,
+    );
+  }
+
+  const ownListener = listeners.find(({ name }) => name === CONTAINER_LISTENER_NAME);
+  if (ownListener !== undefined) {
+    const prefix = `${CONTAINER_LISTENER_NAME}://${HOST_NAME_IN_CONTAINERS}:`;
+    const isAdvertised = settings
+      .get('advertised.listeners')
+      ?.toLowerCase()
+      .includes(prefix.toLowerCase());
+    if (isAdvertised) return { origin: FLAG, values: new Map() };
+
+    throw new SettingsError(
+      `${FLAG} uses your listener ${ownListener.name}, which advertises another address; add ${prefix}${ownListener.port} to advertised.listeners`,
     );
   }
 

@@ -1,4 +1,4 @@
-/** `--for-containers`, for clients that arrive from loopback as with Docker Desktop. `compat/run containers host` has real containers. */
+/** `--for-containers`, with clients from loopback as in Docker Desktop. `compat/run containers host` has real containers. */
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -70,6 +70,10 @@ describe('--for-containers', function () {
   });
 
   const REFUSALS = [
+    [
+      ['--override', 'listeners=PLAINTEXT://localhost:0,FOR_CONTAINERS://localhost:0'],
+      'add FOR_CONTAINERS://host.docker.internal:0',
+    ],
     [['--in-container'], 'is for a broker on the host'],
     [['--override', 'listeners=PLAINTEXT://:0'], 'listeners (--override) has PLAINTEXT://:0; write localhost'],
     [['--override', 'listeners=SASL_PLAINTEXT://localhost:0'], 'cannot copy the security of listener SASL_PLAINTEXT'],
