@@ -80,6 +80,12 @@ export class ContainerPorts {
     return this.#relayByPort.get(port)?.targetPort !== undefined;
   }
 
+  isRelaying(loopbackPort: number | undefined): boolean {
+    return [...this.#relayByPort.values()].some(
+      ({ port, targetPort }) => port === loopbackPort && targetPort !== undefined,
+    );
+  }
+
   async openRelay(port: number): Promise<PortRelay> {
     const hostPort = this.#formerHostPorts.get(port) ?? this.#getRequestedHostPort(port);
     try {

@@ -30,6 +30,7 @@ export function startContainerProcess(
   command: readonly string[],
   { variables, ...machine }: ContainerMachine & { readonly variables: Environment },
   onOutput: (stream: StreamName, bytes: Buffer) => void,
+  input?: Buffer,
 ): ContainerProcess {
   // A container's NODE_OPTIONS or LD_PRELOAD would run its code on this machine.
   const environment = Object.fromEntries([
@@ -38,7 +39,9 @@ export function startContainerProcess(
   ]);
 
   const args = [childCommand, JSON.stringify(machine), ...command];
-  const child = forkChild(args, environment);
+  const child = forkChild(args, environment, input && 'pipe');
+  // A tool may end before it has read its input.
+  child.stdin?.on('error', () => undefined).end(input);
   child.stdout?.on('data', (bytes: Buffer) => onOutput('stdout', bytes));
   child.stderr?.on('data', (bytes: Buffer) => onOutput('stderr', bytes));
 

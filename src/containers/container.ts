@@ -14,7 +14,7 @@ import { type ContainerConfig, listCommandWords, parseVariables } from './messag
 import { NetworkMember } from './network-member.ts';
 import { Log } from './output.ts';
 import type { Routes } from './routed-network.ts';
-import { readStartPlan } from './start-script.ts';
+import { readStartPlan, startsNoServer } from './start-script.ts';
 import { LISTENERS_CHANGED_LINE, ZOOKEEPER_READY_LINE, type ZooKeeperBroker } from './zookeeper.ts';
 
 export interface ContainerServer {
@@ -63,6 +63,8 @@ export class Container {
   variables: Environment;
   /** False if the start script passes over the step in which the image sets its own variables. */
   hasImagePresets = true;
+  /** Whether its command starts no server, and the container ends with that command. */
+  isInit = false;
   zooKeeperPort: number | undefined;
   changedAdvertisedListeners: string | undefined;
 
@@ -190,9 +192,15 @@ export class Container {
   /** A failure rejects the request, because a library would wait minutes for a line in the log. */
   async #followStartScript(): Promise<void> {
     try {
-      await this.ports.publish();
-
       const command = this.kind === 'zookeeper' ? [] : listCommandWords(this.config);
+      this.isInit = startsNoServer(command, this.files);
+
+      await this.ports.publish();
+      if (this.isInit) {
+        this.#server = await this.#startServer(this);
+        return;
+      }
+
       const plan = readStartPlan(command, this.files);
       for (const line of plan.echoedLines.slice(this.#echoedLineCount)) {
         this.log.write('stdout', line);

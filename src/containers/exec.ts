@@ -1,31 +1,17 @@
-/**
- * The commands that tests may run in a container: probes of its ports, Kafka's tools, and `echo`,
- * with which some libraries write their start script.
- */
-import { resolve } from 'node:path';
+/** A command in a container: one of `exec`, a health check, or that of an init container. */
 import { getErrorMessage } from '../basics/thrown.ts';
-import type { CommandLine } from './command-line.ts';
+import type { ServerContext } from './container-broker.ts';
+import { CancelledCommandError, CommandMachine } from './command-machine.ts';
 import { LOCAL_HOSTS } from './container-ports.ts';
-import { startContainerProcess } from './container-process.ts';
 import { type Container, createId, EXIT_CODE_AFTER } from './container.ts';
-import { createUnsupportedError } from './failures.ts';
+import { withTopicAdvice } from './failures.ts';
 import { type ContainerConfig, listCommandWords, parseVariables } from './messages.ts';
-import { Output, type StreamName } from './output.ts';
+import { Output } from './output.ts';
 import { findProbedPorts } from './port-probes.ts';
-import type { RunOutcome } from './run-outcome.ts';
-import { findAppendTarget, findZooKeeperStart } from './start-script.ts';
-import {
-  createUnknownStatementError,
-  findEchoedText,
-  findInlineScript,
-  splitStatements,
-  type Statement,
-} from './statements.ts';
-import {
-  findNewAdvertisedListeners,
-  replaceZooKeeperFlag,
-  ZOOKEEPER_READY_LINE,
-} from './zookeeper.ts';
+import { runCommand } from './script-runner.ts';
+import { findZooKeeperStart } from './start-script.ts';
+import { findInlineScript, splitStatements } from './statements.ts';
+import { ZOOKEEPER_READY_LINE } from './zookeeper.ts';
 
 /** Libraries take a shell's 126 and 127 for an image without a shell, and then skip their check. */
 export const EXIT_CODE_OF_REFUSAL = 125;
@@ -42,73 +28,82 @@ export class Exec {
   exitCode: number | null = null;
   isRunning = false;
 
-  readonly #commandLine: CommandLine;
-  #isCancelled = false;
+  readonly #context: ServerContext;
+  #machine: CommandMachine | undefined;
 
-  constructor(container: Container, config: ContainerConfig, commandLine: CommandLine) {
-    this.#commandLine = commandLine;
+  constructor(
+    container: Container,
+    config: ContainerConfig,
+    context: ServerContext,
+    output = new Output(config),
+  ) {
+    this.#context = context;
     this.container = container;
     this.config = config;
-    this.output = new Output(config);
+    this.output = output;
   }
 
-  get #workingDir(): string {
-    return this.config.WorkingDir || this.container.config.WorkingDir || '/';
-  }
-
-  /** Never rejects. A refusal also goes to `outcome`, because tests often ignore the exit code. */
-  async run(outcome: RunOutcome): Promise<void> {
+  /** Never rejects. A refusal also goes to the run, because tests often ignore the exit code. */
+  async run(): Promise<void> {
+    // The container closes its own log, after it has set its exit code.
+    const ownOutput = this.output === this.container.log ? undefined : this.output;
     this.isRunning = true;
-    this.output.setOpen(true);
+    ownOutput?.setOpen(true);
 
     try {
       const exitCode = await this.#runCommand(listCommandWords(this.config));
       this.exitCode = this.output.isTruncated ? EXIT_CODE_OF_REFUSAL : exitCode;
     } catch (error) {
-      outcome.noteRefusal(getErrorMessage(error));
-      this.output.write('stderr', `blumfeld: ${getErrorMessage(error)}\n`);
-      this.exitCode = EXIT_CODE_OF_REFUSAL;
+      const isCancelled = error instanceof CancelledCommandError;
+      if (!isCancelled) this.#reportRefusal(getErrorMessage(error));
+      this.exitCode = isCancelled ? EXIT_CODE_AFTER.kill : EXIT_CODE_OF_REFUSAL;
     }
 
     this.isRunning = false;
-    this.output.setOpen(false);
+    ownOutput?.setOpen(false);
   }
 
   /** Ends a tool that still runs. */
   cancel(): void {
-    this.#isCancelled = true;
-    this.container.waiters.recheckAll();
+    this.#machine?.cancel();
+  }
+
+  #reportRefusal(reason: string): void {
+    const createsTopics = /kafka-topics.*--create/s.test(listCommandWords(this.config).join(' '));
+    const message = this.container.isInit || createsTopics ? withTopicAdvice(reason) : reason;
+    this.#context.outcome.noteRefusal(message);
+    this.output.write('stderr', `blumfeld: ${message}\n`);
   }
 
   async #runCommand(words: readonly string[]): Promise<number> {
-    const script = findInlineScript(words)?.replaceAll(
-      HOSTNAME_PATTERN,
-      () => this.container.hostname,
-    );
-    const failureCode = FAILURE_EXIT_PATTERN.exec(script ?? '')?.[1];
+    const { container, config, output } = this;
+    const script = findInlineScript(words)?.replaceAll(HOSTNAME_PATTERN, () => container.hostname);
 
-    const exitCode = await this.#runScript(words, script?.replace(FAILURE_EXIT_PATTERN, ''));
-    return exitCode === 0 || failureCode === undefined ? exitCode : Number(failureCode) & 0xff;
-  }
-
-  /** `script` is undefined if the words are a command without a shell. */
-  async #runScript(words: readonly string[], script: string | undefined): Promise<number> {
-    const ownHosts = [...LOCAL_HOSTS, ...this.container.member.hostNames];
-    const ports = findProbedPorts(script ?? words.join(' '), ownHosts);
-    if (ports.length > 0) return this.#probe(ports, script?.startsWith('while') === true);
-
-    const statements: Statement[] = script === undefined ? [{ words }] : splitStatements(script);
-    const zooKeeperPort = findZooKeeperStart(statements);
-    if (zooKeeperPort !== undefined) return this.#standInForZooKeeper(zooKeeperPort);
-
-    // All statements are checked first, so that a refused command has no effect.
-    const steps = statements.map((statement) => this.#prepare(statement));
-
-    let exitCode = 0;
-    for (const [index, runStep] of steps.entries()) {
-      if (exitCode === 0 || statements[index - 1]?.terminator !== '&&') exitCode = await runStep();
+    const ownHosts = [...LOCAL_HOSTS, ...container.member.hostNames];
+    const probes = script?.replace(FAILURE_EXIT_PATTERN, '') ?? words.join(' ');
+    const ports = container.isInit ? [] : findProbedPorts(probes, ownHosts);
+    if (ports.length > 0) {
+      const exitCode = await this.#probe(ports, probes.startsWith('while'));
+      const failureCode = FAILURE_EXIT_PATTERN.exec(script ?? '')?.[1];
+      return exitCode === 0 || failureCode === undefined ? exitCode : Number(failureCode) & 0xff;
     }
-    return exitCode;
+
+    if (words.join(' ').includes('zookeeper-server-start')) {
+      const port = findZooKeeperStart(script === undefined ? [{ words }] : splitStatements(script));
+      if (port !== undefined) return this.#standInForZooKeeper(port);
+    }
+
+    const variables = {
+      PATH: '/usr/bin:/bin',
+      HOSTNAME: container.hostname,
+      ...container.variables,
+      ...parseVariables(config.Env),
+    };
+    this.#machine = new CommandMachine(container, this.#context, config.WorkingDir);
+    return runCommand(words, variables, this.#machine, {
+      stdout: (content) => output.write('stdout', content),
+      stderr: (content) => output.write('stderr', content),
+    });
   }
 
   async #standInForZooKeeper(port: number): Promise<number> {
@@ -130,86 +125,5 @@ export class Exec {
     if (repeats) await container.waiters.waitUntil(() => areOpen() || !container.isRunning);
     if (!container.isRunning) return EXIT_CODE_AFTER.kill;
     return areOpen() ? 0 : 1;
-  }
-
-  #prepare(statement: Statement): () => Promise<number> {
-    const { words, redirection, terminator } = statement;
-    const echoedText = findEchoedText(statement);
-    if (echoedText !== undefined) return () => this.#echo(echoedText, statement);
-
-    const tool = words[0]?.split('/').at(-1)?.replace(/\.sh$/, '') ?? '';
-    if (!this.#commandLine.toolNames.includes(tool) || this.container.kind !== 'broker') {
-      throw createUnknownStatementError(words, `in ${this.container.member.image}`);
-    }
-    if (redirection !== undefined || terminator === '&') {
-      throw createUnknownStatementError(words, `with a shell's ${redirection ? '>' : '&'}`);
-    }
-    if (tool === 'kafka-console-producer') {
-      throw createUnsupportedError(`pass standard input to ${tool}`);
-    }
-
-    const broker = this.container.zooKeeperBroker;
-    const givenArgs = words.slice(1);
-    const args = replaceZooKeeperFlag(givenArgs, broker);
-    const listeners =
-      tool === 'kafka-configs' && broker && findNewAdvertisedListeners(args, broker.nodeId);
-    if (!listeners) {
-      return () => this.#runTool([tool, ...args], statement, args !== givenArgs);
-    }
-
-    return async () => {
-      await this.container.changeAdvertisedListeners(listeners);
-      this.#print(statement, 'stdout', `Completed updating config for broker ${broker.nodeId}.\n`);
-      return 0;
-    };
-  }
-
-  #print({ discardedStreams }: Statement, stream: StreamName, content: Buffer | string): void {
-    if (!discardedStreams?.includes(stream)) this.output.write(stream, content);
-  }
-
-  async #echo(text: string, statement: Statement): Promise<number> {
-    const { redirection } = statement;
-    if (redirection === undefined) {
-      this.#print(statement, 'stdout', text);
-      return 0;
-    }
-
-    const { isAppended } = redirection;
-    await this.container.changeFiles((files) => {
-      const givenPath = resolve('/', this.#workingDir, redirection.path);
-      const path = isAppended ? findAppendTarget(givenPath, files) : givenPath;
-      const formerText = isAppended && files.isFile(path) ? files.readFile(path).toString() : '';
-      files.store(path, formerText + text);
-    });
-    return 0;
-  }
-
-  async #runTool(
-    command: readonly string[],
-    statement: Statement,
-    asksZooKeeper: boolean,
-  ): Promise<number> {
-    const { container } = this;
-    const { files, waiters } = container;
-    container.requireRunning();
-
-    // Through ZooKeeper, the real tool works whatever the broker advertises.
-    const routes = {
-      ...(asksZooKeeper && container.ports.buildPublishedRoutes()),
-      ...container.buildOwnRoutes(),
-    };
-    const variables = { ...container.variables, ...parseVariables(this.config.Env) };
-    const child = startContainerProcess(
-      this.#commandLine,
-      command,
-      { routes, fileView: { ...files.view, workingDir: this.#workingDir }, variables },
-      (stream, bytes) => this.#print(statement, stream, bytes),
-    );
-
-    const isOver = (): boolean => !container.isRunning || !this.isRunning || this.#isCancelled;
-    void waiters.waitUntil(isOver).then(() => child.kill());
-    const exitCode = await child.exitCode;
-    return container.isRunning ? exitCode : EXIT_CODE_AFTER.kill;
   }
 }

@@ -19,3 +19,6 @@ export function createUnsupportedError(action: string): EngineError {
     `--testcontainers cannot ${action}; for this test, leave the flag out and use Blumfeld's image (docs/image.md)`,
   );
 }
+
+export const withTopicAdvice = (refusal: string): string =>
+  `${refusal}, or create the topics with Blumfeld's flag --topic NAME:PARTITIONS`;

@@ -44,11 +44,11 @@ export class HealthChecks {
   }
 
   async #run(container: Container, command: readonly string[]): Promise<number | null> {
-    const exec = new Exec(container, { Cmd: command }, this.#context.commandLine);
+    const exec = new Exec(container, { Cmd: command }, this.#context);
     const timeoutNs = container.config.Healthcheck?.Timeout || DEFAULT_TIMEOUT_NS;
     const timer = this.#clock.after(timeoutNs / NS_PER_MS, () => exec.cancel());
 
-    await exec.run(this.#context.outcome);
+    await exec.run();
     timer.cancel();
     return exec.exitCode;
   }

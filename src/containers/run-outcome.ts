@@ -1,4 +1,4 @@
-/** What the socket could not do. A failed run ends with it, since test runners often hide it. */
+/** What the socket could not do. The run ends with it, since test runners often hide it. */
 
 const MAX_NOTED_MESSAGES = 100;
 const MAX_LISTED_MESSAGES = 5;
@@ -51,7 +51,15 @@ export class RunOutcome {
     return [
       ...limitList(this.hasRefusals ? [] : healthChecks),
       ...limitList([...this.#unservedPorts]),
-      ...limitList([...this.#refusals]),
+      ...this.#refusals,
+    ];
+  }
+
+  listIgnoredRefusals(): string[] {
+    if (!this.hasRefusals) return [];
+    return [
+      'the command has passed, but it may have missed its input, because of these refusals:',
+      ...this.#refusals,
     ];
   }
 }

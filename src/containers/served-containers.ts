@@ -13,6 +13,7 @@ import { describeContainer } from './descriptions.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { HealthChecks } from './health.ts';
 import { findImageKind, type ImageKind } from './images.ts';
+import { startInitContainer } from './init-container.ts';
 import {
   type ContainerConfig,
   type EngineRequest,
@@ -51,7 +52,7 @@ export class ServedContainers {
     this.#folder = folder;
     this.#context = {
       ...context,
-      listContainers: () => this.list(),
+      listContainers: () => this.list().filter(({ isInit }) => !isInit),
       signal: this.#endOfRun.signal,
     };
     this.execs = new ServedExecs(this.#context);
@@ -105,6 +106,10 @@ export class ServedContainers {
   }
 
   async #startServer(container: Container): Promise<ContainerServer> {
+    if (container.isInit) {
+      return startInitContainer(container, this.#context, () => this.#removeIfAutomatic(container));
+    }
+
     const { kind, ports, member, config } = container;
     const server = await START_BY_IMAGE_KIND[kind](container, this.#context);
 

@@ -38,7 +38,7 @@ export class ServedExecs {
     container.requireRunning();
     container.requireUnpaused();
 
-    const exec = new Exec(container, config, this.#context.commandLine);
+    const exec = new Exec(container, config, this.#context);
     this.#execById.set(exec.id, exec);
     return toJsonResponse({ Id: exec.id }, 201);
   }
@@ -67,7 +67,7 @@ export class ServedExecs {
       return toStreamResponse([piece], Tty === true, request);
     }
 
-    void exec.run(this.#context.outcome);
+    void exec.run();
     if (Detach) return { status: 200 };
     return toStreamResponse(readAttachedOutput(exec, request.http.signal), Tty === true, request);
   }

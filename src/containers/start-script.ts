@@ -3,7 +3,8 @@
  * variables, prepare ZooKeeper or the storage, and call the image's own start. Nothing is executed,
  * and any other statement is refused.
  */
-import { createUnsupportedError } from './failures.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
+import { createUnsupportedError, withTopicAdvice } from './failures.ts';
 import type { ContainerFiles } from './container-files.ts';
 import { parseVariables } from './messages.ts';
 import {
@@ -50,6 +51,9 @@ const CLUSTER_ID_PATTERN =
 const LAUNCH_PATTERN =
   /^(?:\/etc\/(?:kafka|confluent)\/docker\/(?:run|launch)|(?:\S*\/entrypoint\.sh )?(?:\/opt\/bitnami\/scripts\/kafka)?\/run\.sh)$/;
 
+const SERVER_SCRIPT_PATTERN =
+  /\/docker\/(?:run|launch)\b|(?:^|[\s'";&]|\/scripts\/kafka)\/run\.sh|-server-start|while \[ +! +-[efrsx] /m;
+
 /** Steps that the broker of Blumfeld does by itself, or does not need. */
 const PREPARATION_PATTERNS = [
   /^(?:(?:\.|source) )?\/etc\/(?:kafka|confluent)\/docker\/(?:bash-config|configure|ensure)$/,
@@ -57,7 +61,40 @@ const PREPARATION_PATTERNS = [
   /^(?:chmod|set) /,
 ];
 
+/** Whether the command is that of an init container. */
+export function startsNoServer(command: readonly string[], files: ContainerFiles): boolean {
+  return command.length > 0 && !SERVER_SCRIPT_PATTERN.test(readAllScripts(command, files));
+}
+
+/** The command, and the files that it names or that those name, without their comments. */
+function readAllScripts(command: readonly string[], files: ContainerFiles): string {
+  const texts = [command.join(' '), readScriptFile(command, files) ?? ''];
+  const seenPaths = new Set<string>();
+
+  for (const text of texts) {
+    const calls = text.matchAll(
+      /(?:^|[;&]|\b(?:sh|bash|exec)(?: -\w+)*)[ \t'"]*([\w./-]{1,200})/gm,
+    );
+    for (const [, path = ''] of calls) {
+      if (seenPaths.has(path) || texts.length > MAX_SCRIPT_COUNT) continue;
+
+      seenPaths.add(path);
+      if (files.isFile(path)) texts.push(files.readFile(path).toString());
+    }
+  }
+  return texts.join('\n').replaceAll(/^[ \t]*#.*/gm, '');
+}
+
 export function readStartPlan(command: readonly string[], files: ContainerFiles): StartPlan {
+  try {
+    return followStatements(command, files);
+  } catch (error) {
+    if (!readAllScripts(command, files).includes('kafka-topics')) throw error;
+    throw new Error(withTopicAdvice(getErrorMessage(error)), { cause: error });
+  }
+}
+
+function followStatements(command: readonly string[], files: ContainerFiles): StartPlan {
   const plan: StartPlan = { variables: {}, echoedLines: [] };
   const ownScript = [INIT_SCRIPTS_FOLDER, CONFIGURE_SCRIPT].find((path) => files.stat(path));
   if (ownScript !== undefined) throw createUnsupportedError(`run ${ownScript}`);
@@ -130,7 +167,7 @@ function applyStatement(statement: Statement, plan: StartPlan): boolean {
   const line = words.join(' ');
   const [program, ...args] = words;
   if (echoedText !== undefined) {
-    if (!statement.discardedStreams?.includes('stdout')) plan.echoedLines.push(echoedText);
+    if (!statement.isOutputDiscarded) plan.echoedLines.push(echoedText);
   } else if (program === 'export' && args.every((arg) => arg.includes('='))) {
     Object.assign(plan.variables, parseVariables(args));
   } else if (program === 'zookeeper-server-start') {

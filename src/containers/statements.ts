@@ -1,34 +1,22 @@
-/**
- * Cuts a command of a container into statements, so that they can be compared with the known ones.
- * This is no shell: it knows quotes and redirections, and refuses all other syntax.
- */
-import { splitShellWords } from '../basics/shell-words.ts';
+/** Cuts a start script into plain statements, so that they can be compared with the known ones. */
 import { truncateText } from '../basics/shortened.ts';
 import { createUnsupportedError, type EngineError } from './failures.ts';
-import type { StreamName } from './output.ts';
+import { parseScript } from './script-syntax.ts';
+import { createSyntaxError, findLiteralText, type Word } from './script-words.ts';
 
 export interface Statement {
   readonly words: readonly string[];
-  readonly redirection?: { readonly path: string; readonly isAppended: boolean };
-  /** Those that go to /dev/null. */
-  readonly discardedStreams?: readonly StreamName[];
+  readonly redirection?: { readonly path: string };
+  readonly isOutputDiscarded?: boolean;
   /** `&&`, `&`, or anything else for a plain sequence. */
   readonly terminator?: string;
 }
 
-const MAX_SCRIPT_LENGTH = 64 * 1024;
 const MAX_SHOWN_NAME_LENGTH = 80;
 
 export const SHELL_PATTERN = /^(?:(?:\/usr)?\/bin\/)?(?:ba)?sh$/;
 /** Such as `> /dev/null 2>&1`. */
 export const DISCARD_PATTERN = /(?:[12&]?> ?\/dev\/null(?: +2>&1)?)(?=[\s;&|)']|$)/;
-/** A comment, `2>`, an operator, a word without substitutions, or other syntax. */
-const OTHER_TOKEN_PATTERN =
-  /#.*|(?<descriptor>\d>)|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/;
-const TOKEN_PATTERN = new RegExp(
-  `(?<discard>${DISCARD_PATTERN.source})|${OTHER_TOKEN_PATTERN.source}`,
-  'g',
-);
 
 /** The script of `sh -c SCRIPT`. */
 export function findInlineScript([program = '', option = '', script]: readonly string[]) {
@@ -41,55 +29,31 @@ export function createUnknownStatementError(words: readonly string[], place: str
   return createUnsupportedError(`run "${program}" ${place}`);
 }
 
-const findUnquotedWildcard = (word: string): string | undefined =>
-  /[*?]/.exec(word.replaceAll(/'[^']*'|"[^"]*"/g, ''))?.[0];
-
-function listDiscardedStreams(redirection: string): StreamName[] {
-  if (redirection.startsWith('2')) return ['stderr'];
-  return redirection.includes('&') ? ['stdout', 'stderr'] : ['stdout'];
-}
-
 export function splitStatements(script: string): Statement[] {
-  if (script.length > MAX_SCRIPT_LENGTH) {
-    throw createUnsupportedError(`read a script of more than ${MAX_SCRIPT_LENGTH} characters`);
-  }
+  return parseScript(script).map(({ commands: [command, nextCommand], isNegated, terminator }) => {
+    if (command?.type !== 'simple') throw createSyntaxError(`"${command?.type}" in a start script`);
 
-  const statements: Statement[] = [];
-  let words: string[] = [];
-  let discardedStreams: StreamName[] = [];
-  let redirection: { readonly index: number; readonly isAppended: boolean } | undefined;
+    const toText = (word: Word): string => findLiteralText(word) ?? refuse('$');
+    const refuse = (syntax: string): never => {
+      const program = findLiteralText(command.words[0] ?? []) ?? '';
+      throw createUnknownStatementError([program], `with a shell's ${syntax}`);
+    };
+    if (nextCommand !== undefined) refuse('|');
+    if (isNegated || terminator === '||') refuse(isNegated ? '!' : terminator);
 
-  const text = `${script.replaceAll(/\\\r?\n/g, '')}\n`;
-  for (const { groups: { discard, descriptor, operator, word, other } = {} } of text.matchAll(
-    TOKEN_PATTERN,
-  )) {
-    const isRedirection = operator?.startsWith('>') === true;
-    const wildcard = /^(?:echo|printf)$/.test(words[0] ?? '')
-      ? findUnquotedWildcard(word ?? '')
-      : undefined;
-    const unknownSyntax = other ?? descriptor ?? wildcard;
-    if (unknownSyntax !== undefined || (isRedirection && redirection !== undefined)) {
-      throw createUnknownStatementError(words, `with a shell's ${unknownSyntax ?? operator}`);
+    let statement: Statement = { words: command.words.map(toText), terminator };
+    for (const { operator, target } of command.redirections) {
+      const path = toText(target);
+      if (path === '/dev/null' || `${operator}${path}` === '2>&1') {
+        if (/^&?>/.test(operator)) statement = { ...statement, isOutputDiscarded: true };
+      } else if (/^>>?$/.test(operator) && statement.redirection === undefined) {
+        statement = { ...statement, redirection: { path } };
+      } else {
+        refuse(operator);
+      }
     }
-
-    if (discard !== undefined) discardedStreams.push(...listDiscardedStreams(discard));
-    if (word !== undefined) words.push(...splitShellWords(word));
-    if (isRedirection) redirection = { index: words.length, isAppended: operator === '>>' };
-    if (operator === undefined || isRedirection || words.length === 0) continue;
-
-    const [path = ''] = redirection === undefined ? [] : words.splice(redirection.index, 1);
-    statements.push({
-      words,
-      discardedStreams,
-      terminator: operator,
-      ...(redirection && { redirection: { path, isAppended: redirection.isAppended } }),
-    });
-    words = [];
-    discardedStreams = [];
-    redirection = undefined;
-  }
-
-  return statements;
+    return statement;
+  });
 }
 
 /** The output of an `echo` without options, or of a `printf` without a format. */

@@ -44,7 +44,7 @@ export interface TestcontainersSocket {
 export interface EndOfContainers {
   /** What the run has not checked. */
   readonly warnings: readonly string[];
-  /** The last lines of a failed run. */
+  /** The last lines of the run. One that has passed has only its refusals here. */
   readonly failureCauses: readonly string[];
   /** Whether the socket has refused something of a failed run, so that no guess is needed. */
   readonly hasKnownCause: boolean;
@@ -124,7 +124,7 @@ export async function openTestcontainersSocket({
       const hasKnownCause = exitCode !== 0 && outcome.hasRefusals;
       return {
         warnings: isUsed ? listWarnings(dispatcher, exitCode, hasKnownCause) : [UNUSED_WARNING],
-        failureCauses: exitCode === 0 ? [] : outcome.listFailureCauses(),
+        failureCauses: exitCode === 0 ? outcome.listIgnoredRefusals() : outcome.listFailureCauses(),
         hasKnownCause,
       };
     },

@@ -160,7 +160,7 @@ describe('--testcontainers', function () {
         `${TOPICS} --list | wc`,
         'echo a 2>/errors',
         'echo /etc/*',
-        'nc -z localhost 1 || nc -z localhost 9092',
+        'nc -z localhost 1 || nc -z database 5432',
       ]) {
         const { output, exitCode } = await docker.exec(id, script);
         expect(exitCode, script).to.equal(125);

@@ -57,6 +57,71 @@ services:
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
 
+  init-confluent:
+    image: confluentinc/cp-kafka:7.6.1
+    depends_on:
+      confluent: { condition: service_healthy }
+    entrypoint: ['/bin/sh', '-c']
+    command: |
+      "
+      # The first tool blocks until the broker answers.
+      kafka-topics --bootstrap-server confluent:29092 --list
+
+      echo -e 'Creating topics'
+      kafka-topics --bootstrap-server confluent:29092 --create --if-not-exists \
+        --topic orders --partitions 3 --replication-factor 1
+      "
+
+  init-bitnami:
+    image: bitnami/kafka:3.7
+    depends_on: [bitnami]
+    environment:
+      TOPICS: orders
+    volumes: ['./create-topics.sh:/create-topics.sh:ro']
+    command: bash /create-topics.sh
+
+  init-with-zookeeper:
+    image: confluentinc/cp-kafka:5.5.1
+    depends_on: [with-zookeeper]
+    environment:
+      KAFKA_ZOOKEEPER_CONNECT: ignored
+    command: >
+      bash -c 'cub kafka-ready -b with-zookeeper:29092 1 20 &&
+      for topic in orders; do kafka-topics --zookeeper zookeeper:2181 --create --topic $$topic; done'
+
+  registry:
+    image: confluentinc/cp-schema-registry:7.6.1
+    depends_on:
+      init-confluent: { condition: service_completed_successfully }
+    environment:
+      SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: confluent:29092
+    healthcheck:
+      test: ['CMD', 'curl', '-f', 'http://localhost:8081/subjects']
+
+  seed:
+    image: apache/kafka:4.1.0
+    depends_on:
+      registry: { condition: service_healthy }
+    entrypoint: ['sh', '-ec']
+    command:
+      - |
+        until curl -sf http://registry:8081/subjects > /dev/null; do sleep 1; done
+        echo '{"id":1}' | /opt/kafka/bin/kafka-console-producer.sh --bootstrap-server broker:29092 --topic orders
+        /opt/kafka/bin/kafka-console-consumer.sh --bootstrap-server broker:29092 --topic orders --from-beginning --max-messages 1
+
+  failing-init:
+    image: apache/kafka:4.1.0
+    command: sh -c 'exit 3'
+
+  after-failing-init:
+    image: apache/kafka:4.1.0
+    depends_on:
+      failing-init: { condition: service_completed_successfully }
+
+  unknown-init:
+    image: apache/kafka:4.1.0
+    command: sh -c 'python3 create_topics.py'
+
   database:
     image: postgres:16
 

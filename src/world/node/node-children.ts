@@ -21,11 +21,15 @@ export interface ChildHandle {
   kill(): void;
 }
 
-export const forkChild = (args: readonly string[], environment: Environment): ChildProcess =>
+export const forkChild = (
+  args: readonly string[],
+  environment: Environment,
+  stdin: 'ignore' | 'pipe' = 'ignore',
+): ChildProcess =>
   fork(process.argv[1] ?? '', [...args], {
     env: environment,
     detached: process.platform !== 'win32',
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    stdio: [stdin, 'pipe', 'pipe', 'ipc'],
   });
 
 /**

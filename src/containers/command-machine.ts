@@ -1,0 +1,176 @@
+/** The programs and files of a container's commands. They reach only Blumfeld's containers. */
+import { resolve } from 'node:path';
+import type { Environment } from '../basics/environment.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import type { ServerContext } from './container-broker.ts';
+import { ContainerPeers } from './container-peers.ts';
+import { startContainerProcess } from './container-process.ts';
+import type { Container } from './container.ts';
+import { createUnsupportedError } from './failures.ts';
+import { findImageFamily } from './images.ts';
+import type { Routes } from './routed-network.ts';
+import type { ScriptMachine, Streams } from './script-runner.ts';
+import { runCub, runCurl, runNetcat } from './service-probes.ts';
+import { findAppendTarget } from './start-script.ts';
+import { findNewAdvertisedListeners, replaceZooKeeperFlag } from './zookeeper.ts';
+
+const PROBE_BY_NAME = new Map([
+  ['nc', runNetcat],
+  ['curl', runCurl],
+  ['cub', runCub],
+]);
+
+/** That of Java clients. */
+const CONNECT_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 50;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+const getProgramName = (path: string): string => path.split('/').at(-1)?.replace(/\.sh$/, '') ?? '';
+
+export class CancelledCommandError extends Error {}
+
+export class CommandMachine implements ScriptMachine {
+  readonly image: string;
+  readonly hasDashAsSh: boolean;
+  readonly peers: ContainerPeers;
+
+  readonly #container: Container;
+  readonly #context: ServerContext;
+  readonly #workingDir: string;
+  readonly #startCount: number;
+  #isCancelled = false;
+
+  constructor(container: Container, context: ServerContext, workingDir?: string | null) {
+    this.image = container.member.image;
+    this.hasDashAsSh = findImageFamily(this.image) === 'bitnami';
+    this.peers = new ContainerPeers(container, context.listContainers);
+    this.#container = container;
+    this.#context = context;
+    this.#workingDir = workingDir || container.config.WorkingDir || '/';
+    this.#startCount = container.startCount;
+  }
+
+  get #isOver(): boolean {
+    const { isRunning, startCount } = this.#container;
+    return this.#isCancelled || !isRunning || startCount !== this.#startCount;
+  }
+
+  /** Ends a tool that still runs. */
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#container.waiters.recheckAll();
+  }
+
+  async sleep(durationMs: number): Promise<void> {
+    const container = this.#container;
+    await container.waiters.waitUntil(
+      () => this.#isOver,
+      durationMs > MAX_TIMER_MS ? undefined : durationMs,
+    );
+    await container.waiters.waitUntil(() => this.#isOver || container.status !== 'paused');
+    if (this.#isOver) throw new CancelledCommandError();
+  }
+
+  /** Returns whether the condition was met in time. */
+  async poll(isMet: () => boolean, timeoutMs: number): Promise<boolean> {
+    const clock = new NodeClock();
+    const deadlineMs = clock.monotonic() + timeoutMs;
+    while (!isMet() && clock.monotonic() < deadlineMs) await this.sleep(POLL_INTERVAL_MS);
+    return isMet();
+  }
+
+  readFile(path: string): Buffer | undefined {
+    const { files } = this.#container;
+    const absolutePath = resolve('/', this.#workingDir, path);
+    return files.isFile(absolutePath) ? files.readFile(absolutePath) : undefined;
+  }
+
+  writeFile(givenPath: string, content: Buffer, isAppended: boolean): Promise<void> {
+    return this.#container.changeFiles((files) => {
+      const absolutePath = resolve('/', this.#workingDir, givenPath);
+      if (files.isInBindMount(absolutePath)) {
+        throw createUnsupportedError(`write to a folder of this machine, at ${absolutePath}`);
+      }
+
+      const path = isAppended ? findAppendTarget(absolutePath, files) : absolutePath;
+      const formerContent = isAppended && files.isFile(path) ? [files.readFile(path)] : [];
+      files.store(path, Buffer.concat([...formerContent, content]));
+    });
+  }
+
+  hasProgram(path: string): boolean {
+    const name = getProgramName(path);
+    const isTool =
+      this.#container.kind === 'broker' && this.#context.commandLine.toolNames.includes(name);
+    return isTool || PROBE_BY_NAME.has(name);
+  }
+
+  async runProgram(
+    [path = '', ...args]: readonly string[],
+    variables: Environment,
+    streams: Streams,
+  ): Promise<number> {
+    await this.sleep(0);
+
+    const name = getProgramName(path);
+    const runProbe = PROBE_BY_NAME.get(name);
+    if (runProbe !== undefined) return runProbe(args, this, streams);
+
+    if (name === 'kafka-console-producer' && streams.stdin === undefined) {
+      throw createUnsupportedError(`pass standard input to ${name}, except from a pipe or a file`);
+    }
+    const hasEnd = args.some((arg) => /^--(?:max-messages|timeout-ms)/.test(arg));
+    if (name === 'kafka-console-consumer' && streams.isPiped && !hasEnd) {
+      throw createUnsupportedError(`pipe ${name} without --max-messages or --timeout-ms`);
+    }
+    return this.#runTool(name, args, variables, streams);
+  }
+
+  async #runTool(
+    tool: string,
+    givenArgs: readonly string[],
+    variables: Environment,
+    streams: Streams,
+  ): Promise<number> {
+    const container = this.#container;
+
+    // The real tool tries again while the broker starts, but a child process keeps its first routes.
+    await this.poll(() => !this.peers.isAwaitingBroker(givenArgs), CONNECT_TIMEOUT_MS);
+
+    const zooKeeperOwner = this.peers.findZooKeeperOwner();
+    const args = replaceZooKeeperFlag(givenArgs, zooKeeperOwner?.zooKeeperBroker);
+    const nodeId = container.zooKeeperBroker?.nodeId;
+    const listeners =
+      tool === 'kafka-configs' && nodeId !== undefined && findNewAdvertisedListeners(args, nodeId);
+    if (listeners) {
+      await container.changeAdvertisedListeners(listeners);
+      streams.stdout(`Completed updating config for broker ${nodeId}.\n`);
+      return 0;
+    }
+
+    // Through ZooKeeper, the real tool works whatever the broker advertises.
+    const routes: Routes = {
+      ...this.peers.buildRoutes(),
+      ...(args !== givenArgs && {
+        ...zooKeeperOwner?.ports.buildPublishedRoutes(),
+        ...zooKeeperOwner?.buildOwnRoutes(),
+      }),
+    };
+    const child = startContainerProcess(
+      this.#context.commandLine,
+      [tool, ...args],
+      { routes, fileView: { ...container.files.view, workingDir: this.#workingDir }, variables },
+      (stream, bytes) => streams[stream](bytes),
+      streams.stdin,
+    );
+
+    let hasEnded = false;
+    void container.waiters.waitUntil(() => hasEnded || this.#isOver).then(() => child.kill());
+    const exitCode = await child.exitCode;
+    hasEnded = true;
+    container.waiters.recheckAll();
+
+    if (this.#isOver) throw new CancelledCommandError();
+    return exitCode;
+  }
+}

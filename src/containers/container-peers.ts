@@ -1,0 +1,74 @@
+/** The containers that a command reaches by name: its own, and Blumfeld's others in its networks. */
+import { LOCAL_HOSTS } from './container-ports.ts';
+import type { Container } from './container.ts';
+import { createUnsupportedError } from './failures.ts';
+import type { Routes } from './routed-network.ts';
+
+export class ContainerPeers {
+  readonly #container: Container;
+  readonly #listContainers: () => readonly Container[];
+
+  constructor(container: Container, listContainers: () => readonly Container[]) {
+    this.#container = container;
+    this.#listContainers = listContainers;
+  }
+
+  #listOthers(): Container[] {
+    const { ports, member } = this.#container;
+    return this.#listContainers().filter(
+      (other) =>
+        other !== this.#container &&
+        (ports.usesHostNetwork || member.sharesNetworkWith(other.member)),
+    );
+  }
+
+  #buildRoutesTo(peer: Container): Routes {
+    if (peer === this.#container) return peer.buildOwnRoutes();
+    if (this.#container.ports.usesHostNetwork) return peer.ports.buildPublishedRoutes();
+    return peer.ports.buildRoutes(peer.member.hostNames);
+  }
+
+  buildRoutes(): Routes {
+    const peers = [...this.#listOthers(), this.#container];
+    return Object.fromEntries(peers.flatMap((peer) => Object.entries(this.#buildRoutesTo(peer))));
+  }
+
+  /** Undefined if the port is closed. Any other host may be a real container, so it is refused. */
+  findListener(
+    host: string,
+    port: number,
+  ): { readonly peer: Container; readonly loopbackPort: number } | undefined {
+    const peers = [this.#container, ...this.#listOthers()];
+    for (const peer of peers) {
+      const loopbackPort = this.#buildRoutesTo(peer)[`${host}:${port}`];
+      const isOpen = peer.isServing && peer.ports.isRelaying(loopbackPort);
+      if (loopbackPort !== undefined && isOpen) return { peer, loopbackPort };
+    }
+
+    const knownHosts = [...LOCAL_HOSTS, ...peers.flatMap(({ member }) => member.hostNames)];
+    if (knownHosts.includes(host)) return undefined;
+    throw createUnsupportedError(
+      `let ${this.#container.member.image} reach ${host}:${port}, which is none of Blumfeld's containers in its network`,
+    );
+  }
+
+  /** Whether a tool's arguments name a broker's container that does not serve yet. */
+  isAwaitingBroker(args: readonly string[]): boolean {
+    const { isInit, ports } = this.#container;
+    const hosts: readonly string[] = args.join(' ').match(/[\w.-]+(?=:\d)/g) ?? [];
+    const namesAny = ports.usesHostNetwork || args.some((arg) => arg.startsWith('--zookeeper'));
+    const brokers = this.#listOthers().filter(
+      ({ kind, member }) =>
+        kind === 'broker' && (namesAny || member.hostNames.some((name) => hosts.includes(name))),
+    );
+    return isInit && brokers.length > 0 && !brokers.some(({ isServing }) => isServing);
+  }
+
+  /** The container whose broker answers for ZooKeeper, if only one can be meant. */
+  findZooKeeperOwner(): Container | undefined {
+    if (!this.#container.isInit) return this.#container;
+
+    const owners = this.#listOthers().filter(({ zooKeeperBroker }) => zooKeeperBroker);
+    return owners.length === 1 ? owners[0] : undefined;
+  }
+}

@@ -1,0 +1,94 @@
+/** `echo`, `printf`, `test` and `grep`, in the forms that scripts for topics have. */
+import { createUnsupportedError } from './failures.ts';
+
+const CHARACTER_BY_ESCAPE: Record<string, string> = { n: '\n', t: '\t', r: '\r', '\\': '\\' };
+
+const COMPARE_BY_OPERATOR = new Map<string, (left: number, right: number) => boolean>([
+  ['-eq', (left, right) => left === right],
+  ['-ne', (left, right) => left !== right],
+  ['-lt', (left, right) => left < right],
+  ['-le', (left, right) => left <= right],
+  ['-gt', (left, right) => left > right],
+  ['-ge', (left, right) => left >= right],
+]);
+
+/** Scripts color their messages with the escape character. */
+const replaceEscapes = (text: string): string =>
+  text.replaceAll(/\\(033|e(?=\[)|.)/gs, (escape, name: string) => {
+    if (name === '033' || escape === '\\e') return '\u001B';
+    if (/[abcEfuUvx\d]/.test(name)) throw createUnsupportedError(`print the escape ${escape}`);
+    return CHARACTER_BY_ESCAPE[name] ?? escape;
+  });
+
+/** Debian's `sh` knows only `-n`, and always replaces escapes. */
+export function formatEcho(args: readonly string[], isDash: boolean): string {
+  const isOption = (arg: string, index: number): boolean =>
+    isDash ? index === 0 && arg === '-n' : /^-[neE]+$/.test(arg);
+  const optionCount = [...args, ''].findIndex((arg, index) => !isOption(arg, index));
+  const options = args.slice(0, optionCount).join('');
+
+  const text = args.slice(optionCount).join(' ');
+  const hasEscapes = isDash || /e[^E]*$/.test(options);
+  return (hasEscapes ? replaceEscapes(text) : text) + (options.includes('n') ? '' : '\n');
+}
+
+export function formatPrintf([format = '-', ...args]: readonly string[]): string {
+  if (/^-|%|\\["'?]/.test(format.replaceAll(/%[s%]/g, '.'))) {
+    throw createUnsupportedError('run "printf" with another format than %s');
+  }
+
+  const template = replaceEscapes(format);
+  const argCount = args.length;
+  let text = '';
+  do {
+    text += template.replaceAll(/%[s%]/g, (field) => (field === '%%' ? '%' : (args.shift() ?? '')));
+  } while (args.length > 0 && args.length < argCount);
+  return text;
+}
+
+export function evaluateTest(args: readonly string[]): boolean {
+  const [left = '', operator = '', right = ''] = args;
+  if (args.length <= 1) return left !== '';
+  if (args.length === 2 && /^-[nz]$/.test(left)) return (operator === '') === (left === '-z');
+  if (args.length === 3 && /^[=!]?=$/.test(operator)) {
+    return (left === right) === (operator !== '!=');
+  }
+
+  const compare = args.length === 3 ? COMPARE_BY_OPERATOR.get(operator) : undefined;
+  if (compare !== undefined && [left, right].every((number) => /^-?\d+$/.test(number))) {
+    return compare(Number(left), Number(right));
+  }
+  throw createUnsupportedError('run a "test" that compares no texts or numbers');
+}
+
+/** The pattern is a name or a few words, which mean the same in each syntax of grep. */
+export function grepLines(
+  args: readonly string[],
+  input: string,
+): { readonly output: string; readonly exitCode: number } {
+  const options = args
+    .filter((arg) => arg.startsWith('-'))
+    .map((arg) => arg.slice(1))
+    .join('');
+  const [pattern, file] = args.filter((arg) => !arg.startsWith('-'));
+  if (
+    !/^[qiwxEF]*$/.test(options) ||
+    file !== undefined ||
+    !/^\^?[\w .,:=/"-]+\$?$/.test(pattern ?? '')
+  ) {
+    throw createUnsupportedError(
+      'run "grep" with more than a plain name, and -q, -i, -w, -x or -F',
+    );
+  }
+
+  let source = options.includes('F') ? pattern?.replaceAll(/[.^$]/g, '\\$&') : pattern;
+  if (options.includes('w')) source = `(?<!\\w)${source}(?!\\w)`;
+  if (options.includes('x')) source = `^${source}$`;
+
+  const expression = new RegExp(source ?? '', options.includes('i') ? 'i' : '');
+  const lines = input.split('\n').filter((line) => expression.test(line));
+  return {
+    output: options.includes('q') ? '' : lines.map((line) => `${line}\n`).join(''),
+    exitCode: lines.length > 0 ? 0 : 1,
+  };
+}

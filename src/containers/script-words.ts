@@ -1,0 +1,185 @@
+/** The words of a container's script: their quotes, and the few forms with `$` that are served. */
+import { createUnsupportedError, type EngineError } from './failures.ts';
+
+/** `expression` is what stands in `${…}`, `$(…)` or `$((…))`. A command keeps its parentheses. */
+type WordPart = { readonly isQuoted: boolean } & (
+  | { readonly text: string }
+  | { readonly expression: string }
+);
+
+export type Word = readonly WordPart[];
+
+/** Undefined if the variable is not set. An array and `@` have several values. */
+export type ReadVariable = (name: string, isRequired: boolean) => readonly string[] | undefined;
+
+export const MAX_SCRIPT_LENGTH = 64 * 1024;
+const MAX_RANGE_LENGTH = 10_000;
+
+const DOLLAR_PATTERN =
+  /\$(?:\{(?<braced>(?:[^{}]|\$\{\w+\})*)\}|(?<plain>[A-Za-z_]\w*|[\d?@]|\(\([^()]*\)\)|\([^()]*\)))/y;
+const VARIABLE_PATTERN = /^(?:\w+|\?)$/;
+const LIST_PATTERN = /^(?:(\w+)\[@\]|@)$/;
+const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*)$/;
+/** Takes a part of a pair such as `orders:3`. */
+const SUFFIX_PATTERN = /^(\w+)(%%?)([:,=|])\*$/;
+const PREFIX_PATTERN = /^(\w+)(##?)\*([:,=|])$/;
+const COUNTER_PATTERN = /^\(\( *\$?([A-Za-z_]\w*) *([+-]) *([1-9]\d*) *\)\)$/;
+const SEQUENCE_PATTERN = /^\(seq(?: +(\d+))? +(\d+|\$\w+|\$\{\w+\}|"\$\w+"|"\$\{\w+\}")\)$/;
+const HOSTNAME_COMMAND = '(hostname)';
+const EXPRESSION_PATTERNS = [
+  VARIABLE_PATTERN,
+  LIST_PATTERN,
+  DEFAULT_PATTERN,
+  SUFFIX_PATTERN,
+  PREFIX_PATTERN,
+  COUNTER_PATTERN,
+  SEQUENCE_PATTERN,
+];
+/** A shell sets these by itself. */
+const SHELL_VARIABLE_PATTERN = /^(?:0|_|RANDOM|SECONDS|LINENO|PWD|HOME|E?UID|PIPESTATUS|BASH\w*)$/;
+const RANGE_PATTERN = /^\{(0|[1-9]\d*)\.\.([1-9]\d*)\}$/;
+
+export const createSyntaxError = (syntax: string): EngineError =>
+  createUnsupportedError(`run a script with a shell's ${syntax}`);
+
+export const toLiteralWord = (text: string): Word => [{ text, isQuoted: true }];
+
+/** Undefined if the word has a `$`. */
+export const findLiteralText = (word: Word): string | undefined =>
+  word.every((part) => 'text' in part) ? word.map((part) => part.text).join('') : undefined;
+
+/** Each character in quotes and each expression becomes a NUL, which has no meaning. */
+export const getUnquotedText = (word: Word): string =>
+  word.map((part) => ('text' in part && !part.isQuoted ? part.text : '\0')).join('');
+
+/** Reads up to the first blank or operator outside quotes. */
+export function readWord(
+  script: string,
+  start: number,
+  endPattern = /[\s;&|<>()]/,
+): { readonly word: Word; readonly end: number } {
+  const word: WordPart[] = [];
+  let index = start;
+  let isQuoted = false;
+
+  while (index < script.length) {
+    const character = script.charAt(index);
+    const next = script.charAt(index + 1);
+    if (!isQuoted && endPattern.test(character)) break;
+    if (character === '`') throw createSyntaxError('`');
+
+    if (character === '"') {
+      if (!isQuoted && next === '"') word.push({ text: '', isQuoted: true });
+      isQuoted = !isQuoted;
+      index++;
+    } else if (character === "'" && !isQuoted) {
+      const end = script.indexOf("'", index + 1);
+      if (end === -1) throw createSyntaxError("' that is not closed");
+      word.push({ text: script.slice(index + 1, end), isQuoted: true });
+      index = end + 1;
+    } else if (character === '\\' && (!isQuoted || /[\n$`"\\]/.test(next))) {
+      if (next !== '\n') word.push({ text: next || '\\', isQuoted: true });
+      index += 2;
+    } else if (character === '$' && (isQuoted ? /[\w{($!#*?@-]/ : /[\w{($!#*?@'"[-]/).test(next)) {
+      word.push({ expression: readExpression(script, index), isQuoted });
+      index = DOLLAR_PATTERN.lastIndex;
+    } else {
+      word.push({ text: character, isQuoted });
+      index++;
+    }
+  }
+
+  if (isQuoted) throw createSyntaxError('" that is not closed');
+  return { word, end: index };
+}
+
+function readExpression(script: string, index: number): string {
+  DOLLAR_PATTERN.lastIndex = index;
+  const { braced, plain } = DOLLAR_PATTERN.exec(script)?.groups ?? {};
+  const expression = braced ?? plain ?? '';
+  if (SHELL_VARIABLE_PATTERN.test(expression)) throw createSyntaxError(`$${expression}`);
+
+  const isKnown = EXPRESSION_PATTERNS.some((pattern) => pattern.test(expression));
+  if (isKnown || expression === HOSTNAME_COMMAND) return expression;
+
+  // The rest may be a secret.
+  throw createSyntaxError(`${/^\$(?:[({]+[#!]?[\w-]{0,40}|.)/.exec(script.slice(index))?.[0]}…`);
+}
+
+function listRange(first: number, last: number): string[] {
+  if (!(last - first < MAX_RANGE_LENGTH)) {
+    throw createUnsupportedError(`count from ${first} to ${last} in a script`);
+  }
+  return Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => `${first + index}`);
+}
+
+function evaluate(expression: string, read: ReadVariable): string {
+  const readText = (name: string): string => read(name, true)?.[0] ?? '';
+  const expandText = (text: string): string => expandToText(readWord(text, 0, /$^/).word, read);
+  if (expression === HOSTNAME_COMMAND) return readText('HOSTNAME');
+  if (VARIABLE_PATTERN.test(expression)) return readText(expression);
+
+  const [, name, colon, operator, fallback = ''] = DEFAULT_PATTERN.exec(expression) ?? [];
+  if (name !== undefined) {
+    const value = read(name, false)?.[0];
+    if (value !== undefined && (value !== '' || colon === '')) return value;
+    if (operator === '?') throw createUnsupportedError(`run a script that lacks $${name}`);
+    return expandText(fallback);
+  }
+
+  const [, pairName, trim = '', separator = ''] =
+    SUFFIX_PATTERN.exec(expression) ?? PREFIX_PATTERN.exec(expression) ?? [];
+  if (pairName !== undefined) {
+    const pair = readText(pairName);
+    const index = ['%%', '#'].includes(trim)
+      ? pair.indexOf(separator)
+      : pair.lastIndexOf(separator);
+    if (index === -1) return pair;
+    return trim.startsWith('%') ? pair.slice(0, index) : pair.slice(index + 1);
+  }
+
+  const [, counterName, sign, step] = COUNTER_PATTERN.exec(expression) ?? [];
+  if (counterName !== undefined) {
+    const count = readText(counterName);
+    if (!/^(?:0|-?[1-9]\d{0,14})?$/.test(count)) throw createSyntaxError(`$((${counterName}…`);
+    return `${Number(count) + Number(`${sign}${step}`)}`;
+  }
+
+  const [, first = '1', last = ''] = SEQUENCE_PATTERN.exec(expression) ?? [];
+  return listRange(Number(first), Number(expandText(last) || Number.NaN)).join('\n');
+}
+
+function listValues(part: WordPart, read: ReadVariable): readonly string[] {
+  if ('text' in part) return [part.text];
+
+  const list = LIST_PATTERN.exec(part.expression);
+  return list === null ? [evaluate(part.expression, read)] : (read(list[1] ?? '@', false) ?? []);
+}
+
+/** As in an assignment, where blanks part nothing. */
+export function expandToText(word: Word, read: ReadVariable): string {
+  const text = word.map((part) => listValues(part, read).join(' ')).join('');
+  if (text.length <= MAX_SCRIPT_LENGTH) return text;
+  throw createUnsupportedError(`set a variable of more than ${MAX_SCRIPT_LENGTH} characters`);
+}
+
+export function expandToFields(word: Word, read: ReadVariable): string[] {
+  const unquotedText = getUnquotedText(word);
+  const [, first, last] = RANGE_PATTERN.exec(unquotedText) ?? [];
+  if (Number(first) <= Number(last)) return listRange(Number(first), Number(last));
+  if (/\{[^{}]*(?:,|\.\.)[^{}]*\}/.test(unquotedText)) throw createSyntaxError('{…,…}');
+
+  // Undefined stands for a field that has not begun.
+  const fields: (string | undefined)[] = [undefined];
+  for (const part of word) {
+    const isSplit = 'expression' in part && !part.isQuoted;
+    const values = listValues(part, read);
+    const pieces = isSplit ? values.join(' ').split(/[ \t\n]+/) : values;
+
+    for (const [index, piece] of pieces.entries()) {
+      if (index > 0) fields.push(undefined);
+      if (piece !== '' || !isSplit) fields.push((fields.pop() ?? '') + piece);
+    }
+  }
+  return fields.filter((field) => field !== undefined);
+}

@@ -1,0 +1,98 @@
+/** Compares the reading of a container's scripts with bash, where a function stands for the tool. */
+import { spawnSync } from 'node:child_process';
+import { expect } from 'chai';
+import { runCommand, type ScriptMachine } from '../../src/containers/script-runner.ts';
+import { needsLinux } from '../support/skips.ts';
+
+/** It prints its arguments and its input, and fails if the first argument is a number. */
+const TOOL = `tool() { printf '<%s>' "$@"; echo; if [ "$1" = in ]; then cat; fi; case $1 in [1-9]) return $1;; esac; }; export -f tool`;
+const VARIABLES = { LIST: ' a  b ', EMPTY: '', PAIR: 'orders:3:1' };
+
+const SCRIPTS = [
+  'tool 1; tool a',
+  'tool 1 && tool a; tool $?',
+  'tool 1 && tool a || tool 2 || tool b && tool 3',
+  'tool a &&\n\n  # why\n tool b \\\n c # d\ntool e#f',
+  'tool a \\ \ntool b',
+  'set -e; tool 1 && tool a; ! tool b; tool 2 || tool 3; tool c',
+  'set -e; { tool 1 && tool a; }; tool b; (tool 2 && tool c); tool d',
+  'set -e; f() { tool 1; tool a; }; f || tool b; if f; then f; fi; tool c',
+  'set -e; set +e; tool 1; set -o errexit; for t in a 2 b; do tool $t; done',
+  'tool 2 | tool in; tool $?; set -euo pipefail; tool 2 | tool in; tool a',
+  'set -u; tool "${MISSING:-a}" "$EMPTY"; tool $MISSING; tool b',
+  `tool '' "" $EMPTY "$EMPTY" $LIST "$LIST" x$LIST"y" '$LIST' \\$a "\\$a \\" \\n" $ "a$" {} "it's"`,
+  'tool ${EMPTY:-a b} ${EMPTY-c} "${MISSING:-${PAIR}/d}" ${PAIR%%:*} ${PAIR%:*} ${PAIR#*:} ${PAIR##*:}',
+  'a=$LIST b=$a; export c=$b; d=1; bash -c \'tool "$a" "$c" $1\' name first; e=2 bash -c \'tool x$e\'; tool x$e',
+  'T="tool --create"; $T --topic a; $EMPTY; $EMPTY tool b',
+  'topics=(a "b c" # d\n e\n); none=(); for t in "${topics[@]}" ${topics[@]} "${none[@]}"; do tool "$t"; done',
+  'for t in a \\\n b\ndo\n tool $t\ndone; for i in $(seq 2 3) {1..2}; do tool $i && break; continue; done',
+  'n=0; until tool 1; do n=$((n + 1)); if [ $n -ge 3 ]; then echo late >&2; exit 4; fi; sleep 0; done',
+  'while ! tool a > /dev/null 2>&1; do tool b; done; while true; do tool c && break; done',
+  'if tool 1; then tool a; elif [ -z "$EMPTY" ]; then tool 2; else tool b; fi; tool $?; if false; then :; fi',
+  't=x; function f { local t=$1 p=${2:-3}; tool $t $p "$@"; return 5; }; f a; f "b c" 1; tool $t $?',
+  'tool 1 || { echo failed; exit 7; }; tool a',
+  'tool 1 || (a=1; exit 7); tool $? $a; exit 258',
+  "echo -e 'a\\nb\\033[0m\\q' | tool in; echo -n a; echo 'a\\nb' -n; echo; echo --- -e; printf '%s=%s\\n' a b c",
+  'for i in 1 2; do echo "{\\"id\\":$i}"; done |\n tool in',
+  "printf 'orders\\norders.v2\\nx\\n' | grep orders; echo a.b | grep -qx a || echo no; echo ab | grep -F a.; echo A-b | grep -iw '^a'",
+  'tool a 2>&1 >/dev/null; tool b &>/dev/null; echo c >&2 2>/dev/null; tool d 1>/dev/null e',
+  'bash -ec "tool 3; tool a" || exec echo b; tool c',
+];
+
+async function runWithoutShell(script: string) {
+  let stdout = '';
+  const machine: ScriptMachine = {
+    image: 'apache/kafka',
+    hasDashAsSh: false,
+    hasProgram: (name) => name === 'tool',
+    runProgram: async ([, ...args], _variables, streams) => {
+      streams.stdout(`${args.map((arg) => `<${arg}>`).join('')}\n${args[0] === 'in' ? streams.stdin : ''}`);
+      return /^[1-9]$/.test(args[0] ?? '') ? Number(args[0]) : 0;
+    },
+    readFile: () => undefined,
+    writeFile: () => Promise.reject(new Error('no script here writes a file')),
+    sleep: async () => undefined,
+  };
+
+  const streams = { stdout: (text: Buffer | string) => void (stdout += text), stderr: () => undefined };
+  const status = await runCommand(['bash', '-c', script], VARIABLES, machine, streams);
+  return { status, stdout };
+}
+
+describe("a container's script", () => {
+  for (const script of SCRIPTS) {
+    it(`has the output and the exit code of bash: ${JSON.stringify(script)}`, async function () {
+      needsLinux(this, 'its bash is the reference');
+      const env = { PATH: process.env['PATH'], ...VARIABLES };
+      const { status, stdout } = spawnSync('bash', ['-s'], { env, input: `${TOOL}\n${script}`, encoding: 'utf8' });
+      expect(await runWithoutShell(script)).to.deep.equal({ status, stdout });
+    });
+  }
+
+  for (const [script, cause] of Object.entries({
+    'rm -r a || true': '"rm"',
+    'P=rm; $P a || true': '"rm"',
+    'tool $(cat secret)': '$(cat',
+    'tool `a`': '`',
+    'tool $RANDOM': '$RANDOM',
+    'tool {a,b}': '{…,…}',
+    'tool a & tool b': '&',
+    'tool in <<EOF\na\nEOF': '<<',
+    'tool a > list': '> list',
+    'for f in *.json; do tool $f; done': '*',
+    'case a in a) tool a;; esac': 'case',
+    'IFS=,; tool $LIST': 'IFS',
+    'while true; do echo a; done | tool in': 'before a pipe',
+    'echo a | grep "a|b"': 'grep',
+    'f() { f; }; f': 'call each other',
+    'for t in a; do tool $t': 'incomplete',
+    'tool a &&': 'incomplete',
+    'tool "a': 'not closed',
+  })) {
+    it(`is refused with its cause: ${JSON.stringify(script)}`, async () => {
+      expect(await runWithoutShell(script).catch(String))
+        .to.include(cause)
+        .and.not.include('secret');
+    });
+  }
+});
