@@ -12,7 +12,7 @@ import {
   type Pipeline,
   type Script,
 } from './script-syntax.ts';
-import { evaluateTest, formatEcho, formatPrintf, grepLines } from './script-texts.ts';
+import { evaluateTest, formatEcho, formatPrintf, grepLines, splitFields } from './script-texts.ts';
 import {
   createSyntaxError,
   expandToFields,
@@ -105,7 +105,7 @@ export function checkCommand(words: readonly string[], machine: ScriptMachine, d
   const checkedLines = new Set<string>();
 
   for (const command of commands) {
-    if (command.type !== 'simple') continue;
+    if (command.type !== 'simple' || findReadForm(command) !== undefined) continue;
 
     const texts = command.words.filter((word) => !isAssignment(word)).map(findLiteralText);
     const [program] = texts;
@@ -125,7 +125,12 @@ export function checkCommand(words: readonly string[], machine: ScriptMachine, d
 function requireProgram(words: readonly string[], machine: ScriptMachine): void {
   const [program = ''] = words;
   if (BUILT_INS.includes(withoutFolder(program)) || machine.hasProgram(program)) return;
-  throw createUnknownStatementError(words, `in ${machine.image}`);
+
+  // Compose drops a backslash at the end of a line if the command is one string.
+  const place = program.startsWith('--')
+    ? 'as a program, at the start of a line'
+    : `in ${machine.image}`;
+  throw createUnknownStatementError(words, place);
 }
 
 export function runCommand(
@@ -183,8 +188,9 @@ function findCallOfShell([program = '', ...args]: readonly string[], machine: Sc
   const bodies = [...listCommands(script)].flatMap((command) =>
     'body' in command ? command.body : [],
   );
-  if ([...script, ...bodies].some(({ terminator }) => terminator === '&'))
+  if ([...script, ...bodies].some(({ terminator }) => terminator === '&')) {
     throw createSyntaxError('&');
+  }
 
   return {
     script,
@@ -296,6 +302,10 @@ async function runPipeline(
   let exitCode = 0;
   let { stdin } = context;
   for (const command of commands) {
+    if (stdin && command.type !== 'simple') {
+      throw createSyntaxError(`"${command.type}" after a pipe`);
+    }
+
     const pipe = createCollector();
     const ownContext = {
       ...context,
@@ -320,6 +330,14 @@ async function runRedirected(command: Command, shell: Shell, outer: Context): Pr
 
   for (const { operator, target } of command.redirections) {
     const path = expandToText(target, createReader(shell, context));
+    if (operator.startsWith('<') && command.type !== 'simple') {
+      throw createSyntaxError(`${operator} after "${command.type}"`);
+    }
+    if (operator === '<<<') {
+      context = { ...context, stdin: Buffer.from(`${path}\n`) };
+      continue;
+    }
+
     const [, host, port = ''] = TCP_PATH_PATTERN.exec(path) ?? [];
     if (
       host !== undefined &&
@@ -365,8 +383,20 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
     (await runScript(condition, shell, { ...context, isTested: true })) === 0;
 
   switch (command.type) {
-    case 'simple':
-      return runSimpleCommand(command.words, shell, context);
+    case 'simple': {
+      const readForm = findReadForm(command);
+      if (readForm === undefined) return runSimpleCommand(command.words, shell, context);
+
+      const values = splitFields(
+        String(context.stdin).slice(0, -1),
+        readForm.separator,
+        readForm.names.length,
+      );
+      for (const [index, name] of readForm.names.entries()) {
+        assign(`${name}=${values[index] ?? ''}`, shell);
+      }
+      return 0;
+    }
     case 'array':
       shell.valuesByName.set(command.name, expand(command.words));
       return 0;
@@ -402,6 +432,18 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
         async () => (await passes(command.condition)) === (command.type === 'while'),
       );
   }
+}
+
+/** For `IFS=: read -r name partitions <<< "$pair"`. */
+function findReadForm(command: Command) {
+  if (command.type !== 'simple' || command.redirections.at(-1)?.operator !== '<<<') {
+    return undefined;
+  }
+
+  const line = command.words.map((word) => findLiteralText(word) ?? '$').join(' ');
+  const [, separator = ' ', names] =
+    /^(?:IFS=([ :,|;=]) )?read(?: -r)? (\w+(?: \w+)*)$/.exec(line) ?? [];
+  return names === undefined ? undefined : { separator, names: names.split(' ') };
 }
 
 function runLoop(
@@ -469,8 +511,9 @@ async function runWords(words: readonly string[], shell: Shell, context: Context
 
   const body = shell.bodyByFunctionName.get(program);
   if (body !== undefined) return callFunction(body, shell, { ...context, args, depth });
-  if (BUILT_INS.includes(withoutFolder(program)))
+  if (BUILT_INS.includes(withoutFolder(program))) {
     return runBuiltIn(withoutFolder(program), args, shell, context);
+  }
 
   const variables = Object.fromEntries(
     [...valuesByName]

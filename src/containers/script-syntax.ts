@@ -9,7 +9,7 @@ import {
 } from './script-words.ts';
 
 export interface Redirection {
-  /** `>`, `>>`, `2>`, `&>`, `<`, `>&`, or `2>&`. */
+  /** `>`, `>>`, `2>`, `&>`, `<`, `<<<`, `>&`, or `2>&`. */
   readonly operator: string;
   readonly target: Word;
 }
@@ -45,7 +45,7 @@ export interface Pipeline {
 export type Script = readonly Pipeline[];
 
 const BLANKS_PATTERN = /(?:[^\S\n]|\\\n)*(?:#.*)?/y;
-const REDIRECTION_PATTERN = /(?:[12]?>[>&]?|&>|<)(?![<>(|&])/y;
+const REDIRECTION_PATTERN = /(?:[12]?>[>&]?|&>|<<<|<)(?![<>(|&])/y;
 const KEYWORD_PATTERN =
   /(?:if|then|elif|else|fi|while|until|for|do|done|case|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
 const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', '}', ')'];

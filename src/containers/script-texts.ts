@@ -1,4 +1,4 @@
-/** `echo`, `printf`, `test` and `grep`, in the forms that scripts for topics have. */
+/** `echo`, `printf`, `test`, `read` and `grep`, in the forms that scripts for topics have. */
 import { createUnsupportedError } from './failures.ts';
 
 const CHARACTER_BY_ESCAPE: Record<string, string> = { n: '\n', t: '\t', r: '\r', '\\': '\\' };
@@ -59,6 +59,13 @@ export function evaluateTest(args: readonly string[]): boolean {
     return compare(Number(left), Number(right));
   }
   throw createUnsupportedError('run a "test" that compares no texts or numbers');
+}
+
+/** Each field needs its own variable, because the rules for the rest of a line are intricate. */
+export function splitFields(line: string, separator: string, maxCount: number): string[] {
+  const fields = separator === ' ' ? line.split(' ').filter(Boolean) : line.split(separator);
+  if (fields.length <= maxCount && !/[\\\n\t]/.test(line)) return fields;
+  throw createUnsupportedError('run "read" with more than one plain field for each variable');
 }
 
 /** The pattern is a name or a few words, which mean the same in each syntax of grep. */

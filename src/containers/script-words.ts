@@ -19,7 +19,7 @@ const DOLLAR_PATTERN =
   /\$(?:\{(?<braced>(?:[^{}]|\$\{\w+\})*)\}|(?<plain>[A-Za-z_]\w*|[\d?@]|\(\([^()]*\)\)|\([^()]*\)))/y;
 const VARIABLE_PATTERN = /^(?:\w+|\?)$/;
 const LIST_PATTERN = /^(?:(\w+)\[@\]|@)$/;
-const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*)$/;
+const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*|"[^'"`\\\s]+")$/;
 /** Takes a part of a pair such as `orders:3`. */
 const SUFFIX_PATTERN = /^(\w+)(%%?)([:,=|])\*$/;
 const PREFIX_PATTERN = /^(\w+)(##?)\*([:,=|])$/;

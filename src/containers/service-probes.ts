@@ -21,8 +21,9 @@ export async function runNetcat(args: readonly string[], { peers }: ProbeMachine
   const line = args.join(' ');
   const [, options = '', host = '', port] =
     /^((?:-[zv]+ |-[zv]*w ?\d+ )+)([\w.-]+) (\d+)$/.exec(line) ?? [];
-  if (!options.includes('z'))
+  if (!options.includes('z')) {
     throw createUnknownStatementError(['nc'], 'except as nc -z HOST PORT');
+  }
   return Number(peers.findListener(host, Number(port)) === undefined);
 }
 

@@ -10,6 +10,7 @@ const VARIABLES = { LIST: ' a  b ', EMPTY: '', PAIR: 'orders:3:1' };
 
 const SCRIPTS = [
   'tool 1; tool a',
+  'IFS=: read -r a b c d <<< "$PAIR"; read e f <<<"$LIST"; tool $a $b $c "$d" "$e" "$f" ${MISSING:-"g"}; tool in <<< $PAIR',
   'tool 1 && tool a; tool $?',
   'tool 1 && tool a || tool 2 || tool b && tool 3',
   'tool a &&\n\n  # why\n tool b \\\n c # d\ntool e#f',
@@ -46,7 +47,7 @@ async function runWithoutShell(script: string) {
     hasDashAsSh: false,
     hasProgram: (name) => name === 'tool',
     runProgram: async ([, ...args], _variables, streams) => {
-      streams.stdout(`${args.map((arg) => `<${arg}>`).join('')}\n${args[0] === 'in' ? streams.stdin : ''}`);
+      streams.stdout(`${args.map((arg) => `<${arg}>`).join('')}\n${args[0] === 'in' ? String(streams.stdin) : ''}`);
       return /^[1-9]$/.test(args[0] ?? '') ? Number(args[0]) : 0;
     },
     readFile: () => undefined,
@@ -54,7 +55,7 @@ async function runWithoutShell(script: string) {
     sleep: async () => undefined,
   };
 
-  const streams = { stdout: (text: Buffer | string) => void (stdout += text), stderr: () => undefined };
+  const streams = { stdout: (text: Buffer | string) => void (stdout += text.toString()), stderr: () => undefined };
   const status = await runCommand(['bash', '-c', script], VARIABLES, machine, streams);
   return { status, stdout };
 }
@@ -73,6 +74,8 @@ describe("a container's script", () => {
     'rm -r a || true': '"rm"',
     'P=rm; $P a || true': '"rm"',
     'tool $(cat secret)': '$(cat',
+    'while read t; do tool $t; done <<< a': '"read"',
+    'tool --create\n --topic a': 'at the start of a line',
     'tool `a`': '`',
     'tool $RANDOM': '$RANDOM',
     'tool {a,b}': '{…,…}',

@@ -68,8 +68,7 @@ services:
       kafka-topics --bootstrap-server confluent:29092 --list
 
       echo -e 'Creating topics'
-      kafka-topics --bootstrap-server confluent:29092 --create --if-not-exists \
-        --topic orders --partitions 3 --replication-factor 1
+      kafka-topics --bootstrap-server confluent:29092 --create --if-not-exists --topic orders --partitions 3 --replication-factor 1
       "
 
   init-bitnami:
