@@ -200,13 +200,13 @@ const listAdvertisedHosts = async (client: Client, server: string): Promise<stri
 };
 
 await check('cluster --host 0.0.0.0 inside a container, for the host and for another container', async () => {
-  const options = ['--detach', '--publish', '9092-9094:9092-9094', '--tmpfs', '/tmp', ...MOUNTS];
+  const options = ['--detach', '--publish', '127.0.0.1:9092-9094:9092-9094', '--tmpfs', '/tmp', ...MOUNTS];
   const name = (
     await docker('run', ...options, IMAGE, process.execPath, MAIN, 'cluster', '--host', '0.0.0.0', '--temporary')
   ).trim();
   try {
     await untilTrue('the cluster is ready', async () => (await docker('logs', name)).includes('is ready on'));
-    deepStrictEqual(await listAdvertisedHosts([process.execPath], 'localhost:9092'), Array(3).fill('localhost'));
+    deepStrictEqual(await listAdvertisedHosts([process.execPath], 'localhost:9092'), Array(3).fill('127.0.0.1'));
 
     const address = (await docker('inspect', '--format', '{{.NetworkSettings.Networks.bridge.IPAddress}}', name)).trim();
     const container = [...inDefaultNetwork('host-gateway'), process.execPath];

@@ -28,9 +28,12 @@ export function buildRegistrationEndpoints(
 ): ListenerEndpoint[] {
   return boundListeners.map(({ name, host, port, securityProtocol }) => {
     const advertisedAddress = advertisedByListener.get(name);
+    // A container may publish the ports of `cluster --host 0.0.0.0` only for IPv4.
+    const loopback =
+      host === '0.0.0.0' && advertisedAddress !== undefined ? '127.0.0.1' : 'localhost';
     return {
       name,
-      host: advertisedAddress?.host || (isWildcardHost(host) ? 'localhost' : host),
+      host: advertisedAddress?.host || (isWildcardHost(host) ? loopback : host),
       port:
         advertisedAddress === undefined || advertisedAddress.port === 0
           ? port

@@ -61,7 +61,7 @@ describe('blumfeld cluster', function () {
     expect(brokers.map(({ host }) => host)).to.deep.equal([machine, machine, machine]);
 
     const { brokers: localBrokers } = await ask(port, '127.0.0.1', 'metadata', 12, { topics: [] });
-    expect(localBrokers.map(({ host }) => host)).to.deep.equal(['localhost', 'localhost', 'localhost']);
+    expect(localBrokers.map(({ host }) => host)).to.deep.equal(['127.0.0.1', '127.0.0.1', '127.0.0.1']);
     child.process.kill('SIGTERM');
     expect((await child.ended).code).to.equal(0);
   });

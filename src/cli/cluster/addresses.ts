@@ -70,7 +70,7 @@ export async function findFreeAddresses({
       }
       return {
         listener: formatHostAndPort({ host, port }),
-        address: formatHostAndPort({ host: isWildcardHost(host) ? 'localhost' : host, port }),
+        address: formatHostAndPort({ host: isWildcardHost(host) ? '127.0.0.1' : host, port }),
         containerPort: sockets[nodePorts.length + i]?.port,
       };
     });

@@ -527,6 +527,11 @@ function buildSettingsByNodeId(
   return new Map(
     nodes.map(({ id, listener, address, containerPort }) => {
       const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
+      // Apache Kafka refuses to advertise 0.0.0.0, and may get this file in a migration.
+      const advertisedListenerEntries =
+        listener === address
+          ? []
+          : [['advertised.listeners', `PLAINTEXT://${address.replace(/.*:/, ':')}`] as const];
       const containerAccess =
         containerListener === undefined || containerPort === undefined
           ? undefined
@@ -541,6 +546,7 @@ function buildSettingsByNodeId(
         ...defaults,
         ...overrides,
         ...nodeSpecificSettings,
+        ...advertisedListenerEntries,
         ...(containerAccess?.settings ?? []),
         ['log.dirs', `${dataDir}/${getNodeFolderName(id)}`],
       ]);
