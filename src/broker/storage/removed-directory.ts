@@ -13,7 +13,7 @@ export function findRemovalFailure(
   files: Files,
   { path, directoryId }: LogDirectory,
 ): StorageFailure | undefined {
-  // The path itself may exist, because the folder of a new partition creates its parents.
+  // The path itself may exist, as that of a disk that was unmounted.
   const isMissing = (name: string): boolean => files.stat(`${path}/${name}`) === undefined;
   const isGone = tryRead(() => [META_PROPERTIES_FILE, LOCK_FILE].every(isMissing));
   if (isGone !== true || directoryId === DIRECTORY_LOST) return undefined;

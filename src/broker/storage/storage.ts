@@ -123,10 +123,13 @@ export async function openStorage(
   stopOptions.brokerEpoch = controller.brokerEpoch;
   cleanups.push(async () => {
     options.onStopStep?.('disconnects from other nodes and closes its metadata log');
-    await node.close?.();
-    await controller.stop().catch((error: unknown) => {
+    try {
+      await node.close?.();
+      await controller.stop();
+    } catch (error) {
       throw findRemovalFailure(world.files, directories.metadata) ?? error;
-    });
+    }
+
     // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
     stopOptions.clean = true;
     stopOptions.isOnlyBroker = isOnlyBroker();
@@ -508,8 +511,9 @@ function handleDirectoryFailure(
   const haveAllFailed = directories.logDirs.every(
     (candidate) => candidate === directory || candidate.failure !== undefined,
   );
-  if (haveAllFailed || path === directories.metadata.path)
+  if (haveAllFailed || path === directories.metadata.path) {
     return options.onFatal(removal ?? failure);
+  }
 
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Pending assignments go first. Otherwise the controller would not know all replicas in the

@@ -680,10 +680,13 @@ export class RunningCluster implements RestorableKafka {
       await forks?.close();
 
       // The brokers stop first, because their controlled shutdown needs an active controller.
+      const failures: unknown[] = [];
       for (const role of ['brokers', 'controllers'] as const) {
         reporter.beginStep(`waits for its ${role}`);
-        await Promise.all(this.components[role].map((node) => node.stop()));
+        const stops = this.components[role].map((node) => node.stop());
+        await Promise.all(stops.map((stop) => stop.catch((error) => failures.push(error))));
       }
+      if (failures.length > 0) throw failures[0];
     } finally {
       reporter.beginStep('removes any temporary data');
       await this.components.remove().finally(() => reporter.end());

@@ -15,7 +15,13 @@
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { internalSizes } from '../../config/internal-sizes.ts';
-import type { Files, FileStat, OpenFile, OpenMode } from '../../world/files.ts';
+import {
+  type Files,
+  type FileStat,
+  type OpenFile,
+  type OpenMode,
+  StorageFailure,
+} from '../../world/files.ts';
 import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { LEADER_EPOCH_FILE } from '../leader-epochs.ts';
 import { syncFile } from '../files/opened-file.ts';
@@ -126,6 +132,11 @@ export class LazyPartitionFolders implements Files {
   #createIfPending(folder: string): void {
     const pendingFolder = this.#pendingFolders.get(folder);
     if (pendingFolder === undefined) return;
+
+    // `makeDirectory` would bring a removed data directory back, which the next start would refuse.
+    if (this.#files.stat(this.#logDirectoryPath) === undefined) {
+      throw new StorageFailure('make directory', folder, 'ENOENT');
+    }
 
     this.#pendingFolders.delete(folder);
     this.createdFolderCount++;

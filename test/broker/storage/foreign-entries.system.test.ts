@@ -114,12 +114,19 @@ describe("A data directory in a project's folder", function () {
     await handlersOf(writingBroker)('createTopics', 7, { topics, timeoutMs: 1000, validateOnly: false });
     const lastMessage = await writingBroker.stop().then(() => logged, String);
     expect(lastMessage).to.include(`${dataDir} is gone`);
+    expect(existsSync(dataDir)).to.equal(false);
 
-    rmSync(dataDir, { recursive: true, force: true });
     const idleBroker = await start();
     rmSync(dataDir, { recursive: true });
     expect(await failureOf(idleBroker.stop())).to.include(`${dataDir} is gone`);
     expect(existsSync(dataDir)).to.equal(false);
+  });
+
+  it('of a cluster in this process is reported as gone, and the controller stops, too', async () => {
+    const cluster = await Cluster.start({ brokers: 1, dataDir, log });
+    rmSync(dataDir, { recursive: true });
+    expect(await failureOf(cluster.stop())).to.include('broker-1 is gone');
+    expect(cluster.controllers.map(({ isRunning }) => isRunning)).to.deep.equal([false]);
   });
 
   it("of a cluster causes a warning for the user's files, and the last line when it is gone", async () => {
