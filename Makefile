@@ -15,6 +15,8 @@ endif
 
 PORT ?= 9092
 DATA ?= ./data
+# Some shells export the machine's name as HOST, so only the command line sets it.
+HOST =
 SECONDS ?= 3600
 
 installed := node_modules/.package-lock.json
@@ -41,8 +43,8 @@ help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
 # Once everything is compiled, an incremental build is faster than the partial ones of `run` and `test`.
-run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on port 9092 of all addresses, with its data in ./data, after a build if necessary (PORT=, DATA=)
-	@node $(command) start --port $(PORT) --data-dir $(DATA)
+run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on port 9092 of all addresses, with its data in ./data, after a build if necessary (HOST=, PORT=, DATA=)
+	@BLUMFELD_MAKE_RUN=true exec node $(command) start --port $(PORT) --data-dir $(DATA) $(if $(HOST),--host $(HOST))
 
 test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of the rooms, and kafkajs against a broker
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(plain_tests)

@@ -37,8 +37,8 @@ const TOOLS_ELSEWHERE = /(?:^|\| |-- )(?:docker|kcat|mvn|go) /m;
 /** `compat/first-record` runs the service in the guide to `prove`, which takes half a minute. */
 const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 
-/** The three steps of the README. Two of them need an application, so they have their own tests. */
-const [DEVELOP_STEP, ...STEPS_WITH_TESTS] = examplesIn('README.md')
+/** The three steps of the README. They need an application, so they have their own tests. */
+const [START_STEP = '', STATUS_STEP = '', STOP_STEP = '', ...STEPS_WITH_TESTS] = examplesIn('README.md')
   .filter(({ language }) => language === 'sh')
   .flatMap(({ text }) => text.trim().split('\n'))
   .filter((text) => text.startsWith('blumfeld '));
@@ -177,7 +177,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
   for (const example of pages.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
     const { place, language, text } = example;
     if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
-    if (STEPS_WITH_TESTS.some((step) => text.startsWith(step))) continue;
+    if ([`${START_STEP}\n${STATUS_STEP}`, ...STEPS_WITH_TESTS].some((step) => text.startsWith(step))) continue;
     it(`${place} runs`, async () => {
       if (language === 'js' || language === 'ts') {
         const output = await runProgram(example);
@@ -228,12 +228,16 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     });
 
     it('step 1 gives the application a broker, whose records a command shows', async () => {
-      await run(`exec ${DEVELOP_STEP} --port 0`, project, /ready on .*\n/, async (readyLine) => {
-        const setAddress = `export KAFKA_BOOTSTRAP_SERVERS=${/ready on (\S+:\d+)/.exec(readyLine)?.[1]}`;
+      await run(`${START_STEP} --port 0`, project);
+      try {
+        const status = await run(STATUS_STEP, project);
+        const setAddress = `export KAFKA_BOOTSTRAP_SERVERS=${/Bootstrap servers: (\S+)/.exec(status)?.[1]}`;
         await run(`${setAddress}\nnode without-fixture.mjs`, project);
 
         expect(await run(`${setAddress}\nblumfeld consume invoices`, project)).to.include('invoice for a book');
-      });
+      } finally {
+        expect(await run(STOP_STEP, project)).to.match(/^Stopped the broker/);
+      }
     });
 
     it("the guide for teams has step 3's command", () => {

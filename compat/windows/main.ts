@@ -223,6 +223,45 @@ async function commands(): Promise<void> {
   await passes('`prove` passes the line of `--between` to the shell', ['prove', ...between, '--', 'node', '-v'], [query]);
 }
 
+async function background(): Promise<void> {
+  const data = 'Kafka data/detached';
+  const stateFile = join(folder, data, 'blumfeld.state');
+  const ends = async (expectedCode: number, ...args: string[]): Promise<string> => {
+    const { code, output } = await finished(...args, '--data-dir', data);
+    expect(code, output).to.equal(expectedCode);
+    return output;
+  };
+  const start = (): Promise<string> => ends(0, 'start', '-d', ...LOCAL);
+
+  await check('two starts with `--detach` leave one broker, which `status` shows and `stop` ends cleanly', async () => {
+    const addresses = (await Promise.all([start(), start()])).map((output) => /ready on (\S+),/.exec(output)?.[1]);
+    expect(addresses[1]).to.equal(addresses[0]);
+    expect(await ends(0, 'status')).to.include(`Bootstrap servers: ${addresses[0]}`);
+    await ends(0, 'stop');
+    expect(readdirSync(join(folder, data))).to.include('.kafka_cleanshutdown');
+  });
+
+  await check('`status` and `stop` ignore a killed broker whose process id is in use again', async () => {
+    await kill((await started('start', ...LOCAL, '--data-dir', data)).child);
+    const other = runProgram('node', '-e', 'console.log(process.pid); setInterval(() => undefined, 1000)');
+    const pid = await until('the process id', () => /^\d+(?=\r?\n)/m.exec(other.output())?.[0]);
+    for (const path of [stateFile, join(folder, data, '.lock')]) {
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/"pid":\d+/, `"pid":${pid}`));
+    }
+
+    await ends(3, 'status');
+    await ends(0, 'stop', '--delete');
+    expect([hasEnded(other.child), existsSync(join(folder, data))]).to.deep.equal([false, false]);
+    await kill(other.child);
+  });
+
+  await check('`stop --delete` ends a detached cluster, and removes its directory', async () => {
+    await ends(0, 'cluster', '-d', '--brokers', '1', ...LOCAL);
+    await ends(0, 'stop', '--delete');
+    expect(existsSync(join(folder, data))).to.equal(false);
+  });
+}
+
 async function cluster(): Promise<void> {
   const brokers = await started('cluster', ...LOCAL, '--brokers', '2', '--data-dir', 'Kafka data/cluster');
   await create(brokers, 'orders', { 'min.insync.replicas': '2' }, 2);
@@ -236,6 +275,7 @@ try {
   // These checks need `node` as a command of Windows.
   if (process.env['WINEPATH'] !== undefined) {
     await commands();
+    await background();
     await check('it forks, and replaces and restores a snapshot, with several segments', removals);
     await check('it goes on while another program has a deleted file open, and removes the folder later', scannedFolder);
   }

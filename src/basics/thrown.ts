@@ -15,3 +15,12 @@ export const asError = (thrownValue: unknown): Error =>
 
 export const getErrorMessage = (thrownValue: unknown): string =>
   isError(thrownValue) ? thrownValue.message : String(thrownValue);
+
+/** For work that may fail without harm. */
+export function tryOrUndefined<T>(run: () => T): T | undefined {
+  try {
+    return run();
+  } catch {
+    return undefined;
+  }
+}

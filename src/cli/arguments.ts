@@ -104,10 +104,12 @@ function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonl
     string,
     { type: 'string' | 'boolean'; multiple?: boolean; short?: string }
   > = {};
-  for (const [name, { valuePlaceholder, isRepeatable = false }] of Object.entries(syntax.flags)) {
+  for (const [name, flag] of Object.entries(syntax.flags)) {
+    const { valuePlaceholder, isRepeatable = false, short } = flag;
     options[name] = {
       type: valuePlaceholder === undefined ? 'boolean' : 'string',
       multiple: isRepeatable,
+      ...(short === undefined ? {} : { short }),
     };
   }
   options['help'] = { type: 'boolean', short: 'h' };

@@ -4,6 +4,8 @@ import type { Command } from './command.ts';
 export const COMMAND_LOADERS = new Map<string, () => Promise<Command>>([
   ['start', async () => (await import('./start/start.ts')).START_COMMAND],
   ['cluster', async () => (await import('./cluster/cluster.ts')).CLUSTER_COMMAND],
+  ['status', async () => (await import('./background/status.ts')).STATUS_COMMAND],
+  ['stop', async () => (await import('./background/stop.ts')).STOP_COMMAND],
   ['run', async () => (await import('./run/run.ts')).RUN_COMMAND],
   ['check', async () => (await import('./check/check.ts')).CHECK_COMMAND],
   ['prove', async () => (await import('./prove/prove.ts')).PROVE_COMMAND],

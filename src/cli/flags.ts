@@ -12,6 +12,8 @@ interface FlagDetails {
   readonly defaultDescription?: string;
   /** The only subcommand on which the flag has an effect. */
   readonly onlyForSubcommand?: string;
+  /** One letter, which stands for the flag after a single dash. */
+  readonly short?: string;
   /** The flag is accepted, but not listed. */
   readonly isHidden?: boolean;
   /** For an output file: whether it is written before or after the inputs are read. */

@@ -6,6 +6,8 @@ export const formatMainHelp = (): string => `A Kafka broker for development and 
 Run brokers:
   blumfeld start            runs a broker, with a console for the browser
   blumfeld cluster          runs several brokers and their controllers
+  blumfeld status           shows the addresses of a running broker or cluster
+  blumfeld stop             stops it; --delete also removes its data
   blumfeld run              runs your tests with a temporary broker
   blumfeld check            runs your tests, and lists what production lacks
   blumfeld prove            checks an application under production's failures
@@ -29,10 +31,8 @@ Work on a data directory:
   blumfeld verify           reports damage
   blumfeld export-quorum    moves the metadata to new controllers
 
-Examples:
-  blumfeld start --topic orders:3
-  blumfeld run -- npm test
-  blumfeld check --like production.json -- npm test
+Examples: blumfeld start --detach --host localhost --topic orders:3
+          blumfeld run -- npm test
 
 More: blumfeld COMMAND --help, --version, --licenses, completion bash|zsh
 ${formatUserManualLocation()}`;

@@ -22,7 +22,7 @@ export async function writeReadyFile(path: string | undefined, addresses: string
 }
 
 /** A killed server leaves its file behind. */
-function isEarlierReadyFile(files: NodeFiles, path: string): boolean {
+export function isEarlierReadyFile(files: NodeFiles, path: string): boolean {
   try {
     return /^(?:[^\s=]*:\d+)?\n$/.test(files.readFile(path).toString());
   } catch {

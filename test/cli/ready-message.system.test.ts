@@ -42,6 +42,14 @@ describe('make', () => {
     expect(stdout.match(/tsc -p \S+/g)).to.deep.equal(['tsc -p tsconfig.package.json']);
   });
 
+  it('passes HOST of its command line to the broker, but not that of a shell', () => {
+    const env = { ...process.env, HOST: 'laptop' };
+    const printRun = (...args: string[]): string =>
+      spawnSync('make', ['--dry-run', 'run', ...args], { encoding: 'utf8', env }).stdout;
+    expect(printRun('HOST=localhost')).to.match(/ start .* --host localhost$/m);
+    expect(printRun()).to.include(' start ').and.not.include('--host');
+  });
+
   it('reports each build step that takes long', () => {
     const { stdout } = spawnSync('make', ['--always-make', '--dry-run', 'build'], { encoding: 'utf8' });
     const steps = stdout

@@ -81,7 +81,7 @@ describe('blumfeld start', () => {
     const { code, stderr } = await second.ended;
     expect(code).to.equal(1);
     expect(stderr).to.equal(
-      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process; stop that one or choose another port\n`,
+      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process; stop that one or choose another port with --port\n`,
     );
     expect(existsSync(join(folder, 'two'))).to.equal(false);
     first.process.kill('SIGTERM');

@@ -8,6 +8,10 @@ import { NodeClock } from '../../world/node/node-clock.ts';
 import type { ClusterControl } from './control.ts';
 import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
 import { ClusterProcesses, type NodeProcess } from './processes.ts';
+import { DETACH_FLAGS } from '../background/detach-flag.ts';
+import { summarizeClusterOptions } from '../background/option-summary.ts';
+import { type ReadyState, StateRecorder } from '../background/state-file.ts';
+import { watchStateFile } from '../background/stop-sources.ts';
 import { defineCommand } from '../command.ts';
 import { onStdinEnd, onShutdownSignals } from '../signals.ts';
 import { formatWorstCaseNotice } from '../start/ready-message.ts';
@@ -16,45 +20,101 @@ export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
   description:
     'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
-  commonFlags: ['brokers', 'controllers', 'port', 'data-dir', 'temporary', 'topic', 'like'],
-  flags: CLUSTER_FLAGS,
-  run: async (args) => runCluster(await parseClusterOptions(args)),
+  commonFlags: [
+    'detach',
+    'brokers',
+    'controllers',
+    'host',
+    'port',
+    'data-dir',
+    'temporary',
+    'topic',
+    'like',
+  ],
+  flags: { ...DETACH_FLAGS, ...CLUSTER_FLAGS },
+  async run(args) {
+    const options = await parseClusterOptions(args);
+    if (!args.values.detach) return runCluster(options, undefined);
+
+    const { detach } = await import('../background/detach.ts');
+    const outcome = await detach({
+      kind: 'cluster',
+      dataDirs: [options.dataDir],
+      options: summarizeClusterOptions(options),
+      givenFlags: args.givenFlags,
+    });
+    return typeof outcome === 'number' ? outcome : runCluster(options, outcome);
+  },
 });
 
-async function runCluster(options: ClusterCommandOptions): Promise<number> {
+/** `logFile` is undefined in the foreground. */
+async function runCluster(
+  options: ClusterCommandOptions,
+  logFile: string | undefined,
+): Promise<number> {
+  const recorder = new StateRecorder('cluster', logFile);
   let processes: ClusterProcesses | undefined;
+  let stop = (): void => undefined;
   const stopRequested = new Promise<'stopped'>((resolve) => {
-    onShutdownSignals(
-      () => resolve('stopped'),
-      () => processes?.kill(),
-    );
-    if (options.stopAtEof) onStdinEnd(() => resolve('stopped'));
+    stop = () => {
+      recorder.recordStopping();
+      resolve('stopped');
+    };
   });
 
+  onShutdownSignals(stop, () => processes?.kill());
+  if (options.stopAtEof) onStdinEnd(stop);
+  await watchStateFile(recorder, logFile !== undefined, stop);
+
   try {
-    processes = await ClusterProcesses.start(options);
-    const { ready, allProcessesExited, control } = processes;
-    const startupOutcome = await Promise.race([ready, stopRequested]);
+    processes = await recorder.recordStartup(
+      () => ClusterProcesses.start(options),
+      options.dataDir,
+    );
+    const startupOutcome = await Promise.race([processes.ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      const containerRecipe = options.forContainers
-        ? (await import('../start/container-recipe.ts')).formatContainerRecipe(
-            processes.containerAddresses,
-          )
-        : '';
-      process.stdout.write(
-        formatReadyMessage(options, processes, control, process.stdout.isTTY) + containerRecipe,
-      );
-      if (options.tls !== undefined || options.users !== undefined) {
-        process.stdout.write(`\n${await formatClusterClientSettings(options, processes)}`);
-      }
+      recorder.recordReady(await reportReady(options, processes), options.port !== 0);
     }
 
-    const outcome = await Promise.race([allProcessesExited, stopRequested]);
+    const outcome = await Promise.race([processes.allProcessesExited, stopRequested]);
     return outcome === 'stopped' ? 0 : 1;
+  } catch (error) {
+    const { explainUsedPort } = await import('../background/used-port.ts');
+    throw await explainUsedPort(error);
   } finally {
+    recorder.recordStopping();
     await processes?.stop();
     processes?.throwIfDirectoryGone();
   }
+}
+
+async function reportReady(
+  options: ClusterCommandOptions,
+  processes: ClusterProcesses,
+): Promise<ReadyState> {
+  const { bootstrapServers, control } = processes;
+  const containerAddresses = options.forContainers ? processes.containerAddresses : undefined;
+  const containerRecipe = containerAddresses
+    ? (await import('../start/container-recipe.ts')).formatContainerRecipe(containerAddresses)
+    : '';
+  const isSecured = options.tls !== undefined || options.users !== undefined;
+  const settingsText = isSecured
+    ? `\n${await formatClusterClientSettings(options, processes)}`
+    : '';
+  const formatMessage = (isTerminal: boolean): string =>
+    formatReadyMessage(options, processes, control, isTerminal) + containerRecipe + settingsText;
+  process.stdout.write(formatMessage(process.stdout.isTTY));
+
+  return {
+    addresses: {
+      bootstrapServers,
+      containerBootstrapServers: containerAddresses?.containerBootstrapServers,
+      controlUrl: control.address,
+      schemaRegistryUrl: control.registryUrl,
+    },
+    messages: { forPrograms: formatMessage(false), forTerminals: formatMessage(true) },
+    options: summarizeClusterOptions(options),
+  };
 }
 
 /** The message starts like the message of `blumfeld start`, because programs parse it. */

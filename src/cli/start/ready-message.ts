@@ -18,6 +18,8 @@ export interface ReadyMessageInfo {
   readonly worstCase?: boolean | number | string | undefined;
   /** True if a listener without authentication accepts connections on all addresses. */
   readonly isOpenToNetwork: boolean;
+  /** How the user keeps the broker to this machine. Default: `--host localhost`. */
+  readonly localhostOption?: string;
   /** URL of the control interface and the console. */
   readonly controlUrl: string | undefined;
   /** URL of the broker's own schema registry. */
@@ -36,6 +38,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     hasKafkaDefaults,
     imitatedRelease,
     isOpenToNetwork,
+    localhostOption = '--host localhost',
     controlUrl,
     schemaRegistryUrl,
   } = info;
@@ -80,7 +83,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
       ? [`Development defaults: ${defaults} (--kafka-defaults: Apache Kafka's)`]
       : []),
     ...(isOpenToNetwork
-      ? ['Open to the network without authentication (--host localhost: only for this machine)']
+      ? [`Open to the network without authentication (${localhostOption}: only for this machine)`]
       : []),
   ];
   return `${lines.join('\n')}\n${worstCaseText}`;

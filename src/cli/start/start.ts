@@ -2,6 +2,7 @@
  * `blumfeld start`: collects the settings, runs one broker, prints one line when it is ready, and
  * stops cleanly on SIGTERM, SIGINT and SIGHUP.
  */
+import { tryOrUndefined } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
 import { isWildcardHost, parseListenerConfigs } from '../../server/listener-config.ts';
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
@@ -20,6 +21,12 @@ import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts'
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { removeReadyFile, writeReadyFile } from '../ready-file.ts';
 import { warn } from '../warn.ts';
+import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
+import type { ParsedArguments } from '../arguments.ts';
+import { DETACH_FLAGS } from '../background/detach-flag.ts';
+import { summarizeStartOptions } from '../background/option-summary.ts';
+import { type ReadyState, StateRecorder } from '../background/state-file.ts';
+import { watchStateFile } from '../background/stop-sources.ts';
 
 /**
  * If a signal arrives or the disk fails during startup, the process waits this long for the startup
@@ -27,16 +34,32 @@ import { warn } from '../warn.ts';
  */
 const START_GRACE_MS = 1000;
 
+/** The Makefile sets it, because make takes variables instead of flags. */
+const isMakeRun = (): boolean => process.env['BLUMFELD_MAKE_RUN'] === 'true';
+
 export const START_COMMAND = defineCommand({
   usage: '[server.properties] [options]',
-  description: 'runs a broker until SIGTERM, SIGINT or SIGHUP',
+  description: 'runs a broker until `blumfeld stop`, SIGTERM, SIGINT or SIGHUP',
   note:
     'Settings come from environment variables (KAFKA_LOG_RETENTION_MS, KAFKA_CFG_..., KAFKA_CREATE_TOPICS), then the ' +
     'properties file, then the options; later ones override earlier ones.',
-  commonFlags: ['port', 'data-dir', 'temporary', 'topic', 'override', 'like'],
-  flags: START_FLAGS,
+  commonFlags: ['detach', 'host', 'port', 'data-dir', 'temporary', 'topic', 'override', 'like'],
+  flags: { ...DETACH_FLAGS, ...START_FLAGS },
   async run(args) {
-    const parsedOptions = parseStartOptions(args, process.env);
+    const parsedOptions = await parseOptionsAndRemoveStaleReadyFile(args);
+    const summarizeOptions = () => summarizeStartOptions(parsedOptions, args.values.host);
+
+    let logFile: string | undefined;
+    if (args.values.detach) {
+      const { detachBroker } = await import('../background/detach.ts');
+      const outcome = await detachBroker(parsedOptions.sources, {
+        options: summarizeOptions(),
+        givenFlags: args.givenFlags,
+      });
+      if (typeof outcome === 'number') return outcome;
+      logFile = outcome;
+    }
+
     const brokerCountText =
       parsedOptions.clusterNodePropertiesFile === undefined
         ? process.env[BROKER_COUNT_ENV_VARIABLE]
@@ -54,6 +77,7 @@ export const START_COMMAND = defineCommand({
 
     const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
     const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
+    const recorder = new StateRecorder('broker', logFile);
     let isStarted = false;
     let graceTimer: Timer | undefined;
 
@@ -61,10 +85,12 @@ export const START_COMMAND = defineCommand({
     // as they read that line.
     const stop = (): void => {
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(0));
+      recorder.recordStopping();
       requestStop(0);
     };
     onShutdownSignals(stop);
     if (options.stopAtEof) onStdinEnd(stop);
+    await watchStateFile(recorder, logFile !== undefined, stop);
 
     const sources = await replaceUnresolvableHosts(
       options.sources,
@@ -78,21 +104,51 @@ export const START_COMMAND = defineCommand({
       signalFatalExit(1);
     };
 
-    const broker = await Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true });
+    const broker = await recorder
+      .recordStartup(() => Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true }))
+      .catch(async (error: unknown) => {
+        const { explainUsedPort } = await import('../background/used-port.ts');
+        throw await explainUsedPort(error, isMakeRun() ? 'make run PORT=N' : '--port');
+      });
     isStarted = true;
     graceTimer?.cancel();
 
     try {
       // With a timer, the broker was told to stop or has failed during startup, so clients must not
       // be told to connect.
-      if (graceTimer === undefined) await reportReady(broker, options);
+      if (graceTimer === undefined) {
+        const ready = await reportReady(broker, options);
+        // A cluster notes the ports of its nodes itself.
+        const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
+        recorder.recordReady({ ...ready, options: summarizeOptions() }, hasFixedPorts);
+      }
       return await Promise.race([fatalExit, stopRequested]);
     } finally {
+      recorder.recordStopping();
       removeReadyFile(options.readyFile);
       await broker.stop();
     }
   },
 });
+
+/** The ready file goes even if the options are invalid, or a script would take the failure for a start. */
+async function parseOptionsAndRemoveStaleReadyFile(
+  args: ParsedArguments<typeof START_FLAGS>,
+): Promise<StartOptions> {
+  const { 'ready-file': readyFile, 'data-dir': dataDir = 'data' } = args.values;
+  let options: StartOptions | undefined;
+  try {
+    options = parseStartOptions(args, process.env);
+    return options;
+  } finally {
+    const files = new NodeFiles();
+    if (readyFile !== undefined && tryOrUndefined(() => files.stat(readyFile)) !== undefined) {
+      const { removeStaleReadyFile } = await import('../background/stale-ready-file.ts');
+      const sources = options?.sources ?? [createDataDirSource(dataDir, '--data-dir', files)];
+      await removeStaleReadyFile(readyFile, sources);
+    }
+  }
+}
 
 function createDeferred<T>(): {
   readonly promise: Promise<T>;
@@ -105,8 +161,11 @@ function createDeferred<T>(): {
   return { promise, resolve };
 }
 
-async function reportReady(broker: Broker, options: StartOptions): Promise<void> {
-  const { readyFile, isInContainer, clock, tls, users, clusterNodePropertiesFile } = options;
+async function reportReady(
+  broker: Broker,
+  options: StartOptions,
+): Promise<Omit<ReadyState, 'options'>> {
+  const { readyFile, isInContainer, clock, clusterNodePropertiesFile } = options;
   const { controlUrl: url, controlToken: token } = broker;
   if (clusterNodePropertiesFile !== undefined && token !== undefined) {
     await writeNodeControlFile(new NodeFiles(), clusterNodePropertiesFile, {
@@ -120,9 +179,10 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   const containerRecipe = options.forContainers
     ? (await import('./container-recipe.ts')).formatContainerRecipe(broker)
     : '';
-  process.stdout.write(
-    formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY) + containerRecipe,
-  );
+  const info = collectReadyInfo(broker, options);
+  const formatMessage = (isTerminal: boolean): string =>
+    formatReadyMessage(info, isTerminal) + containerRecipe;
+  process.stdout.write(formatMessage(process.stdout.isTTY));
   if (isInContainer) {
     process.stdout.write(
       formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())),
@@ -131,7 +191,26 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
 
   (process as NodeJS.EventEmitter).emit(READY_EVENT);
 
-  if (tls === undefined && users === undefined) return;
+  const settingsText = await formatBrokerClientSettings(broker, options);
+  if (settingsText !== '') process.stdout.write(settingsText);
+
+  const { bootstrapServers, controlUrl, schemaRegistryUrl } = info;
+  const { containerBootstrapServers } = broker;
+  return {
+    addresses: { bootstrapServers, containerBootstrapServers, controlUrl, schemaRegistryUrl },
+    messages: {
+      forPrograms: formatMessage(false) + settingsText,
+      forTerminals: formatMessage(true) + settingsText,
+    },
+  };
+}
+
+/** Empty for a broker without TLS and users. */
+async function formatBrokerClientSettings(
+  broker: Broker,
+  { tls, users }: StartOptions,
+): Promise<string> {
+  if (tls === undefined && users === undefined) return '';
   const { formatClientSettings } = await import('./client-settings.ts');
   const [listener] = parseListenerConfigs(broker.settings).clientListeners;
   const { bootstrapServers, caFile } = broker;
@@ -143,7 +222,7 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
     caFile,
     users: userNames,
   });
-  process.stdout.write(`\n${settingsText}`);
+  return `\n${settingsText}`;
 }
 
 function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageInfo {
@@ -160,6 +239,7 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     isOpenToNetwork: clientListeners.some(
       ({ host, securityProtocol }) => isWildcardHost(host) && !usesSasl(securityProtocol),
     ),
+    ...(isMakeRun() && { localhostOption: 'make run HOST=localhost' }),
     controlUrl: formatControlUrl(broker, options.control),
     schemaRegistryUrl: broker.schemaRegistryUrl,
   };

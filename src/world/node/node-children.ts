@@ -7,6 +7,9 @@ import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Environment } from '../../basics/environment.ts';
 
+/** Each child of a detached process would open a console window. The types of `fork` lack this. */
+const HIDDEN_WINDOW = { windowsHide: true };
+
 export interface ChildHandle {
   readonly pid: number;
   /**
@@ -30,6 +33,7 @@ export const forkChild = (
     env: environment,
     detached: process.platform !== 'win32',
     stdio: [stdin, 'pipe', 'pipe', 'ipc'],
+    ...HIDDEN_WINDOW,
   });
 
 /**

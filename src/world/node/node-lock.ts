@@ -12,6 +12,7 @@
 import * as fs from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname } from 'node:path';
+import { tryOrUndefined } from '../../basics/thrown.ts';
 import { StorageFailure } from '../files.ts';
 import {
   type LockClaim,
@@ -60,7 +61,11 @@ const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
   win32: 0x1000_0000,
 };
 
-const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
+/** On these systems, `node-lock-probe.ts` holds the file for a moment. */
+const MAX_OPEN_RETRIES = 10;
+const OPEN_RETRY_DELAY_MS = 20;
+
+export const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
 
 /** Functions that depend on the machine. Tests replace them to simulate several machines. */
 export const DEFAULT_LOCK_FUNCTIONS = {
@@ -81,20 +86,10 @@ export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
 
-/**
- * For operations that only help other brokers. A failed disk also causes errors in this broker's
- * own writes.
- */
-function ignoreErrors<T>(run: () => T): T | undefined {
-  try {
-    return run();
-  } catch {
-    return undefined;
-  }
-}
-
+// Errors of operations that only help other brokers are ignored. A failed disk also causes errors in
+// this broker's own writes.
 const readText = (path: string): string | undefined =>
-  ignoreErrors(() => fs.readFileSync(path, 'latin1'));
+  tryOrUndefined(() => fs.readFileSync(path, 'latin1'));
 
 class HeldLock {
   readonly path: string;
@@ -148,7 +143,7 @@ class HeldLock {
 
     const storedClaim = parseLockClaim(text);
     if (storedClaim !== undefined && storedClaim.id !== this.#claim.id) this.#isLost = true;
-    else ignoreErrors(() => this.#writeClaim());
+    else tryOrUndefined(() => this.#writeClaim());
   }
 
   get isStillOwned(): boolean {
@@ -181,7 +176,7 @@ class HeldLock {
   release(): void {
     clearInterval(this.#timer);
     // Erasing the claim of a broker that has taken over would let a third one in.
-    if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.#descriptor, 0));
+    if (this.isStillOwned) tryOrUndefined(() => fs.ftruncateSync(this.#descriptor, 0));
   }
 }
 
@@ -202,6 +197,13 @@ export function tryScheduleRemovalOnUnlock(path: string): boolean {
   return lock !== undefined;
 }
 
+let lockObserver: ((path: string) => void) | undefined;
+
+/** `observer` is called with each file that this process locks from now on. */
+export function observeLocks(observer: typeof lockObserver): void {
+  lockObserver = observer;
+}
+
 /**
  * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a
  * function that unlocks the file, or to undefined if the file is already locked. This takes several
@@ -218,7 +220,12 @@ export async function tryLockFile(
   }
 
   const isNew = runFsOperation('open', path, () => createIfAbsent(path));
-  const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
+  const open = () => runFsOperation('open', path, () => lockFunctions.open(path));
+  let openedFile = open();
+  for (let retry = 0; openedFile === undefined && retry < MAX_OPEN_RETRIES; retry++) {
+    await sleep(OPEN_RETRY_DELAY_MS);
+    openedFile = open();
+  }
   if (openedFile === undefined) return undefined;
 
   const { descriptor, systemLock } = openedFile;
@@ -248,12 +255,13 @@ export async function tryLockFile(
         heldLocks.add(lock);
         // The steps run in reverse, so the file is removed last, once it is closed.
         cleanupSteps.unshift(() => {
-          if (lock.shouldRemoveOnUnlock) ignoreErrors(() => fs.unlinkSync(path));
+          if (lock.shouldRemoveOnUnlock) tryOrUndefined(() => fs.unlinkSync(path));
         });
         cleanupSteps.push(
           () => heldLocks.delete(lock),
           () => lock.release(),
         );
+        lockObserver?.(path);
         return unlock;
       }
     }
@@ -278,9 +286,13 @@ async function lockWithAbstractSocket(path: string): Promise<(() => void) | unde
     fs.closeSync(descriptor);
   };
 
-  if (release !== undefined) return unlock;
-  unlock();
-  return undefined;
+  if (release === undefined) {
+    unlock();
+    return undefined;
+  }
+
+  lockObserver?.(path);
+  return unlock;
 }
 
 async function tryClaim(
@@ -310,7 +322,7 @@ async function tryClaim(
 }
 
 /** Whether the owner of the claim responds, which means that it is alive. */
-async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
+export async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
   const readClaimLine = (): string | undefined => readText(path)?.split('\n')[0];
   const initialClaimLine = readClaimLine();
   runFsOperation('write', path, () => fs.appendFileSync(path, '?\n'));
@@ -326,7 +338,7 @@ async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
 function createIfAbsent(path: string): boolean {
   try {
     fs.closeSync(fs.openSync(path, 'wx', 0o644));
-    ignoreErrors(() => shareWithGroup(path));
+    tryOrUndefined(() => shareWithGroup(path));
     return true;
   } catch (error) {
     if (['EEXIST', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return false;
@@ -375,7 +387,7 @@ function openLocked(
  * `major:minor:inode`, in hexadecimal and decimal. The device number comes from the mount table,
  * and may differ from the result of `stat`.
  */
-async function hasRecordLock(descriptor: number): Promise<boolean> {
+export async function hasRecordLock(descriptor: number): Promise<boolean> {
   if (process.platform !== 'linux') return false;
 
   const read = (path: string): Promise<string> =>

@@ -110,8 +110,20 @@ export function loadSystemCalls({
  * descriptor of the file.
  */
 export function lockOpenFile(fileDescriptor: number): SystemLockState {
+  const { errorNumber } = controlLock(fileDescriptor, F_OFD_SETLK) ?? { errorNumber: -1 };
+  if (errorNumber === 0) return 'acquired';
+  return [EAGAIN, EACCES].includes(errorNumber) ? 'heldByOther' : 'unknown';
+}
+
+/** Whether `lockOpenFile` would meet another's lock. Undefined if the system cannot tell. */
+export function hasWriteLock(fileDescriptor: number): boolean | undefined {
+  const result = controlLock(fileDescriptor, F_OFD_GETLK);
+  return result?.errorNumber === 0 ? result.lockType !== F_UNLCK : undefined;
+}
+
+function controlLock(fileDescriptor: number, command: number) {
   const koffiModule = getKoffi();
-  if (koffiModule === null) return 'unknown';
+  if (koffiModule === null) return undefined;
 
   const fcntl = koffiModule.load(null).func('int fcntl(int file, int command, void *lock)');
   // The lock type comes first. The remaining bytes are zero, which means the whole file, regardless
@@ -120,12 +132,14 @@ export function lockOpenFile(fileDescriptor: number): SystemLockState {
   lockFields[0] = F_WRLCK;
   const request = Buffer.from(lockFields.buffer);
 
-  if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'acquired';
-  return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'heldByOther' : 'unknown';
+  const errorNumber = fcntl(fileDescriptor, command, request) === -1 ? koffiModule.errno() : 0;
+  return { errorNumber, lockType: lockFields[0] };
 }
 
+const F_OFD_GETLK = 36;
 const F_OFD_SETLK = 37;
 const F_WRLCK = 1;
+const F_UNLCK = 2;
 const EIO = 5;
 const EAGAIN = 11;
 const EACCES = 13;

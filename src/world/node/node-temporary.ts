@@ -37,6 +37,9 @@ export function reserveTemporaryPath(name: string): string {
   return path;
 }
 
+/** For a file that other processes find by its name. */
+export const getTemporaryFilePath = (name: string): string => join(tmpdir(), name);
+
 /** Whether `reserveTemporaryPath` returned this path. No other process uses such a path. */
 export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
 

@@ -1,0 +1,122 @@
+/** `blumfeld stop --delete`: removes a broker's files, and no others. It follows no link. */
+import { basename } from 'node:path';
+import { isFileManagerFile } from '../../basics/file-manager-files.ts';
+import {
+  classifyDirectoryEntries,
+  NODE_FOLDER_PATTERN,
+} from '../../broker/storage/directory-entries.ts';
+import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
+import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
+import { removeDirectoryIfEmpty } from '../../world/node/node-detached.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { listNodeFolders } from './occupant.ts';
+
+/** A folder with the name of a partition may also be the user's, such as `2024-01`. */
+const PARTITION_FILE_PATTERN = /^(?:\d{20}\.|leader-epoch-checkpoint|partition\.metadata)/;
+
+const files = new NodeFiles();
+
+function isFormatted(path: string): boolean {
+  const metaPath = `${path}/${META_PROPERTIES_FILE}`;
+  const hasFile = files.stat(path)?.directory === true && files.stat(metaPath)?.directory === false;
+  return hasFile && /^(?:node|broker)\.id=/m.test(files.readFile(metaPath).toString());
+}
+
+export const hasBrokerData = (path: string): boolean =>
+  [path, ...listNodeFolders(path)].some(isFormatted);
+
+/** Returns the lines to print. Deletes nothing if one of the directories is not a broker's. */
+export async function deleteData(dataDirs: readonly string[]): Promise<string[]> {
+  const existingDirs = dataDirs.filter((path) => files.stat(path) !== undefined);
+  const otherPath = existingDirs.find((path) => !hasBrokerData(path) && !isUnused(path));
+  if (otherPath !== undefined) {
+    throw new Error(
+      `${otherPath} is not a broker's data directory, since it has no ${META_PROPERTIES_FILE} of Kafka; nothing was deleted`,
+    );
+  }
+  if (existingDirs.length === 0) return ['There is no data to delete'];
+
+  const lines: string[] = [];
+  for (const path of existingDirs) {
+    await deleteDirectory(path);
+    const keptEntries = files.stat(path) === undefined ? [] : files.list(path);
+    const keptText = keptEntries.every(({ name }) => name === GITIGNORE_FILE)
+      ? ''
+      : `, and kept the files that are not a broker's`;
+    lines.push(`Deleted the data in ${path}${keptText}`);
+
+    const snapshotsPath = `${path}.snapshots`;
+    if (files.stat(snapshotsPath) !== undefined) {
+      lines.push(`Kept the snapshots in ${snapshotsPath}`);
+    }
+  }
+  return lines;
+}
+
+/** True for an empty directory, and for one that a failed start has left. */
+const isUnused = (path: string): boolean =>
+  files.stat(path)?.directory === true &&
+  files
+    .list(path)
+    .every(
+      ({ name }) => name === GITIGNORE_FILE || /^(?:\.lock$|blumfeld\.(?:log|state))/.test(name),
+    );
+
+async function deleteDirectory(path: string): Promise<void> {
+  // The lock keeps a new broker out, and this command out of the directory of a running one.
+  const lockPath = `${path}/${LOCK_FILE}`;
+  const unlock = await files.lock(lockPath);
+  if (unlock === undefined) throw new Error(`${path} is in use again; stop that broker first`);
+
+  let hasOwnGitignore = false;
+  try {
+    const ownNames = classifyDirectoryEntries(files, path).own.filter(
+      (name) => !name.includes('/'),
+    );
+    for (const folder of listNodeFolders(path).filter((nodePath) =>
+      isNodeFolder(nodePath, ownNames),
+    )) {
+      await deleteDirectory(folder);
+    }
+
+    hasOwnGitignore = ownNames.includes(GITIGNORE_FILE);
+
+    // With these files, an interrupted deletion can be repeated.
+    const lastNames = [METADATA_DIRECTORY, META_PROPERTIES_FILE, LOCK_FILE];
+    const names = ownNames
+      .filter((name) => name !== GITIGNORE_FILE)
+      .filter((name) => !NODE_FOLDER_PATTERN.test(name) || isFormatted(path))
+      .toSorted((a, b) => lastNames.indexOf(a) - lastNames.indexOf(b));
+    for (const name of names) await deleteEntry(`${path}/${name}`);
+  } finally {
+    unlock();
+  }
+
+  // If the directory stays, so does its .gitignore, because the next start would write none.
+  removeDirectoryIfEmpty(
+    path,
+    (name) => isFileManagerFile(name) || (name === GITIGNORE_FILE && hasOwnGitignore),
+  );
+}
+
+/** A single broker's folder `broker-1` is a partition of the topic `broker`. */
+const isNodeFolder = (path: string, ownNames: readonly string[]): boolean =>
+  isFormatted(path) || ownNames.includes(`${basename(path)}.control`);
+
+async function deleteEntry(path: string): Promise<void> {
+  const name = basename(path);
+  if (name === LOCK_FILE) return files.remove(path);
+  if (name === METADATA_DIRECTORY || parsePartitionDirectoryName(name) === undefined) {
+    return files.removeLater(path);
+  }
+
+  for (const entry of files.list(path)) {
+    if (!entry.directory && PARTITION_FILE_PATTERN.test(entry.name)) {
+      files.remove(`${path}/${entry.name}`);
+    }
+  }
+  removeDirectoryIfEmpty(path, isFileManagerFile);
+}

@@ -1,0 +1,259 @@
+/**
+ * `--detach`: runs the same command again in a process of its own, whose output goes to a log in the
+ * data directory. This process follows that log and the state file until the broker is ready.
+ */
+import { isFileManagerFile } from '../../basics/file-manager-files.ts';
+import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
+import { formatVersionLine } from '../../library/version.ts';
+import { createIgnoredDirectory, GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
+import type { SettingsSource } from '../../broker/settings/settings.ts';
+import { createLogger } from '../../server/logger.ts';
+import { StorageFailure } from '../../world/files.ts';
+import { startBackgroundTask } from '../../world/node/node-background-task.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import {
+  type DetachedProcess,
+  limitStandardError,
+  removeDirectoryIfEmpty,
+  spawnDetached,
+} from '../../world/node/node-detached.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { onShutdownSignals } from '../signals.ts';
+import { warn } from '../warn.ts';
+import { hasBrokerData } from './deletion.ts';
+import {
+  describeOtherOccupant,
+  findFirstOccupant,
+  getLaunchLockPath,
+  getLogPath,
+  readState,
+  waitForNextPoll,
+} from './occupant.ts';
+import type { OptionSummary } from './option-summary.ts';
+import { formatStopCommand, listDataDirs } from './selection.ts';
+import { getStatePath, type ProcessState, type ReadyState } from './state-file.ts';
+
+/** Names the log, and tells the new process that it is the detached one. */
+const LOG_VARIABLE = 'BLUMFELD_DETACHED_LOG';
+const MAX_LOG_BYTES = 5 * 1024 * 1024;
+const STARTUP_TEXT = 'starts in the background';
+const STATE_CHECK_INTERVAL_MS = 2000;
+const SLOW_WAIT_MS = 3000;
+
+const CONFLICT_BY_FLAG: Readonly<Record<string, string>> = {
+  temporary:
+    'blumfeld stop finds a broker by its data directory; leave it out, and end with blumfeld stop --delete',
+  'stop-at-eof': 'a detached process has no standard input; leave one of them out',
+  'write-settings': 'that flag starts no broker; leave one of them out',
+};
+
+interface DetachRequest {
+  readonly kind: ProcessState['kind'];
+  /** The first one gets the log. */
+  readonly dataDirs: readonly string[];
+  readonly options: OptionSummary;
+  readonly givenFlags: readonly { readonly name: string }[];
+}
+
+const files = new NodeFiles();
+
+/** Resolves to the exit code in the user's process, and to the log's path in the detached one. */
+export async function detach(request: DetachRequest): Promise<number | string> {
+  const logFile = process.env[LOG_VARIABLE];
+  if (logFile !== undefined) {
+    Reflect.deleteProperty(process.env, LOG_VARIABLE);
+    limitStandardError(logFile, MAX_LOG_BYTES);
+    const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
+    log.info(`${formatVersionLine()} ${STARTUP_TEXT}`, { pid: process.pid });
+    return logFile;
+  }
+
+  for (const { name } of request.givenFlags) {
+    const conflict = CONFLICT_BY_FLAG[name];
+    if (conflict !== undefined) {
+      throw new Error(`--detach does not work with --${name}: ${conflict}`);
+    }
+  }
+  return startUnlessRunning(request);
+}
+
+export const detachBroker = (
+  sources: readonly SettingsSource[],
+  request: Pick<DetachRequest, 'options' | 'givenFlags'>,
+): Promise<number | string> =>
+  detach({ ...request, kind: 'broker', dataDirs: listDataDirs(sources) });
+
+/** After `rm -rf data`, no command could find a detached process, and it would keep its ports. */
+export function onStateLost(getDataDirs: () => readonly string[], stop: () => void): void {
+  const isLost = (dataDir: string): boolean =>
+    tryOrUndefined(() => files.stat(getStatePath(dataDir)) === undefined) === true;
+
+  const cancel = startBackgroundTask({
+    intervalMs: STATE_CHECK_INTERVAL_MS,
+    onInterval: () => {
+      const dataDirs = getDataDirs();
+      if (dataDirs.length === 0 || !dataDirs.every(isLost)) return;
+
+      warn(`${dataDirs.map(getStatePath).join(', ')} is gone, so this process stops`);
+      cancel();
+      stop();
+    },
+    onExit: () => undefined,
+  });
+}
+
+async function startUnlessRunning(request: DetachRequest): Promise<number> {
+  const { dataDirs } = request;
+  const clock = new NodeClock();
+  let noteAtMs = clock.monotonic() + SLOW_WAIT_MS;
+
+  for (;;) {
+    const occupant = await findFirstOccupant(dataDirs);
+    if (occupant === undefined) {
+      const exitCode = await launchUnlessOtherDoes(request);
+      if (exitCode !== undefined) return exitCode;
+    } else if (occupant.state === undefined || occupant.localPid === undefined) {
+      throw new Error(`${describeOtherOccupant(occupant)}; stop it, or name another --data-dir`);
+    } else if (occupant.state.phase === 'ready') {
+      return reportRunning(request, occupant.dataDir, occupant.state);
+    }
+
+    if (clock.monotonic() > noteAtMs) {
+      warn(
+        `waits for another process that is ${occupant?.state?.phase ?? 'starting'} in ${dataDirs.join(', ')}`,
+      );
+      noteAtMs = Number.POSITIVE_INFINITY;
+    }
+    await waitForNextPoll();
+  }
+}
+
+function reportRunning(request: DetachRequest, dataDir: string, state: ProcessState): number {
+  const { kind, ready, version } = state;
+  const [requestedDir = ''] = request.dataDirs;
+  const isSelected = request.dataDirs.includes(dataDir);
+  const advice = `stop it first: ${formatStopCommand(isSelected ? dataDir : requestedDir)}`;
+  if (ready === undefined || kind !== request.kind || !isSelected) {
+    throw new Error(`a ${kind} already runs in ${dataDir}; ${advice}`);
+  }
+
+  const differences = listDifferences(ready.options, request.options);
+  const hasOtherDirs =
+    state.dataDirs.length !== request.dataDirs.length ||
+    request.dataDirs.some((path) => readState(path)?.owner.pid !== state.owner.pid);
+  if (hasOtherDirs) differences.push(`--data-dir (running: ${state.dataDirs.join()})`);
+  if (differences.length > 0) {
+    throw new Error(
+      `a ${kind} already runs in ${dataDir}, but these differ: ${differences.join(', ')}; ${advice}`,
+    );
+  }
+
+  const versionText = version === formatVersionLine() ? '' : `, but with ${version}`;
+  warn(`this ${kind} already runs, as process ${state.owner.pid}${versionText}`);
+  printReadyMessage(ready, state);
+  return 0;
+}
+
+function listDifferences(running: OptionSummary, requested: OptionSummary): string[] {
+  const format = (value: string | number | undefined): string =>
+    typeof value === 'number' ? 'set' : (value ?? 'not set');
+
+  return Object.keys({ ...running, ...requested })
+    .filter((label) => running[label] !== requested[label])
+    .map((label) => {
+      const [runningText, requestedText] = [running[label], requested[label]].map(format);
+      return runningText === requestedText
+        ? `${label} (another value)`
+        : `${label} (running: ${runningText}, now: ${requestedText})`;
+    });
+}
+
+function printReadyMessage({ messages }: ReadyState, { logFile, dataDirs }: ProcessState): void {
+  if (!process.stdout.isTTY) return void process.stdout.write(messages.forPrograms);
+
+  const logText = logFile === undefined ? '' : `Log: ${logFile}\n`;
+  const stopText = `To stop it: ${formatStopCommand(dataDirs[0] ?? '')}\n`;
+  process.stdout.write(`${messages.forTerminals}${logText}${stopText}`);
+}
+
+/** Resolves to undefined if another command is first. */
+async function launchUnlessOtherDoes({
+  kind,
+  dataDirs,
+}: DetachRequest): Promise<number | undefined> {
+  const [dataDir = ''] = dataDirs;
+  const lockPath = getLaunchLockPath(dataDir);
+  let isNew = false;
+  let unlock: (() => void) | undefined;
+
+  try {
+    isNew = files.stat(dataDir) === undefined;
+    createIgnoredDirectory(files, dataDir);
+    unlock = await files.lock(lockPath);
+  } catch (error) {
+    // The other command has just removed its lock file.
+    const isRace = error instanceof StorageFailure && error.code === 'ENOENT' && !isNew;
+    if (isRace && files.stat(lockPath) === undefined) return undefined;
+    throw new Error(
+      `the data directory ${dataDir} cannot be used: ${getErrorMessage(error)}; name another one with --data-dir`,
+      { cause: error },
+    );
+  }
+  if (unlock === undefined) return undefined;
+
+  let exitCode: number | undefined;
+  try {
+    if ((await findFirstOccupant(dataDirs)) === undefined) exitCode = await launch(kind, dataDir);
+    return exitCode;
+  } finally {
+    const hasLeftNoData = (exitCode ?? 0) !== 0 && !hasBrokerData(dataDir);
+    if (hasLeftNoData) files.remove(getLogPath(dataDir));
+    files.remove(lockPath);
+    unlock();
+
+    if (hasLeftNoData && isNew) {
+      removeDirectoryIfEmpty(dataDir, (name) => name === GITIGNORE_FILE || isFileManagerFile(name));
+    }
+  }
+}
+
+async function launch(kind: ProcessState['kind'], dataDir: string): Promise<number> {
+  const logFile = getLogPath(dataDir);
+  const child = spawnDetached({ ...process.env, [LOG_VARIABLE]: logFile }, logFile, MAX_LOG_BYTES);
+  // Ctrl-C cancels the start, as in the foreground.
+  onShutdownSignals(() => child.terminate());
+  const forwardLog = createLogForwarder(child);
+
+  for (;;) {
+    const { exitStatus } = child;
+    const state = readState(dataDir);
+    forwardLog(exitStatus !== undefined);
+
+    if (exitStatus !== undefined) {
+      if (typeof exitStatus === 'number' && exitStatus !== 0) return exitStatus;
+      warn(
+        `the ${kind} ${exitStatus === 0 ? 'was stopped' : `ended with ${exitStatus}`} before it was ready`,
+      );
+      return 1;
+    }
+    if (state?.ready !== undefined && state.phase === 'ready' && state.owner.pid === child.pid) {
+      printReadyMessage(state.ready, state);
+      return 0;
+    }
+    await waitForNextPoll();
+  }
+}
+
+/** The log begins with warnings about the flags, which this process has printed already. */
+function createLogForwarder(child: DetachedProcess): (hasEnded: boolean) => void {
+  const startupPattern = new RegExp(`^[^]*? ${STARTUP_TEXT} .*\n`);
+  let earlyText: string | undefined = '';
+
+  return (hasEnded) => {
+    const text = `${earlyText ?? ''}${child.readNewOutput()}`;
+    if (earlyText === undefined) return void process.stderr.write(text);
+
+    earlyText = hasEnded || startupPattern.test(text) ? undefined : text;
+    if (earlyText === undefined) process.stderr.write(text.replace(startupPattern, ''));
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Finds out who uses a data directory. The lock decides that, and the state file only describes the
+ * holder. Nothing here takes a lock, because a broker that starts at that moment would fail.
+ */
+import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
+import { sleep } from '../../basics/sleep.ts';
+import { NODE_FOLDER_PATTERN } from '../../broker/storage/directory-entries.ts';
+import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { StorageFailure } from '../../world/files.ts';
+import { isProcessRunning } from '../../world/node/node-claimant.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { isLocalProcess, probeLockFile } from '../../world/node/node-lock-probe.ts';
+import { getStatePath, type ProcessState } from './state-file.ts';
+
+const POLL_INTERVAL_MS = 20;
+/** A process writes its state just after it has got the lock, and just after its ready line. */
+const MAX_STATE_POLLS = 50;
+
+export const getLogPath = (dataDir: string): string => `${dataDir}/blumfeld.log`;
+/** `--detach` holds this lock until its broker is ready, so that two of them start only one. */
+export const getLaunchLockPath = (dataDir: string): string => `${getLogPath(dataDir)}.lock`;
+
+export interface Occupant {
+  readonly dataDir: string;
+  /** Undefined if the lock's holder has written none, or none that this user may read. */
+  readonly state: ProcessState | undefined;
+  /** Undefined if it is unknown, or means nothing on this machine. */
+  readonly localPid: number | undefined;
+}
+
+export const waitForNextPoll = (): Promise<void> => sleep(new NodeClock(), POLL_INTERVAL_MS);
+
+/** Returns undefined for a file that is missing, unreadable, unfinished, or of another directory. */
+export function readState(dataDir: string): ProcessState | undefined {
+  const files = new NodeFiles();
+  try {
+    const [line = ''] = files.readFile(getStatePath(dataDir)).toString().split('\n');
+    const state: Partial<ProcessState> | undefined = tryParseJsonObjectOrArray(line);
+    const isValid =
+      (state?.owner?.pid ?? 0) > 0 && state?.directoryInode === files.stat(dataDir)?.inode;
+    return isValid ? (state as ProcessState) : undefined;
+  } catch (error) {
+    if (error instanceof StorageFailure) return undefined;
+    throw error;
+  }
+}
+
+async function findOccupant(dataDir: string): Promise<Occupant | undefined> {
+  for (let pollCount = 0; ; pollCount++) {
+    const occupant = await probeDirectory(dataDir);
+    const isSettled =
+      occupant === undefined || (occupant.state?.phase ?? 'starting') !== 'starting';
+    if (isSettled || pollCount === MAX_STATE_POLLS) return occupant;
+    await waitForNextPoll();
+  }
+}
+
+async function probeDirectory(dataDir: string): Promise<Occupant | undefined> {
+  const { isHeld, claim } = await probeLockFile(`${dataDir}/${LOCK_FILE}`);
+  const state = readState(dataDir);
+
+  if (state !== undefined) {
+    const { pid, startedAt } = state.owner;
+    const isLocal = isLocalProcess(state.owner);
+    const isAlive = isLocal && isProcessRunning(pid, startedAt);
+    const isClaimant = claim?.pid === pid && claim.startedAt === startedAt;
+
+    // A broker has no lock while a test restarts it, and no file lock in a temporary directory. With
+    // the boot and the start time, Linux identifies a process beyond doubt.
+    const isOwner = isHeld ? isClaimant || claim === undefined : startedAt !== null;
+    if (isAlive && isOwner) return { dataDir, state, localPid: pid };
+    if (isHeld && isClaimant && !isLocal) return { dataDir, state, localPid: undefined };
+  }
+  if (!isHeld) return undefined;
+
+  // Apache Kafka leaves the claim of a killed Blumfeld in the file.
+  const isClaimantAlive =
+    claim?.pid !== undefined &&
+    isLocalProcess(claim) &&
+    isProcessRunning(claim.pid, claim.startedAt ?? null);
+  return { dataDir, state: undefined, localPid: isClaimantAlive ? claim.pid : undefined };
+}
+
+/** Lists the brokers' folders first, because brokers need the controllers for their shutdown. */
+export function listNodeFolders(dataDir: string): string[] {
+  const files = new NodeFiles();
+  if (files.stat(dataDir)?.directory !== true) return [];
+
+  return files
+    .list(dataDir)
+    .filter(({ name, directory }) => directory && NODE_FOLDER_PATTERN.test(name))
+    .map(({ name }) => `${dataDir}/${name}`)
+    .toSorted();
+}
+
+/** Nodes of a cluster may outlive its process, so their folders count, too. */
+export async function findFirstOccupant(
+  dataDirs: readonly string[],
+): Promise<Occupant | undefined> {
+  for (const dataDir of [...dataDirs, ...dataDirs.flatMap(listNodeFolders)]) {
+    const occupant = await findOccupant(dataDir);
+    if (occupant !== undefined) return occupant;
+  }
+  return undefined;
+}
+
+export async function isLaunching(dataDirs: readonly string[]): Promise<boolean> {
+  for (const dataDir of dataDirs) {
+    if ((await probeLockFile(getLaunchLockPath(dataDir))).isHeld) return true;
+  }
+  return false;
+}
+
+/** For an occupant that these commands cannot stop. */
+export function describeOtherOccupant({ dataDir, state, localPid }: Occupant): string {
+  if (state !== undefined) {
+    return `${dataDir} is in use by a ${state.kind} in another container or on another machine`;
+  }
+
+  return localPid === undefined
+    ? `${dataDir} is in use by another program, such as Apache Kafka or a broker in a container`
+    : `${dataDir} is in use by process ${localPid}: an earlier release of Blumfeld, a program with its library, or another user's broker`;
+}

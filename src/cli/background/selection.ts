@@ -1,0 +1,82 @@
+/** The data directories by which `status` and `stop` select a broker or cluster. */
+import { resolve } from 'node:path';
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
+import { readEnvironmentSettings } from '../../broker/settings/environment.ts';
+import { selectImageRules } from '../../broker/settings/image-rules.ts';
+import { readSettingsFile } from '../../broker/settings/properties-file.ts';
+import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
+import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
+import { resolveDirectoryPaths } from '../../broker/storage/data-directories.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import type { ParsedArguments } from '../arguments.ts';
+import { valueFlag } from '../flags.ts';
+import { DIRECTORY_SETTINGS } from './option-summary.ts';
+
+const DEFAULT_DATA_DIRS = ['data', 'cluster'];
+
+export const SELECTION_FLAGS = {
+  'data-dir': valueFlag('DIR', 'data directory of the broker or cluster', {
+    defaultDescription: '`log.dirs` or `log.dir`, else `./data` or `./cluster`',
+  }),
+};
+
+export interface Selection {
+  /** The data directories of each broker or cluster that may be meant. */
+  readonly candidates: readonly (readonly string[])[];
+  /** False if the user has named no directory. */
+  readonly isNamed: boolean;
+}
+
+/** Absolute paths, beginning with that of the metadata log. Empty if the sources name none. */
+export function listDataDirs(sources: readonly SettingsSource[]): string[] {
+  if (!sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return [];
+
+  // Other settings may be invalid, which must not keep a broker from being stopped.
+  const directorySources = sources.map((source) => ({
+    ...source,
+    values: new Map([...source.values].filter(([name]) => DIRECTORY_SETTINGS.has(name))),
+  }));
+  const { logDirs, metadata } = resolveDirectoryPaths(new Settings(directorySources));
+  return [...new Set([metadata, ...logDirs])];
+}
+
+export function selectDataDirs({
+  values,
+  positionals,
+}: ParsedArguments<typeof SELECTION_FLAGS>): Selection {
+  const files = new NodeFiles();
+  const [propertiesFile, ...extraArgs] = positionals;
+  if (extraArgs.length > 0) {
+    throw new Error(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
+  }
+  if (propertiesFile !== undefined && files.stat(propertiesFile)?.directory === true) {
+    throw new Error(`${propertiesFile} is a directory; write --data-dir ${propertiesFile}`);
+  }
+
+  const { env } = process;
+  const sources = [
+    readEnvironmentSettings(env, selectImageRules(env, propertiesFile, undefined)),
+    ...(propertiesFile === undefined ? [] : [readSettingsFile(files, propertiesFile)]),
+  ];
+  const text = values['data-dir'];
+  const dataDirs = listDataDirs([
+    ...resolveConfigProviders(sources, env, files),
+    ...(text === undefined ? [] : [createDataDirSource(text, '--data-dir', files)]),
+  ]);
+
+  if (dataDirs.length > 0) return { candidates: [dataDirs], isNamed: true };
+  const names = propertiesFile === undefined ? DEFAULT_DATA_DIRS : DEFAULT_DATA_DIRS.slice(0, 1);
+  return { candidates: names.map((name) => [resolve(name)]), isNamed: false };
+}
+
+export function formatNothingRuns({ candidates, isNamed }: Selection): string {
+  const advice = isNamed ? '' : '; --data-dir names another directory';
+  return `Nothing runs in ${candidates.flat().join(' or ')}${advice}`;
+}
+
+export const createAmbiguityError = ({ candidates }: Selection, predicate: string): Error =>
+  new Error(`both ${candidates.flat().join(' and ')} ${predicate}; choose one with --data-dir`);
+
+export const formatStopCommand = (dataDir: string): string =>
+  formatShellCommand('blumfeld', 'stop', '--data-dir', dataDir);

@@ -1,0 +1,139 @@
+/**
+ * The file in a data directory that describes the process which uses it. The file outlives a killed
+ * process, so it means nothing without the lock: see `occupant.ts`.
+ */
+import { dirname } from 'node:path';
+import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
+import { formatVersionLine } from '../../library/version.ts';
+import { describeCurrentProcess } from '../../world/node/node-claimant.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { observeLocks } from '../../world/node/node-lock.ts';
+import { getTemporaryFilePath } from '../../world/node/node-temporary.ts';
+import { warn } from '../warn.ts';
+import type { OptionSummary } from './option-summary.ts';
+
+export const getStatePath = (dataDir: string): string => `${dataDir}/blumfeld.state`;
+
+/** This file names the data directory of the Blumfeld that has opened the port last. */
+export const getPortNotePath = (port: number | string): string =>
+  getTemporaryFilePath(`blumfeld-port-${port}`);
+
+export interface ReadyState {
+  readonly addresses: {
+    readonly bootstrapServers: string;
+    readonly containerBootstrapServers?: string | undefined;
+    /** As in the ready line, with the token. */
+    readonly controlUrl: string | undefined;
+    readonly schemaRegistryUrl: string | undefined;
+  };
+  /** What the command prints when it is ready. */
+  readonly messages: { readonly forPrograms: string; readonly forTerminals: string };
+  readonly options: OptionSummary;
+}
+
+/** Other releases read it, too, so add fields but change none. */
+export interface ProcessState {
+  readonly kind: 'broker' | 'cluster';
+  readonly phase: 'starting' | 'ready' | 'stopping';
+  readonly owner: ReturnType<typeof describeCurrentProcess>;
+  readonly dataDirs: readonly string[];
+  /** Tells the directory from a copy, which has the same file. */
+  readonly directoryInode?: number | undefined;
+  /** Undefined in the foreground. */
+  readonly logFile?: string | undefined;
+  readonly version?: string;
+  readonly ready?: ReadyState;
+}
+
+/** Keeps the state of this process in each of its data directories. */
+export class StateRecorder {
+  readonly #files = new NodeFiles();
+  /** The content of each file that this process has written. */
+  readonly #textByPath = new Map<string, string>();
+  #state: ProcessState;
+
+  constructor(kind: ProcessState['kind'], logFile: string | undefined) {
+    const owner = describeCurrentProcess();
+    this.#state = { kind, phase: 'starting', owner, dataDirs: [], logFile };
+    process.once('exit', (exitCode) => {
+      // The file that remains tells `stop` and `status` that the shutdown was not clean.
+      if (exitCode === 0 || this.#state.ready === undefined) this.#removeFiles();
+    });
+  }
+
+  get dataDirs(): readonly string[] {
+    return this.#state.dataDirs;
+  }
+
+  /** Only the holder of a directory's lock may write there, so the state follows the locks. */
+  async recordStartup<T>(start: () => Promise<T>, onlyDataDir?: string): Promise<T> {
+    observeLocks((lockFile) => {
+      const dataDir = dirname(lockFile);
+      if (dataDir !== (onlyDataDir ?? dataDir)) return;
+      this.#update({ dataDirs: [...new Set([...this.dataDirs, dataDir])] });
+    });
+
+    try {
+      return await start();
+    } finally {
+      observeLocks(undefined);
+    }
+  }
+
+  /** `hasFixedPorts`: whether another start may ask for the same ports. */
+  recordReady(ready: ReadyState, hasFixedPorts: boolean): void {
+    if (this.#state.phase !== 'starting') return;
+
+    const ports = hasFixedPorts ? ready.addresses.bootstrapServers.match(/\d+(?=,|$)/g) : null;
+    for (const port of ports ?? []) this.#tryWrite(getPortNotePath(port), this.dataDirs[0] ?? '');
+    this.#update({ phase: 'ready', version: formatVersionLine(), ready });
+  }
+
+  recordStopping(): void {
+    if (this.#state.phase !== 'stopping') this.#update({ phase: 'stopping' });
+  }
+
+  #update(change: Partial<ProcessState>): void {
+    this.#state = { ...this.#state, ...change };
+
+    for (const dataDir of this.dataDirs) {
+      const path = getStatePath(dataDir);
+      // After `rm -rf`, the path may belong to another broker.
+      if (change.phase === 'stopping' && !this.#isOwn(path)) continue;
+
+      const directoryInode = tryOrUndefined(() => this.#files.stat(dataDir)?.inode);
+      const text = `${JSON.stringify({ ...this.#state, directoryInode })}\n`;
+      const problem = this.#tryWrite(path, text);
+      if (problem !== undefined && change.phase === 'ready') {
+        warn(`blumfeld status and blumfeld stop cannot find this process: ${problem}`);
+      }
+    }
+  }
+
+  /** Returns the problem, if there is one. A broker also runs without these files. */
+  #tryWrite(path: string, text: string): string | undefined {
+    try {
+      // An existing file would keep its permissions, and may be a link.
+      this.#files.remove(path);
+      this.#files.writeFile(path, text, 'owner');
+      this.#textByPath.set(path, text);
+      return undefined;
+    } catch (error) {
+      tryOrUndefined(() => this.#files.remove(path));
+      return getErrorMessage(error);
+    }
+  }
+
+  /** `stop` may have added a line. */
+  #isOwn(path: string): boolean {
+    const text = tryOrUndefined(() => this.#files.readFile(path).toString());
+    return text?.split('\n')[0] === (this.#textByPath.get(path)?.trimEnd() ?? '');
+  }
+
+  /** The locks are released by now, so the next broker may have written its own files. */
+  #removeFiles(): void {
+    for (const path of this.#textByPath.keys()) {
+      if (this.#isOwn(path)) tryOrUndefined(() => this.#files.remove(path));
+    }
+  }
+}

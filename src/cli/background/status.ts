@@ -1,0 +1,117 @@
+/** `blumfeld status`: says whether a broker or cluster runs in a data directory, and how to reach it. */
+import { escapeMultilineText } from '../../basics/control-characters.ts';
+import { defineCommand } from '../command.ts';
+import { booleanFlag } from '../flags.ts';
+import {
+  describeOtherOccupant,
+  findFirstOccupant,
+  isLaunching,
+  type Occupant,
+  readState,
+} from './occupant.ts';
+import {
+  createAmbiguityError,
+  formatNothingRuns,
+  formatStopCommand,
+  type Selection,
+  SELECTION_FLAGS,
+  selectDataDirs,
+} from './selection.ts';
+import type { ProcessState, ReadyState } from './state-file.ts';
+
+/** As for the scripts that start services, and for pg_ctl. */
+const NOTHING_RUNS_EXIT_CODE = 3;
+
+/** The output of `--json`. */
+interface Status extends Partial<ReadyState['addresses']> {
+  readonly state: ProcessState['phase'] | 'stopped' | 'unknown';
+  /** For people. */
+  readonly message: string;
+  readonly kind?: ProcessState['kind'];
+  readonly dataDirs: readonly string[];
+  readonly version?: string | undefined;
+  readonly pid?: number | undefined;
+  readonly logFile?: string | undefined;
+}
+
+export const STATUS_COMMAND = defineCommand({
+  usage: '[server.properties] [options]',
+  description: 'shows the addresses of the broker or cluster that runs in a data directory',
+  note: 'The exit code is 0 if it is ready, 3 if nothing runs, and otherwise 1.',
+  flags: { ...SELECTION_FLAGS, json: booleanFlag('prints one JSON object') },
+  async run(args) {
+    const selection = selectDataDirs(args);
+    const statuses = await Promise.all(selection.candidates.map(findStatus));
+    const [status = describeStopped(selection), otherStatus] = statuses.filter(
+      (candidate) => candidate !== undefined,
+    );
+    if (otherStatus !== undefined) throw createAmbiguityError(selection, 'are in use');
+
+    process.stdout.write(`${args.values.json ? JSON.stringify(status) : formatStatus(status)}\n`);
+    if (status.state === 'ready') return 0;
+    return status.state === 'stopped' ? NOTHING_RUNS_EXIT_CODE : 1;
+  },
+});
+
+async function findStatus(dataDirs: readonly string[]): Promise<Status | undefined> {
+  const wasLaunching = await isLaunching(dataDirs);
+  const occupant = await findFirstOccupant(dataDirs);
+  if (occupant !== undefined) return describeOccupant(occupant, dataDirs);
+  return wasLaunching
+    ? { state: 'starting', message: 'Blumfeld is starting', dataDirs }
+    : undefined;
+}
+
+function describeOccupant(occupant: Occupant, dataDirs: readonly string[]): Status {
+  const { dataDir, state, localPid: pid } = occupant;
+  if (state === undefined) {
+    return { state: 'unknown', message: describeOtherOccupant(occupant), dataDirs, pid };
+  }
+  if (!dataDirs.includes(dataDir)) {
+    const stopCommand = formatStopCommand(dataDirs[0] ?? '');
+    const message = `The cluster's process has ended, but ${dataDir} is still in use; stop its nodes with: ${stopCommand}`;
+    return { state: 'unknown', message, kind: 'cluster', dataDirs, pid };
+  }
+
+  const { kind, phase, logFile } = state;
+  const localPlace = logFile === undefined ? 'in the foreground' : 'in the background';
+  const place = pid === undefined ? 'in another container or on another machine' : localPlace;
+  return {
+    state: phase,
+    message: `The ${kind} is ${phase}, ${place}`,
+    kind,
+    ...state.ready?.addresses,
+    dataDirs: state.dataDirs,
+    version: state.version?.replace(/^blumfeld /, ''),
+    pid,
+    logFile,
+  };
+}
+
+function describeStopped(selection: Selection): Status {
+  const dataDirs = selection.candidates.flat();
+  const lastState = dataDirs.map(readState).find((state) => state !== undefined);
+  const ending =
+    lastState === undefined ? '' : `. The last ${lastState.kind} ended without a clean shutdown`;
+
+  const message = `${formatNothingRuns(selection)}${ending}`;
+  return { state: 'stopped', message, dataDirs, logFile: lastState?.logFile };
+}
+
+function formatStatus(status: Status): string {
+  const valueByLabel = {
+    'Bootstrap servers': status.bootstrapServers,
+    'For containers': status.containerBootstrapServers,
+    'Schema registry': status.schemaRegistryUrl,
+    Console: status.controlUrl,
+    Data: status.kind && status.dataDirs.join(', '),
+    Log: status.logFile,
+    Version: status.version,
+    Process: status.kind && status.pid,
+  };
+
+  const lines = Object.entries(valueByLabel)
+    .filter(([, value]) => value !== undefined)
+    .map(([label, value]) => `${label}: ${value}`);
+  return escapeMultilineText([status.message, ...lines].join('\n'));
+}

@@ -1,0 +1,131 @@
+/** `blumfeld stop`: shuts down the broker or cluster of a data directory, and may delete its data. */
+import { escapeMultilineText } from '../../basics/control-characters.ts';
+import { isProcessRunning } from '../../world/node/node-claimant.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { defineCommand } from '../command.ts';
+import { booleanFlag } from '../flags.ts';
+import { warn } from '../warn.ts';
+import { deleteData, hasBrokerData } from './deletion.ts';
+import {
+  describeOtherOccupant,
+  findFirstOccupant,
+  isLaunching,
+  type Occupant,
+  readState,
+  waitForNextPoll,
+} from './occupant.ts';
+import {
+  createAmbiguityError,
+  formatNothingRuns,
+  type Selection,
+  SELECTION_FLAGS,
+  selectDataDirs,
+} from './selection.ts';
+import type { ProcessState } from './state-file.ts';
+import { requestStop } from './stop-request.ts';
+
+const SLOW_STOP_MS = 5000;
+const STOP_TIMEOUT_MS = 60_000;
+/** Except on Linux, an ended process seems to run until its parent has noticed the end. */
+const MAX_EXIT_WAIT_MS = 2000;
+
+const print = (line: string): void => void process.stdout.write(`${escapeMultilineText(line)}\n`);
+
+export const STOP_COMMAND = defineCommand({
+  usage: '[server.properties] [options]',
+  description: 'stops the broker or cluster that runs in a data directory, and waits for its end',
+  flags: {
+    ...SELECTION_FLAGS,
+    delete: booleanFlag("then deletes the data, but no files that are not a broker's"),
+  },
+  async run(args) {
+    const selection = selectDataDirs(args);
+    const dataDirs = await chooseCandidate(selection, args.values.delete);
+
+    const stoppedStates = await stopOccupants(dataDirs);
+    if (stoppedStates.length === 0) print(formatNothingRuns(selection));
+    if (!args.values.delete) return 0;
+
+    for (const line of await deleteData(dataDirs)) print(line);
+    const otherDirs = stoppedStates.flatMap((state) => state.dataDirs).filter(hasBrokerData);
+    for (const path of otherDirs) warn(`${path} was not named, so it keeps its part of the data`);
+    return 0;
+  },
+});
+
+/** Empty if no default directory has a broker or its data. */
+async function chooseCandidate(
+  selection: Selection,
+  willDelete: boolean,
+): Promise<readonly string[]> {
+  const matches: (readonly string[])[] = [];
+  for (const dataDirs of selection.candidates) {
+    const isMatch =
+      selection.isNamed ||
+      (willDelete && dataDirs.some(hasBrokerData)) ||
+      (await isLaunching(dataDirs)) ||
+      (await findFirstOccupant(dataDirs)) !== undefined;
+    if (isMatch) matches.push(dataDirs);
+  }
+
+  if (matches.length < 2) return matches[0] ?? [];
+  throw createAmbiguityError(selection, willDelete ? 'hold data' : 'are in use');
+}
+
+/** Returns the states of the processes that it has stopped. */
+async function stopOccupants(dataDirs: readonly string[]): Promise<ProcessState[]> {
+  const clock = new NodeClock();
+  const deadlineMs = clock.monotonic() + STOP_TIMEOUT_MS;
+  const stoppedStates: ProcessState[] = [];
+
+  for (;;) {
+    // In this order, a broker that gets its lock between the two checks is not missed.
+    const wasLaunching = await isLaunching(dataDirs);
+    const occupant = await findFirstOccupant(dataDirs);
+    if (occupant !== undefined) stoppedStates.push(await stopOccupant(occupant));
+    else if (!wasLaunching) return stoppedStates;
+    else if (clock.monotonic() < deadlineMs) await waitForNextPoll();
+    else throw new Error(`a start with --detach hangs in ${dataDirs.join(', ')}; end that command`);
+  }
+}
+
+/** Rejects unless the shutdown is clean. It never kills: a slow shutdown may be saving data. */
+async function stopOccupant(occupant: Occupant): Promise<ProcessState> {
+  const { dataDir, state, localPid: pid } = occupant;
+  if (state === undefined || pid === undefined) {
+    throw new Error(`${describeOtherOccupant(occupant)}; stop it where it was started`);
+  }
+
+  const subject = `the ${state.kind} in ${dataDir} (process ${pid})`;
+  const logAdvice = `see ${state.logFile ?? 'its output'}`;
+  const hasState = (): boolean => readState(dataDir)?.owner.pid === pid;
+  const clock = new NodeClock();
+  const startMs = clock.monotonic();
+  let lastStateMs = startMs;
+
+  // A further signal would end a stopping process at once.
+  if (state.phase !== 'stopping') requestStop(dataDir, pid);
+  const slowTimer = clock.after(SLOW_STOP_MS, () => warn(`${subject} is still stopping`));
+  try {
+    while (isProcessRunning(pid, state.owner.startedAt)) {
+      const nowMs = clock.monotonic();
+      if (process.platform === 'win32' && hasState()) requestStop(dataDir, pid);
+      if (hasState() || state.owner.startedAt !== null) lastStateMs = nowMs;
+      if (nowMs - lastStateMs > MAX_EXIT_WAIT_MS) break;
+
+      if (nowMs - startMs > STOP_TIMEOUT_MS) {
+        const killCommand = process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9';
+        throw new Error(
+          `${subject} has not stopped within ${STOP_TIMEOUT_MS / 1000} s; ${logAdvice}, and wait, or end it with: ${killCommand} ${pid}`,
+        );
+      }
+      await waitForNextPoll();
+    }
+  } finally {
+    slowTimer.cancel();
+  }
+
+  if (hasState()) throw new Error(`${subject} has ended without a clean shutdown; ${logAdvice}`);
+  print(`Stopped ${subject}`);
+  return state;
+}

@@ -1,0 +1,140 @@
+/**
+ * A process that outlives its parent, and its log. The log is the process's standard error itself, so
+ * it also gets what Node.js prints in a crash.
+ */
+import { spawn } from 'node:child_process';
+import * as fs from 'node:fs';
+import { StringDecoder } from 'node:string_decoder';
+import type { Environment } from '../../basics/environment.ts';
+import { tryOrUndefined } from '../../basics/thrown.ts';
+import { runFsOperation } from './node-failures.ts';
+
+const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY, COPYFILE_EXCL } = fs.constants;
+const STANDARD_ERROR = 2;
+/** Node.js keeps its children from inheriting the descriptors up to this one. */
+const LAST_PROTECTED_DESCRIPTOR = 15;
+
+export interface DetachedProcess {
+  readonly pid: number | undefined;
+  /** The exit code, or the name of a signal or error. Undefined while the process runs. */
+  readonly exitStatus: number | string | undefined;
+  /** Returns what the process has added to its log since the last call. */
+  readNewOutput(): string;
+  terminate(): void;
+}
+
+/** Runs this program again with the same arguments, without a terminal or a pipe of this process. */
+export function spawnDetached(
+  environment: Environment,
+  logFile: string,
+  maxLogBytes: number,
+): DetachedProcess {
+  const log = runFsOperation('open', logFile, () =>
+    fs.openSync(logFile, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600),
+  );
+  // A process that crashes cannot limit its log.
+  if (fs.fstatSync(log).size > maxLogBytes) rotateLog(logFile, log);
+  let position = fs.fstatSync(log).size;
+  const reader = fs.openSync(logFile, 'r');
+
+  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+    env: environment,
+    detached: true,
+    windowsHide: true,
+    stdio: ['ignore', 'ignore', log, ...replaceInheritedDescriptors()],
+  });
+  fs.closeSync(log);
+  child.unref();
+
+  let exitStatus: number | string | undefined;
+  child.on('error', (error) => (exitStatus = error.message));
+  child.on('exit', (code, signal) => (exitStatus = signal ?? code ?? 1));
+
+  const decoder = new StringDecoder();
+  return {
+    pid: child.pid,
+    get exitStatus() {
+      return exitStatus;
+    },
+    readNewOutput() {
+      const { size } = fs.fstatSync(reader);
+      if (size < position) position = 0;
+
+      const bytes = Buffer.alloc(size - position);
+      const byteCount = fs.readSync(reader, bytes, 0, bytes.length, position);
+      position += byteCount;
+      return decoder.write(bytes.subarray(0, byteCount));
+    },
+    terminate: () => {
+      child.kill();
+    },
+  };
+}
+
+/**
+ * Returns the `stdio` from descriptor 3 on. A shell passes pipes and locks with high numbers, as in
+ * `200>file`. Node.js cannot close them for a child, but it can replace them.
+ */
+function replaceInheritedDescriptors(): (number | 'ignore')[] {
+  const names = process.platform === 'win32' ? [] : tryOrUndefined(() => fs.readdirSync('/dev/fd'));
+  const descriptors = (names ?? []).map(Number).filter((one) => one > LAST_PROTECTED_DESCRIPTOR);
+  if (descriptors.length === 0) return [];
+
+  const nullDevice = fs.openSync('/dev/null', 'r');
+  return Array.from({ length: Math.max(...descriptors) + 1 }, (_, descriptor) =>
+    descriptors.includes(descriptor) ? nullDevice : ('ignore' as const),
+  ).slice(STANDARD_ERROR + 1);
+}
+
+/** Called in the detached process. */
+export function limitStandardError(logFile: string, maxBytes: number): void {
+  const { stderr } = process;
+  const write = stderr.write.bind(stderr) as (...args: unknown[]) => boolean;
+  let sizeBytes = fs.fstatSync(STANDARD_ERROR).size;
+
+  stderr.write = (chunk: string | Uint8Array, ...args: unknown[]): boolean => {
+    const chunkBytes = Buffer.byteLength(chunk);
+    if (sizeBytes + chunkBytes > maxBytes) {
+      rotateLog(logFile, STANDARD_ERROR);
+      sizeBytes = 0;
+    }
+    sizeBytes += chunkBytes;
+    return write(chunk, ...args);
+  };
+}
+
+/** Copies and empties the file, because Node.js cannot replace its standard error. */
+function rotateLog(path: string, descriptor: number): void {
+  // On a full disk the copy fails, and it matters all the more to empty the log.
+  tryOrUndefined(() => {
+    fs.rmSync(`${path}.1`, { force: true });
+    fs.copyFileSync(path, `${path}.1`, COPYFILE_EXCL);
+  });
+  // Windows does not truncate through a descriptor that appends.
+  tryOrUndefined(() =>
+    process.platform === 'win32' ? fs.truncateSync(path) : fs.ftruncateSync(descriptor),
+  );
+}
+
+export function appendToExistingFile(path: string, text: string): void {
+  const descriptor = fs.openSync(path, O_WRONLY | O_APPEND);
+  try {
+    fs.writeSync(descriptor, text);
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+/** Files for which `isNegligible` holds do not count. A link or a mount point stays. */
+export function removeDirectoryIfEmpty(
+  path: string,
+  isNegligible: (name: string) => boolean,
+): void {
+  tryOrUndefined(() => {
+    const names = fs.readdirSync(path);
+    if (fs.lstatSync(path).isSymbolicLink() || !names.every(isNegligible)) return;
+
+    for (const name of names) fs.unlinkSync(`${path}/${name}`);
+    fs.rmdirSync(path);
+  });
+}

@@ -1,0 +1,219 @@
+/** Tests `--detach`, `blumfeld status` and `blumfeld stop`. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
+import { until } from '../../compat/until.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { isProcessRunning } from '../../src/world/node/node-claimant.ts';
+import { type Ended, MAIN, runCommand } from '../support/child-broker.ts';
+import { urlOfModule } from '../support/locations.ts';
+import { ask } from '../support/one-question.ts';
+import { endsWithThis } from '../support/own-children.ts';
+import { needsLinux } from '../support/skips.ts';
+
+const LOCAL = '--host 127.0.0.1 --port 0 --control 0';
+
+describe('a broker in the background', function () {
+  this.timeout(60_000);
+  let folder: string;
+
+  const begin = (line: string, variables = {}) => runCommand(line.split(' '), { TMPDIR: folder, ...variables }, folder);
+  const at = (path: string): string => join(folder, path);
+  const read = (path: string): string => fs.readFileSync(at(path), 'utf8');
+  const readState = (dataDir: string) =>
+    JSON.parse(read(`${dataDir}/blumfeld.state`)) as { phase: string; owner: { pid: number; startedAt: string | null } };
+  const portOf = ({ stdout }: Ended): number => Number(/ready on \S+?:(\d+)/.exec(stdout)?.[1]);
+
+  async function run(line: string, expectedCode = 0, variables = {}): Promise<Ended> {
+    const ended = await begin(line, variables).ended;
+    expect(ended.code, `${line}: ${ended.stdout}${ended.stderr}`).to.equal(expectedCode);
+    return ended;
+  }
+
+  async function kill(dataDir: string): Promise<void> {
+    const { pid, startedAt } = readState(dataDir).owner;
+    process.kill(pid, 'SIGKILL');
+    await until('the end of the process', () => !isProcessRunning(pid, startedAt));
+  }
+
+  beforeEach(() => {
+    folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'blumfeld-background-')));
+  });
+  // A detached process that a failed test has left stops when its directory is gone.
+  afterEach(() => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+
+  it('starts once for the same flags, shows its status, and stops cleanly', async () => {
+    const start = `start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter2 --override num.partitions=3`;
+    const [first, second] = await Promise.all([run(start), run(start)]);
+    expect(first.stdout).to.match(/^blumfeld is ready on 127.0.0.1:\d+, .*token=/);
+    expect(second.stdout).to.equal(first.stdout);
+    expect(read('data/blumfeld.log').match(/starts in the background/g)).to.have.length(1);
+    expect((await ask(portOf(first), '127.0.0.1', 'apiVersions', 0, {})).errorCode).to.equal(0);
+
+    fs.symlinkSync('data', at('link'));
+    const respelt = `start --topic=b --user ann --topic a:2 --detach --data-dir link ${LOCAL}`;
+    const again = await run(respelt, 0, { KAFKA_NUM_PARTITIONS: '3', BLUMFELD_PASSWORD_ANN: 'hunter2' });
+    expect(again.stdout).to.equal(first.stdout);
+
+    const { stderr } = await run(`start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter3 --log-level info`, 1);
+    expect(stderr).to.include(
+      'differ: --log-level (running: warn, now: info), num.partitions (running: set, now: not set), --user ann (another value);',
+    );
+    expect(stderr + read('data/blumfeld.state') + read('data/blumfeld.log')).to.not.include('hunter');
+    for (const name of ['state', 'log']) expect(fs.statSync(at(`data/blumfeld.${name}`)).mode & 0o777).to.equal(0o600);
+
+    expect(JSON.parse((await run('status --json')).stdout)).to.include({
+      state: 'ready',
+      bootstrapServers: `127.0.0.1:${portOf(first)}`,
+      controlUrl: /control at (\S+)/.exec(first.stdout)?.[1],
+      logFile: at('data/blumfeld.log'),
+    });
+
+    // A copy has the state file of a running broker, but is not its directory.
+    fs.cpSync(at('data'), at('copy'), { recursive: true });
+    expect((await run('stop --data-dir copy')).stdout).to.match(/^Nothing runs/);
+
+    await Promise.all([run('stop'), run('stop --data-dir link')]);
+    expect(fs.readdirSync(at('data')))
+      .to.include('.kafka_cleanshutdown')
+      .and.not.include('blumfeld.state');
+    await run('status', 3);
+  });
+
+  it('is known to be gone after a kill, also if another process has its id', async () => {
+    await run(`start -d ${LOCAL} --ready-file ready`);
+    const { pid } = readState('data').owner;
+    await run(`start ${LOCAL} --ready-file ready`, 1);
+    expect(fs.existsSync(at('ready')), 'the file of the running broker').to.equal(true);
+    await kill('data');
+
+    const other = endsWithThis(spawn('sleep', ['120']));
+    for (const path of ['data/blumfeld.state', 'data/.lock']) {
+      fs.writeFileSync(at(path), read(path).replace(`"pid":${pid}`, `"pid":${other.pid}`));
+    }
+    expect((await run('status', 3)).stdout).to.include('ended without a clean shutdown');
+    await run('stop');
+    other.kill('SIGKILL');
+    expect(await once(other, 'exit')).to.deep.equal([null, 'SIGKILL']);
+
+    await run('start --ready-file ready --override num.partitions=many', 1);
+    expect(fs.existsSync(at('ready')), 'the file of the killed broker').to.equal(false);
+  });
+
+  it('names a Blumfeld in the foreground that has its port, and leaves nothing of the failed start', async () => {
+    const port = await freePort();
+    fs.writeFileSync(at('server.properties'), 'log.dirs=one,two\n');
+    const foreground = begin(`start server.properties --host 127.0.0.1 --port ${port} --no-control`);
+    await foreground.ready;
+    expect((await run('status', 0, { KAFKA_LOG_DIRS: at('two') })).stdout).to.match(/^The broker is ready, in the foreground\n/);
+
+    const { stderr } = await run(`start -d --host 127.0.0.1 --port ${port} --no-control`, 1);
+    expect(stderr).to.equal(
+      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, a Blumfeld broker; choose another port with --port, or stop it: blumfeld stop --data-dir ${at('one')}\n`,
+    );
+
+    await run('stop server.properties --delete');
+    expect((await foreground.ended).code).to.equal(0);
+    expect(fs.readdirSync(folder)).to.deep.equal(['server.properties']);
+  });
+
+  it("deletes only a broker's files, and follows no link", async () => {
+    const userFiles = [
+      'data/notes.txt',
+      `data/2024-01.${'0'.repeat(32)}-stray/a.csv`,
+      'data/a-0/mine.txt',
+      'other/00000000000000000000.log',
+    ];
+    const write = (path: string): void => {
+      fs.mkdirSync(join(at(path), '..'), { recursive: true });
+      fs.writeFileSync(at(path), 'mine');
+    };
+    write('data/notes.txt');
+    expect((await run('stop --delete --data-dir data', 1)).stderr).to.include("is not a broker's data directory");
+
+    await run(`start -d ${LOCAL} --topic a --tls auto`);
+    userFiles.forEach(write);
+    for (const link of ['data/b-0', 'data/__cluster_metadata-0/link']) fs.symlinkSync(at('other'), at(link));
+    await run('stop --delete');
+
+    expect(userFiles.map(read)).to.deep.equal(userFiles.map(() => 'mine'));
+    expect(fs.readdirSync(at('data'))).to.have.members(['notes.txt', `2024-01.${'0'.repeat(32)}-stray`, 'a-0', 'b-0']);
+    expect(fs.readdirSync(at('data/a-0'))).to.deep.equal(['mine.txt']);
+  });
+
+  it('neither stops nor deletes the broker of a program', async () => {
+    await using broker = await Broker.start({ port: 0, dataDir: at('data') });
+    const { stderr } = await run('stop --delete', 1);
+    expect(stderr).to.include(`is in use by process ${process.pid}`);
+    expect(broker.isRunning).to.equal(true);
+    expect(fs.existsSync(at('data/meta.properties'))).to.equal(true);
+  });
+
+  it('stops during a start that waits for its controller', async () => {
+    const settings = ['process.roles=broker', 'node.id=1', `controller.quorum.voters=9@127.0.0.1:${await freePort()}`];
+    fs.writeFileSync(at('node.properties'), [...settings, 'controller.listener.names=CONTROLLER'].join('\n'));
+    const starting = begin(`start -d node.properties ${LOCAL}`, { CLUSTER_ID: 'q1Sh-9_ISia_zwGINzRvyQ' });
+    await until('the state file', () => fs.existsSync(at('data/blumfeld.state')));
+
+    await run('stop');
+    const { code, stdout, stderr } = await starting.ended;
+    expect([code, stdout]).to.deep.equal([1, '']);
+    expect(stderr).to.include('the broker was stopped before it was ready');
+  });
+
+  it('keeps no descriptor of its parent, and stops when its directory is gone', async function () {
+    needsLinux(this, 'the test reads /proc');
+    const shell = spawn('bash', ['-c', `"$0" "$1" start -d ${LOCAL} 200>&1`, process.execPath, MAIN], { cwd: folder });
+    shell.stdout.resume();
+    expect(await once(shell, 'close')).to.deep.equal([0, null]);
+
+    const { pid, startedAt } = readState('data').owner;
+    const targets = [0, 1, 2, 200].map((descriptor) => fs.readlinkSync(`/proc/${pid}/fd/${descriptor}`));
+    expect(targets).to.deep.equal(['/dev/null', '/dev/null', at('data/blumfeld.log'), '/dev/null']);
+
+    fs.rmSync(at('data'), { recursive: true, maxRetries: 5 });
+    await until('the end of the broker', () => !isProcessRunning(pid, startedAt));
+  });
+
+  it('limits its log, also the part that an earlier crash has left', async () => {
+    const limitBytes = 5 * 1024 * 1024;
+    fs.mkdirSync(at('data'));
+    fs.writeFileSync(at('data/blumfeld.log'), 'x'.repeat(limitBytes + 1));
+    await run(`start -d ${LOCAL}`);
+    await run('stop');
+    expect(read('data/blumfeld.log.1')).to.have.length(limitBytes + 1);
+
+    fs.writeFileSync(at('data/blumfeld.log'), 'y'.repeat(limitBytes - 10));
+    await run(`start -d ${LOCAL}`);
+    await run('stop');
+    expect(read('data/blumfeld.log.1')).to.match(/^y/).and.have.length.at.most(limitBytes);
+    expect(read('data/blumfeld.log')).to.match(/^\d{4}-/);
+  });
+
+  it('may be a cluster, whose nodes `stop` also finds after a kill of their parent', async () => {
+    const start = `cluster -d --brokers 1 ${LOCAL}`;
+    const [first, second] = await Promise.all([run(start), run(start)]);
+    expect(second.stdout).to.equal(first.stdout);
+    expect((await run('status')).stdout).to.match(/^The cluster is ready, in the background\n/);
+
+    const owners = ['broker-1', 'controller'].map((name) => readState(`cluster/${name}`).owner);
+    await kill('cluster');
+    await run('stop --delete');
+    expect(owners.filter(({ pid, startedAt }) => isProcessRunning(pid, startedAt))).to.deep.equal([]);
+    expect(fs.readdirSync(folder)).to.deep.equal([]);
+  });
+
+  it('takes a repeated SIGTERM, as make and npx send it, for one', () => {
+    const program = `
+      import { onShutdownSignals } from '${urlOfModule('src/cli/signals.ts')}';
+      onShutdownSignals(() => console.log('stops'));
+      process.emit('SIGTERM');
+      process.emit('SIGTERM');`;
+    const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' });
+    expect([status, stdout]).to.deep.equal([0, 'stops\n']);
+  });
+});
