@@ -160,7 +160,11 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     )) ??
     sharedSources.clusterId ??
     randomUuid(random);
-  createIgnoredDirectory(files, directory.path, isTemporaryPath(directory.path));
+
+  // Git ignores each node's folder, but the keys are stored beside these folders.
+  if (tls !== undefined) {
+    createIgnoredDirectory(files, directory.path, isTemporaryPath(directory.path));
+  }
 
   const world = {
     clock,

@@ -138,7 +138,7 @@ describe('a cluster with three controllers', function () {
       await using cluster = await start(3);
       await produce(cluster, 'kept');
     }
-    assert.deepEqual(readdirSync(dataDir).sort(), ['.gitignore', 'broker-1', 'controller', 'controller-101', 'controller-102']);
+    assert.deepEqual(readdirSync(dataDir).sort(), ['broker-1', 'controller', 'controller-101', 'controller-102']);
     await assert.rejects(start(1), /holds a cluster with 3 controllers, not with 1, and this number cannot change; start 3,/);
     remove('controller');
     {
@@ -181,7 +181,7 @@ describe('a cluster with three controllers', function () {
   it('refuses the directory of a cluster with one controller, and invalid numbers', async () => {
     await (await Cluster.start({ brokers: 1, dataDir })).stop();
     await assert.rejects(Cluster.start({ ...THREE, dataDir }), /holds a cluster with 1 controller, not with 3/);
-    assert.deepEqual(readdirSync(dataDir).sort(), ['.gitignore', 'broker-1', 'controller']);
+    assert.deepEqual(readdirSync(dataDir).sort(), ['broker-1', 'controller']);
     await assert.rejects(Cluster.start({ controllers: 0 }), /controllers of Cluster.start takes a whole number from 1 to 9/);
   });
 });
