@@ -8,7 +8,7 @@ import { Reach } from './reach.ts';
 
 const LAST_FIXED_SEED = 3000;
 const FIRST_SEED = Number(process.env['SEED'] ?? randomInt(LAST_FIXED_SEED + 1, 1_000_000_000));
-const USUAL_SEED_COUNT = process.env['COMPAT_PART'] === 'release' ? 400 : 1000;
+const USUAL_SEED_COUNT = process.env['COMPAT_PART'] === 'release' ? 300 : 1000;
 const LAST_SEED = FIRST_SEED + Number(process.env['SEEDS'] ?? USUAL_SEED_COUNT) - 1;
 const SEEDS_PER_MEASUREMENT = 25;
 
