@@ -8,4 +8,12 @@ export interface Correction {
   readonly tests: readonly string[];
 }
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    ifYou: 'expect exit code 125 from a script that tries several ports with `nc -z`, under `--testcontainers`',
+    wrongResult: 'The command was refused. In Docker, it succeeds if one of the ports is open.',
+    tests: [
+      'test/cli/testcontainers.test.ts: --testcontainers without an engine runs no other command, and writes nothing outside the folder of the container',
+    ],
+  },
+];

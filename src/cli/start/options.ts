@@ -158,7 +158,7 @@ export const START_FLAGS = {
     defaultDescription: '`listeners`, else 9092',
   }),
   host: valueFlag('HOST', 'address or name of this machine for all listeners', {
-    defaultDescription: '`listeners`, else all addresses, or `localhost` with `--for-containers`',
+    defaultDescription: '`listeners`, else all addresses',
   }),
   'data-dir': valueFlag('DIR', 'data directory', {
     defaultDescription: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\``,
