@@ -10,6 +10,7 @@ import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
+import { returnFreedMemory } from '../../world/node/node-system-calls.ts';
 import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
 import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
 import { READY_EVENT } from '../client-commands.ts';
@@ -121,6 +122,7 @@ export const START_COMMAND = defineCommand({
         // A cluster notes the ports of its nodes itself.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
         recorder.recordReady({ ...ready, options: summarizeOptions() }, hasFixedPorts);
+        returnFreedMemory();
       }
       return await Promise.race([fatalExit, stopRequested]);
     } finally {

@@ -11,6 +11,7 @@
  */
 import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tryOrUndefined } from '../../basics/thrown.ts';
 
 export interface SystemCalls {
   /**
@@ -134,6 +135,15 @@ function controlLock(fileDescriptor: number, command: number) {
 
   const errorNumber = fcntl(fileDescriptor, command, request) === -1 ? koffiModule.errno() : 0;
   return { errorNumber, lockType: lockFields[0] };
+}
+
+/**
+ * glibc keeps freed memory if a later allocation lies above it, which is a megabyte after many
+ * startups. The gain is too small to load the native package for it.
+ */
+export function returnFreedMemory(): void {
+  // musl lacks the function.
+  tryOrUndefined<unknown>(() => cachedKoffi?.load(null).func('int malloc_trim(size_t padding)')(0));
 }
 
 const F_OFD_GETLK = 36;
