@@ -246,7 +246,7 @@ async function background(): Promise<void> {
     const other = runProgram('node', '-e', 'console.log(process.pid); setInterval(() => undefined, 1000)');
     const pid = await until('the process id', () => /^\d+(?=\r?\n)/m.exec(other.output())?.[0]);
     for (const path of [stateFile, join(folder, data, '.lock')]) {
-      writeFileSync(path, readFileSync(path, 'utf8').replace(/"pid":\d+/, `"pid":${pid}`));
+      writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/"pid":\d+/g, `"pid":${pid}`));
     }
 
     await ends(3, 'status');

@@ -25,7 +25,7 @@ describe('a broker in the background', function () {
   const at = (path: string): string => join(folder, path);
   const read = (path: string): string => fs.readFileSync(at(path), 'utf8');
   const readState = (dataDir: string) =>
-    JSON.parse(read(`${dataDir}/blumfeld.state`)) as { phase: string; owner: { pid: number; startedAt: string | null } };
+    JSON.parse(read(`${dataDir}/blumfeld.state`).split('\n')[0] ?? '') as { owner: { pid: number; startedAt: string | null } };
   const portOf = ({ stdout }: Ended): number => Number(/ready on \S+?:(\d+)/.exec(stdout)?.[1]);
 
   async function run(line: string, expectedCode = 0, variables = {}): Promise<Ended> {
@@ -93,7 +93,7 @@ describe('a broker in the background', function () {
 
     const other = endsWithThis(spawn('sleep', ['120']));
     for (const path of ['data/blumfeld.state', 'data/.lock']) {
-      fs.writeFileSync(at(path), read(path).replace(`"pid":${pid}`, `"pid":${other.pid}`));
+      fs.writeFileSync(at(path), read(path).replaceAll(`"pid":${pid}`, `"pid":${other.pid}`));
     }
     expect((await run('status', 3)).stdout).to.include('ended without a clean shutdown');
     await run('stop');

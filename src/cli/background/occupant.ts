@@ -35,7 +35,9 @@ export const waitForNextPoll = (): Promise<void> => sleep(new NodeClock(), POLL_
 export function readState(dataDir: string): ProcessState | undefined {
   const files = new NodeFiles();
   try {
-    const [line = ''] = files.readFile(getStatePath(dataDir)).toString().split('\n');
+    // The text after the last line break is still being written.
+    const lines = files.readFile(getStatePath(dataDir)).toString().split('\n').slice(0, -1);
+    const line = lines.findLast((text) => text.startsWith('{')) ?? '';
     const state: Partial<ProcessState> | undefined = tryParseJsonObjectOrArray(line);
     const isValid =
       (state?.owner?.pid ?? 0) > 0 && state?.directoryInode === files.stat(dataDir)?.inode;

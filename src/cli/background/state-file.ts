@@ -1,10 +1,12 @@
 /**
- * The file in a data directory that describes the process which uses it. The file outlives a killed
- * process, so it means nothing without the lock: see `occupant.ts`.
+ * The file in a data directory that describes the process which uses it. Each change adds a line
+ * of JSON, and the last one counts. The file outlives a killed process, so it means nothing without
+ * the lock: see `occupant.ts`.
  */
 import { dirname } from 'node:path';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import { formatVersionLine } from '../../library/version.ts';
+import { appendToExistingFile } from '../../world/node/node-append.ts';
 import { describeCurrentProcess } from '../../world/node/node-claimant.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { observeLocks } from '../../world/node/node-lock.ts';
@@ -48,8 +50,8 @@ export interface ProcessState {
 /** Keeps the state of this process in each of its data directories. */
 export class StateRecorder {
   readonly #files = new NodeFiles();
-  /** The content of each file that this process has written. */
-  readonly #textByPath = new Map<string, string>();
+  /** The files that this process has created. */
+  readonly #firstLineByPath = new Map<string, string>();
   #state: ProcessState;
 
   constructor(kind: ProcessState['kind'], logFile: string | undefined) {
@@ -85,7 +87,9 @@ export class StateRecorder {
     if (this.#state.phase !== 'starting') return;
 
     const ports = hasFixedPorts ? ready.addresses.bootstrapServers.match(/\d+(?=,|$)/g) : null;
-    for (const port of ports ?? []) this.#tryWrite(getPortNotePath(port), this.dataDirs[0] ?? '');
+    for (const port of ports ?? []) {
+      this.#tryAddLine(getPortNotePath(port), `${this.dataDirs[0]}\n`);
+    }
     this.#update({ phase: 'ready', version: formatVersionLine(), ready });
   }
 
@@ -98,12 +102,9 @@ export class StateRecorder {
 
     for (const dataDir of this.dataDirs) {
       const path = getStatePath(dataDir);
-      // After `rm -rf`, the path may belong to another broker.
-      if (change.phase === 'stopping' && !this.#isOwn(path)) continue;
-
       const directoryInode = tryOrUndefined(() => this.#files.stat(dataDir)?.inode);
-      const text = `${JSON.stringify({ ...this.#state, directoryInode })}\n`;
-      const problem = this.#tryWrite(path, text);
+      const line = `${JSON.stringify({ ...this.#state, directoryInode })}\n`;
+      const problem = this.#tryAddLine(path, line);
       if (problem !== undefined && change.phase === 'ready') {
         warn(`blumfeld status and blumfeld stop cannot find this process: ${problem}`);
       }
@@ -111,12 +112,18 @@ export class StateRecorder {
   }
 
   /** Returns the problem, if there is one. A broker also runs without these files. */
-  #tryWrite(path: string, text: string): string | undefined {
+  #tryAddLine(path: string, line: string): string | undefined {
     try {
+      if (this.#firstLineByPath.has(path)) {
+        // After `rm -rf`, the path may belong to another broker.
+        if (this.#isOwn(path)) appendToExistingFile(path, line);
+        return undefined;
+      }
+
       // An existing file would keep its permissions, and may be a link.
       this.#files.remove(path);
-      this.#files.writeFile(path, text, 'owner');
-      this.#textByPath.set(path, text);
+      this.#files.writeFile(path, line, 'owner');
+      this.#firstLineByPath.set(path, line);
       return undefined;
     } catch (error) {
       tryOrUndefined(() => this.#files.remove(path));
@@ -124,15 +131,14 @@ export class StateRecorder {
     }
   }
 
-  /** `stop` may have added a line. */
   #isOwn(path: string): boolean {
     const text = tryOrUndefined(() => this.#files.readFile(path).toString());
-    return text?.split('\n')[0] === (this.#textByPath.get(path)?.trimEnd() ?? '');
+    return text !== undefined && `${text.split('\n')[0]}\n` === this.#firstLineByPath.get(path);
   }
 
   /** The locks are released by now, so the next broker may have written its own files. */
   #removeFiles(): void {
-    for (const path of this.#textByPath.keys()) {
+    for (const path of this.#firstLineByPath.keys()) {
       if (this.#isOwn(path)) tryOrUndefined(() => this.#files.remove(path));
     }
   }

@@ -4,7 +4,7 @@
  */
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { startBackgroundTask } from '../../world/node/node-background-task.ts';
-import { appendToExistingFile } from '../../world/node/node-detached.ts';
+import { appendToExistingFile } from '../../world/node/node-append.ts';
 import { getSystemErrorCode } from '../../world/node/node-failures.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { getStatePath, type StateRecorder } from './state-file.ts';
@@ -12,11 +12,10 @@ import { getStatePath, type StateRecorder } from './state-file.ts';
 const STOP_LINE = 'stop\n';
 const CHECK_INTERVAL_MS = 500;
 
-/** On Windows, call it until the process ends, because each new state replaces the line. */
 export function requestStop(dataDir: string, pid: number): void {
   try {
     if (process.platform !== 'win32') process.kill(pid, 'SIGTERM');
-    else if (!hasStopLine(dataDir)) appendToExistingFile(getStatePath(dataDir), STOP_LINE);
+    else appendToExistingFile(getStatePath(dataDir), STOP_LINE);
   } catch (error) {
     if (['ESRCH', 'ENOENT'].includes(getSystemErrorCode(error) ?? '')) return;
     throw new Error(
@@ -28,7 +27,7 @@ export function requestStop(dataDir: string, pid: number): void {
 
 function hasStopLine(dataDir: string): boolean {
   const text = tryOrUndefined(() => new NodeFiles().readFile(getStatePath(dataDir)).toString());
-  return text?.endsWith(STOP_LINE) === true;
+  return text?.includes(`\n${STOP_LINE}`) === true;
 }
 
 /** For Windows. */

@@ -109,7 +109,6 @@ async function stopOccupant(occupant: Occupant): Promise<ProcessState> {
   try {
     while (isProcessRunning(pid, state.owner.startedAt)) {
       const nowMs = clock.monotonic();
-      if (process.platform === 'win32' && hasState()) requestStop(dataDir, pid);
       if (hasState() || state.owner.startedAt !== null) lastStateMs = nowMs;
       if (nowMs - lastStateMs > MAX_EXIT_WAIT_MS) break;
 

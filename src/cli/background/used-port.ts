@@ -15,7 +15,9 @@ export async function explainUsedPort(failure: unknown, portOption = '--port'): 
   if (problem === undefined) return failure;
 
   const advice = `${choice.replace(/ with --port$/, '')} with ${portOption}`;
-  const dataDir = tryOrUndefined(() => new NodeFiles().readFile(getPortNotePath(port)).toString());
+  const dataDir = tryOrUndefined(() =>
+    new NodeFiles().readFile(getPortNotePath(port)).toString().slice(0, -1),
+  );
   // The note may be that of a killed process.
   const occupant = dataDir ? await findFirstOccupant([dataDir]).catch(() => undefined) : undefined;
   const addresses = occupant?.state?.ready?.addresses.bootstrapServers.split(',') ?? [];

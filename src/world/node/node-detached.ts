@@ -116,15 +116,6 @@ function rotateLog(path: string, descriptor: number): void {
   );
 }
 
-export function appendToExistingFile(path: string, text: string): void {
-  const descriptor = fs.openSync(path, O_WRONLY | O_APPEND);
-  try {
-    fs.writeSync(descriptor, text);
-  } finally {
-    fs.closeSync(descriptor);
-  }
-}
-
 /** Files for which `isNegligible` holds do not count. A link or a mount point stays. */
 export function removeDirectoryIfEmpty(
   path: string,
