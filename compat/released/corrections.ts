@@ -10,6 +10,11 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'compare the whole error for a port in use',
+    wrongResult: 'The error did not say how to choose another port.',
+    tests: ['test/cli/start.test.ts: blumfeld start reports a port in use, and leaves the data unchanged'],
+  },
+  {
     ifYou: 'expect exit code 125 from a script that tries several ports with `nc -z`, under `--testcontainers`',
     wrongResult: 'The command was refused. In Docker, it succeeds if one of the ports is open.',
     tests: [
