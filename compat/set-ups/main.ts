@@ -5,12 +5,13 @@
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Checks } from '../checks.ts';
+import { formatDifference } from '../recording.ts';
 import { askApacheKafka } from './apache-kafka.ts';
 import { askBlumfeld } from './blumfeld.ts';
 import { ALL_SET_UPS } from './cases/all.ts';
 import { readRecording, RECORDING_FILE, writeRecording } from './recording.ts';
 import { MODES, type Outcome, type SetUp } from './set-up.ts';
-import { formatDifference, judge, listDifferences } from './verdict.ts';
+import { judge, listDifferences } from './verdict.ts';
 
 const [suite = 'recorded'] = process.argv.slice(2);
 const isModule = suite !== 'recorded' && suite !== 'beside';

@@ -1,14 +1,9 @@
 /** Compares the answers of the brokers, and applies the rules for declared differences. */
+import { compareAnswers, type Difference, formatDifference, listOutdated } from '../recording.ts';
 import { listClients, WRONG_PASSWORD } from './questions.ts';
 import { type Answers, type Mode, type Outcome, type SetUp, START } from './set-up.ts';
 
 const ADMISSION_WARNING = 'Apache Kafka would not admit';
-
-interface Difference {
-  readonly question: string;
-  readonly expected: string | undefined;
-  readonly actual: string | undefined;
-}
 
 export function listDifferences(expected: Answers, actual: Answers): Difference[] {
   // If only one broker starts, the other has no further answers. A wrong password must fail even then.
@@ -19,13 +14,8 @@ export function listDifferences(expected: Answers, actual: Answers): Difference[
   const isUnknown = (question: string): boolean =>
     /^(?:address|certificate) of /.test(question) && !(expected.has(question) && actual.has(question));
 
-  return [...new Set([...expected.keys(), ...actual.keys()])]
-    .filter((question) => isComparable(question) && !isUnknown(question) && expected.get(question) !== actual.get(question))
-    .map((question) => ({ question, expected: expected.get(question), actual: actual.get(question) }));
+  return compareAnswers(expected, actual).filter(({ question }) => isComparable(question) && !isUnknown(question));
 }
-
-export const formatDifference = ({ question, expected, actual }: Difference, actualName: string): string =>
-  `${question}: Apache Kafka ${expected ?? '-'} | ${actualName} ${actual ?? '-'}`;
 
 /** Returns one line for each fault. */
 export function judge(setUp: SetUp, mode: Mode, kafka: Outcome, blumfeld: Outcome): string[] {
@@ -46,11 +36,10 @@ export function judge(setUp: SetUp, mode: Mode, kafka: Outcome, blumfeld: Outcom
     return blumfeld.messages.includes(ADMISSION_WARNING) ? [] : [`ADMITS ${text} (no warning says "${ADMISSION_WARNING}")`];
   });
 
-  const outdated = declarations.filter((declared) => !differences.some(({ question }) => question.includes(declared.question)));
   const missingTexts = (setUp.mentions ?? []).filter((text) => !blumfeld.messages.includes(text));
   return [
     ...faults,
-    ...outdated.map(({ question }) => `the declared difference "${question}" does not show; remove it`),
+    ...listOutdated(declarations, differences),
     ...missingTexts.map((text) => `the start does not mention ${text}; it says: ${blumfeld.messages.trim() || 'nothing'}`),
   ];
 }
