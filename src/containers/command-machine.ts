@@ -1,15 +1,17 @@
 /** The programs and files of a container's commands. They reach only Blumfeld's containers. */
-import { resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import type { Environment } from '../basics/environment.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
+import { findMount } from '../world/node/node-file-view.ts';
 import type { ServerContext } from './container-broker.ts';
 import { ContainerPeers } from './container-peers.ts';
 import { startContainerProcess } from './container-process.ts';
 import type { Container } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
+import { findToolLocation } from './image-folders.ts';
 import { findImageFamily } from './images.ts';
 import type { Routes } from './routed-network.ts';
-import type { ScriptMachine, Streams } from './script-runner.ts';
+import type { ScriptMachine, Streams } from './script-shell.ts';
 import { runCub, runCurl, runNetcat } from './service-probes.ts';
 import { findAppendTarget } from './start-script.ts';
 import { findNewAdvertisedListeners, replaceZooKeeperFlag } from './zookeeper.ts';
@@ -50,6 +52,10 @@ export class CommandMachine implements ScriptMachine {
     this.#startCount = container.startCount;
   }
 
+  get isInit(): boolean {
+    return this.#container.isInit;
+  }
+
   get #isOver(): boolean {
     const { isRunning, startCount } = this.#container;
     return this.#isCancelled || !isRunning || startCount !== this.#startCount;
@@ -85,6 +91,33 @@ export class CommandMachine implements ScriptMachine {
     return files.isFile(absolutePath) ? files.readFile(absolutePath) : undefined;
   }
 
+  statFile(givenPath: string) {
+    const { files } = this.#container;
+    const path = resolve('/', this.#workingDir, givenPath);
+    const stat = files.stat(path);
+
+    // The image has further files in a folder that is not mounted.
+    if (stat === undefined || (stat.directory && !findMount(files.mounts, path))) return undefined;
+    return { ...stat, mode: files.readMode(path) };
+  }
+
+  listFolder(path: string): string[] {
+    return this.#container.files.list(resolve('/', this.#workingDir, path)).map(({ name }) => name);
+  }
+
+  changeMode(givenPath: string, mode: number): boolean {
+    const { files } = this.#container;
+    const path = files.realPath(resolve('/', this.#workingDir, givenPath));
+    if (findMount(files.mounts, path)?.isReadOnly) return false;
+
+    files.modeByPath.set(path, mode);
+    return true;
+  }
+
+  now(): number {
+    return new NodeClock().now();
+  }
+
   writeFile(givenPath: string, content: Buffer, isAppended: boolean): Promise<void> {
     return this.#container.changeFiles((files) => {
       const absolutePath = resolve('/', this.#workingDir, givenPath);
@@ -103,6 +136,26 @@ export class CommandMachine implements ScriptMachine {
     const isTool =
       this.#container.kind === 'broker' && this.#context.commandLine.toolNames.includes(name);
     return isTool || PROBE_BY_NAME.has(name);
+  }
+
+  findImagePath(path: string): string {
+    const name = getProgramName(path);
+    const location = PROBE_BY_NAME.has(name) ? undefined : findToolLocation(this.image);
+    return location ? `${location.folder}/${name}${location.suffix}` : resolve('/usr/bin', path);
+  }
+
+  locateProgram(path: string, searchPath = ''): string | undefined {
+    const imagePath = this.findImagePath(path);
+    const candidates = path.includes('/')
+      ? [path]
+      : searchPath.split(':').map((folder) => `${folder}/${path}`);
+
+    return candidates.find((candidate) => {
+      const folder = dirname(resolve('/', this.#workingDir, candidate));
+      // In Confluent's images, /bin is a link to /usr/bin.
+      const isInFolder = [folder, `/usr${folder}`].includes(dirname(imagePath));
+      return isInFolder && basename(candidate) === basename(imagePath);
+    });
   }
 
   async runProgram(

@@ -9,13 +9,17 @@ import type { ContainerConfig } from './messages.ts';
 
 export class ContainerFiles extends ViewedFiles {
   readonly mounts: readonly ContainerMount[];
-  /** Those of copied files. They are only reported, so each file can be read and removed. */
+  /** Those from an archive or `chmod`. No file of this machine gets them. */
   readonly modeByPath = new Map<string, number>();
 
   constructor(root: string, volumesFolder: string, config: ContainerConfig) {
     const mounts = listMounts(config, volumesFolder);
     super({ root, mounts, workingDir: config.WorkingDir || '/' });
     this.mounts = mounts;
+  }
+
+  override readMode(path: string): number {
+    return this.modeByPath.get(this.realPath(path)) ?? super.readMode(path);
   }
 
   isFile(path: string): boolean {

@@ -214,7 +214,7 @@ export class Container {
       this.#server = await this.#startServer(this);
       if (this.zooKeeperPort !== undefined) this.log.write('stdout', ZOOKEEPER_READY_LINE);
     } catch (error) {
-      const message = `${this.member.image} did not start: ${getErrorMessage(error)}`;
+      const message = `the container ${this.name} (${this.member.image}) did not start: ${getErrorMessage(error)}`;
       this.log.write('stderr', `blumfeld: ${message}\n`);
       await this.#exit(EXIT_CODE_AFTER.failure);
       throw new EngineError(500, message);

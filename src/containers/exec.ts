@@ -5,6 +5,7 @@ import { CancelledCommandError, CommandMachine } from './command-machine.ts';
 import { LOCAL_HOSTS } from './container-ports.ts';
 import { type Container, createId, EXIT_CODE_AFTER } from './container.ts';
 import { withTopicAdvice } from './failures.ts';
+import { findToolLocation } from './image-folders.ts';
 import { type ContainerConfig, listCommandWords, parseVariables } from './messages.ts';
 import { Output } from './output.ts';
 import { findProbedPorts } from './port-probes.ts';
@@ -71,7 +72,7 @@ export class Exec {
   #reportRefusal(reason: string): void {
     const createsTopics = /kafka-topics.*--create/s.test(listCommandWords(this.config).join(' '));
     const message = this.container.isInit || createsTopics ? withTopicAdvice(reason) : reason;
-    this.#context.outcome.noteRefusal(message);
+    this.#context.outcome.noteRefusal(`in the container ${this.container.name}: ${message}`);
     this.output.write('stderr', `blumfeld: ${message}\n`);
   }
 
@@ -93,8 +94,11 @@ export class Exec {
       if (port !== undefined) return this.#standInForZooKeeper(port);
     }
 
+    const tools = findToolLocation(container.member.image);
     const variables = {
-      PATH: '/usr/bin:/bin',
+      PATH: [...new Set([tools?.isInPath ? tools.folder : '/usr/bin', '/usr/bin', '/bin'])].join(
+        ':',
+      ),
       HOSTNAME: container.hostname,
       ...container.variables,
       ...parseVariables(config.Env),

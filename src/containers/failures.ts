@@ -1,4 +1,5 @@
 /** The errors of Docker's API, and those for what only a real container can do. */
+import { truncateText } from '../basics/shortened.ts';
 
 export class EngineError extends Error {
   readonly status: number;
@@ -22,3 +23,27 @@ export function createUnsupportedError(action: string): EngineError {
 
 export const withTopicAdvice = (refusal: string): string =>
   `${refusal}, or create the topics with Blumfeld's flag --topic NAME:PARTITIONS`;
+
+const MAX_SHOWN_STATEMENT_LENGTH = 300;
+/** What follows one of these may be a secret. */
+const SECRET_PATTERN =
+  /(pass|pwd|secret|token|jaas|key|auth|credential|scram|\s-u|--user|:\/\/(?=\S*@)).+/i;
+
+export interface Place {
+  readonly line: number;
+  readonly statement: string;
+}
+
+class PlacedError extends EngineError {}
+
+/** Puts the script and the statement before a refusal. The innermost place wins. */
+export function addPlace(error: unknown, scriptName: string, { line, statement }: Place): unknown {
+  if (!(error instanceof EngineError) || error instanceof PlacedError) return error;
+
+  const text = statement
+    .replaceAll(/\s*\\?\n\s*/g, ' ')
+    .trim()
+    .replace(SECRET_PATTERN, '$1…');
+  const place = `line ${line} of ${scriptName}, \`${truncateText(text, MAX_SHOWN_STATEMENT_LENGTH)}\``;
+  return new PlacedError(error.status, `${place}: ${error.message}`);
+}

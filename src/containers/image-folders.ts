@@ -53,6 +53,18 @@ const FOLDERS_BY_IMAGE = {
   registry: ['/etc/confluent/docker', '/etc/schema-registry/secrets', '/home/appuser'],
 };
 
+const TOOL_LOCATION_BY_IMAGE = {
+  apache: { folder: '/opt/kafka/bin', suffix: '.sh', isInPath: false },
+  bitnami: { folder: '/opt/bitnami/kafka/bin', suffix: '.sh', isInPath: true },
+  confluent: { folder: '/usr/bin', suffix: '', isInPath: true },
+};
+
+/** Undefined for an image that only its user has named. */
+export function findToolLocation(image: string) {
+  const name = findImageScripts(image);
+  return name && TOOL_LOCATION_BY_IMAGE[name];
+}
+
 function findOwnFolders(image: string): readonly string[] | undefined {
   const name = findImageKind(image, []) === 'registry' ? 'registry' : findImageScripts(image);
   return name && FOLDERS_BY_IMAGE[name];

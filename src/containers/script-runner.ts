@@ -3,8 +3,19 @@
  * of the `ScriptMachine`. A refusal ends the whole script, so that no `|| true` hides it.
  */
 import type { Environment } from '../basics/environment.ts';
-import { createUnsupportedError } from './failures.ts';
-import type { StreamName } from './output.ts';
+import { addPlace, createUnsupportedError, EngineError } from './failures.ts';
+import { BUILT_INS, DECLARATIONS, runBuiltIn } from './script-built-ins.ts';
+import {
+  applyOptions,
+  assign,
+  type Context,
+  createReader,
+  Jump,
+  type ScriptMachine,
+  type Shell,
+  type Streams,
+  type Write,
+} from './script-shell.ts';
 import {
   type Command,
   listCommands,
@@ -12,81 +23,27 @@ import {
   type Pipeline,
   type Script,
 } from './script-syntax.ts';
-import { evaluateTest, formatEcho, formatPrintf, grepLines, splitFields } from './script-texts.ts';
 import {
   createSyntaxError,
   expandToFields,
+  expandToPattern,
   expandToText,
   findLiteralText,
   getUnquotedText,
-  type ReadVariable,
   toLiteralWord,
   type Word,
 } from './script-words.ts';
-import { createUnknownStatementError, SHELL_PATTERN } from './statements.ts';
+import {
+  createUnknownStatementError,
+  describeMissingExecuteBit,
+  SHELL_PATTERN,
+} from './statements.ts';
 
-type Write = (content: Buffer | string) => void;
-
-export interface Streams extends Readonly<Record<StreamName, Write>> {
-  readonly stdin?: Buffer;
-  /** The next command of a pipe starts only when this one has ended. */
-  readonly isPiped?: boolean;
-}
-
-export interface ScriptMachine {
-  readonly image: string;
-  readonly hasDashAsSh: boolean;
-  hasProgram(name: string): boolean;
-  runProgram(words: readonly string[], variables: Environment, streams: Streams): Promise<number>;
-  /** Undefined if the tests have neither copied nor mounted the file. */
-  readFile(path: string): Buffer | undefined;
-  writeFile(path: string, content: Buffer, isAppended: boolean): Promise<void>;
-  /** Throws once the command is cancelled. */
-  sleep(durationMs: number): Promise<void>;
-}
-
-interface Shell {
-  readonly machine: ScriptMachine;
-  readonly valuesByName: Map<string, readonly string[]>;
-  readonly exportedNames: Set<string>;
-  readonly bodyByFunctionName: Map<string, Script>;
-  /** `e`, `u` and `pipefail`. */
-  readonly options: Set<string>;
-  readonly isDash: boolean;
-  lastExitCode: number;
-}
-
-interface Context extends Streams {
-  readonly args: readonly string[];
-  readonly depth: number;
-  /** In a condition, `set -e` has no effect. */
-  readonly isTested?: boolean;
-  readonly isInLoop?: boolean;
-  /** Set in a function: what its `local` variables hide. */
-  readonly hiddenValues?: Map<string, readonly string[] | undefined>;
-}
-
-/** `exit`, `return`, `break` or `continue`, on its way to the command that it ends. */
-class Jump extends Error {
-  readonly exitCode: number;
-
-  constructor(keyword: string, exitCode: number) {
-    super(keyword);
-    this.exitCode = exitCode;
-  }
-}
-
+const INLINE_SCRIPT_NAME = 'the command';
+const EXIT_CODE_IF = { notExecutable: 126, notFound: 127 };
 const MAX_DEPTH = 16;
 const MAX_PIPED_BYTES = 64 * 1024 * 1024;
 const ASSIGNMENT_PATTERN = /^[A-Za-z_]\w*=/;
-const DECLARATIONS = ['export', 'local', 'readonly'];
-const JUMPS = ['exit', 'return', 'break', 'continue'];
-const BUILT_INS = [
-  ...DECLARATIONS,
-  ...JUMPS,
-  ...': [ cat chmod echo exec false grep printf set sleep tail test true'.split(' '),
-];
-const MS_BY_UNIT: Record<string, number> = { '': 1000, s: 1000, m: 60e3, h: 3600e3, d: 86_400e3 };
 const TCP_PATH_PATTERN = /^\/dev\/tcp\/([\w.-]+)\/(\d+)$/;
 
 const isAssignment = (word: Word): boolean => ASSIGNMENT_PATTERN.test(getUnquotedText(word));
@@ -105,7 +62,7 @@ export function checkCommand(words: readonly string[], machine: ScriptMachine, d
   const checkedLines = new Set<string>();
 
   for (const command of commands) {
-    if (command.type !== 'simple' || findReadForm(command) !== undefined) continue;
+    if (command.type !== 'simple') continue;
 
     const texts = command.words.filter((word) => !isAssignment(word)).map(findLiteralText);
     const [program] = texts;
@@ -114,11 +71,15 @@ export function checkCommand(words: readonly string[], machine: ScriptMachine, d
     if (checkedLines.has(texts.join(' '))) continue;
 
     checkedLines.add(texts.join(' '));
-    checkCommand(
-      texts.map((text) => text ?? ''),
-      machine,
-      depth + 1,
-    );
+    try {
+      checkCommand(
+        texts.map((text) => text ?? ''),
+        machine,
+        depth + 1,
+      );
+    } catch (error) {
+      throw command.place ? addPlace(error, call.name, command.place) : error;
+    }
   }
 }
 
@@ -142,7 +103,7 @@ export function runCommand(
   checkCommand(words, machine);
 
   const shell = createShell(machine, variables, false);
-  const context = { ...streams, args: [], depth: 0 };
+  const context = { ...streams, args: [], depth: 0, scriptName: INLINE_SCRIPT_NAME };
   return catchJump('exit', () => runSimpleCommand(words.map(toLiteralWord), shell, context));
 }
 
@@ -184,7 +145,23 @@ function findCallOfShell([program = '', ...args]: readonly string[], machine: Sc
     throw createUnknownStatementError([source ?? program], `in ${machine.image}`);
   }
 
-  const script = parseScript(text);
+  const name = isInline ? INLINE_SCRIPT_NAME : (source ?? '');
+  if (/^[^#\n]*\r\n|^#!.*\r\n/m.test(text)) {
+    throw new EngineError(
+      400,
+      `${name} has CRLF line ends, which the image's shell cannot read; save it with LF`,
+    );
+  }
+
+  const script = parseScript(text, name);
+  const isDash = machine.hasDashAsSh && !program.endsWith('bash');
+  if (isDash && [...listCommands(script)].some(needsBash)) {
+    throw new EngineError(
+      400,
+      `${name} has syntax that the sh of ${machine.image} lacks; run it with bash`,
+    );
+  }
+
   const bodies = [...listCommands(script)].flatMap((command) =>
     'body' in command ? command.body : [],
   );
@@ -193,29 +170,18 @@ function findCallOfShell([program = '', ...args]: readonly string[], machine: Sc
   }
 
   return {
+    name,
     script,
     options,
     args: scriptArgs.slice(isInline ? 1 : 0),
-    isDash: machine.hasDashAsSh && !program.endsWith('bash'),
+    isDash,
   };
 }
 
-/** Returns the other arguments. A login, a trace and `-E` change no result. */
-function applyOptions(givenArgs: readonly string[], options: Set<string>): string[] {
-  const args = [...givenArgs];
-  while (/^[-+]/.test(args[0] ?? '')) {
-    const [sign, ...letters] = (args.shift() ?? '').split('');
-    for (const letter of letters) {
-      const name = letter === 'o' ? (args.shift() ?? '') : letter;
-      const option = { errexit: 'e', nounset: 'u', xtrace: 'x' }[name] ?? name;
-      if (!/^(?:[ceulxE]|pipefail)$/.test(option)) throw createSyntaxError(`option -${option}`);
-
-      if (sign === '-') options.add(option);
-      else options.delete(option);
-    }
-  }
-  return args;
-}
+const needsBash = (command: Command): boolean =>
+  command.type === 'array' ||
+  command.redirections.some(({ operator }) => operator === '<<<') ||
+  /^(?:\[\[|\(\(|for *\(\(|function |set .*pipefail)/.test(command.place?.statement ?? '');
 
 async function catchJump(keyword: string, run: () => Promise<number>): Promise<number> {
   try {
@@ -224,23 +190,6 @@ async function catchJump(keyword: string, run: () => Promise<number>): Promise<n
     if (error instanceof Jump && error.message === keyword) return error.exitCode;
     throw error;
   }
-}
-
-function createReader(
-  { valuesByName, options, lastExitCode }: Shell,
-  context: Context,
-): ReadVariable {
-  return (name, isRequired) => {
-    if (name === '?') return [`${lastExitCode}`];
-    if (name === '@') return context.args;
-
-    const arg = context.args[Number(name) - 1];
-    const values = arg === undefined ? valuesByName.get(name) : [arg];
-    if (values !== undefined || !isRequired || !options.has('u')) return values;
-
-    context.stderr(`${name}: unbound variable\n`);
-    throw new Jump('exit', 1);
-  };
 }
 
 async function runScript(script: Script, shell: Shell, context: Context): Promise<number> {
@@ -297,28 +246,83 @@ async function runPipeline(
   shell: Shell,
   context: Context,
 ): Promise<number> {
-  if (commands[0] && commands.length === 1) return runRedirected(commands[0], shell, context);
+  if (commands[0] && commands.length === 1) return runPlaced(commands[0], shell, context);
 
   let exitCode = 0;
-  let { stdin } = context;
+  let { input } = context;
   for (const command of commands) {
-    if (stdin && command.type !== 'simple') {
-      throw createSyntaxError(`"${command.type}" after a pipe`);
-    }
-
     const pipe = createCollector();
     const ownContext = {
       ...context,
+      args: [...context.args],
       isInLoop: false,
-      ...(stdin && { stdin }),
+      ...(input && { input }),
       ...(command !== commands.at(-1) && { stdout: pipe.write, isPiped: true }),
     };
 
-    const ownCode = await runInSubshell(shell, (copy) => runRedirected(command, copy, ownContext));
+    const ownCode = await runInSubshell(shell, (copy) => runPlaced(command, copy, ownContext));
     if (ownCode !== 0 || !shell.options.has('pipefail')) exitCode = ownCode;
-    stdin = pipe.read();
+    input = { rest: pipe.read() };
   }
   return exitCode;
+}
+
+async function runPlaced(command: Command, shell: Shell, context: Context): Promise<number> {
+  try {
+    return await runRedirected(command, shell, context);
+  } catch (error) {
+    throw command.place && !context.isSubstituted
+      ? addPlace(error, context.scriptName, command.place)
+      : error;
+  }
+}
+
+/** Replaces each `$(…)` with its output. */
+async function substitute(word: Word, shell: Shell, context: Context): Promise<Word> {
+  const parts: Word[number][] = [];
+  for (const part of word) {
+    if (!('command' in part)) {
+      parts.push(part);
+      continue;
+    }
+
+    const { write: stdout, read } = createCollector();
+    shell.lastExitCode = await runInSubshell(shell, (copy) => {
+      if (!shell.isDash) copy.options.delete('e');
+      const ownContext = {
+        ...context,
+        args: [...context.args],
+        stdout,
+        isSubstituted: true,
+        isInLoop: false,
+      };
+      return runScript(parseScript(part.command), copy, ownContext);
+    });
+    parts.push({ output: read().toString().replace(/\n+$/, ''), isQuoted: part.isQuoted });
+  }
+  return parts;
+}
+
+async function expandText(word: Word, shell: Shell, context: Context): Promise<string> {
+  return expandToText(await substitute(word, shell, context), createReader(shell, context));
+}
+
+async function expandWords(
+  words: readonly Word[],
+  shell: Shell,
+  context: Context,
+): Promise<string[]> {
+  const isDeclaration = DECLARATIONS.includes(getUnquotedText(words[0] ?? []));
+  const fields: string[] = [];
+  for (const word of words) {
+    if (isDeclaration && isAssignment(word)) fields.push(await expandText(word, shell, context));
+    else {
+      fields.push(
+        ...expandToFields(await substitute(word, shell, context), createReader(shell, context)),
+      );
+    }
+  }
+  return fields;
 }
 
 async function runRedirected(command: Command, shell: Shell, outer: Context): Promise<number> {
@@ -329,12 +333,9 @@ async function runRedirected(command: Command, shell: Shell, outer: Context): Pr
   let file: { readonly path: string; readonly isAppended: boolean } | undefined;
 
   for (const { operator, target } of command.redirections) {
-    const path = expandToText(target, createReader(shell, context));
-    if (operator.startsWith('<') && command.type !== 'simple') {
-      throw createSyntaxError(`${operator} after "${command.type}"`);
-    }
+    const path = await expandText(target, shell, context);
     if (operator === '<<<') {
-      context = { ...context, stdin: Buffer.from(`${path}\n`) };
+      context = { ...context, input: { rest: Buffer.from(`${path}\n`) } };
       continue;
     }
 
@@ -350,7 +351,7 @@ async function runRedirected(command: Command, shell: Shell, outer: Context): Pr
     const stdin = isDiscarded ? Buffer.alloc(0) : operator === '<' && machine.readFile(path);
     const program = command.type === 'simple' ? findLiteralText(command.words[0] ?? []) : '';
     if (operator === '<' && stdin) {
-      context = { ...context, stdin };
+      context = { ...context, input: { rest: stdin } };
     } else if (`${operator}${path}` === '2>&1') {
       context = { ...context, stderr: context.stdout };
     } else if (['>&2', '>/dev/stderr'].includes(`${operator}${path}`)) {
@@ -377,28 +378,34 @@ async function runRedirected(command: Command, shell: Shell, outer: Context): Pr
 }
 
 async function runForm(command: Command, shell: Shell, context: Context): Promise<number> {
-  const expand = (words: readonly Word[]): string[] =>
-    words.flatMap((word) => expandToFields(word, createReader(shell, context)));
   const passes = async (condition: Script): Promise<boolean> =>
     (await runScript(condition, shell, { ...context, isTested: true })) === 0;
 
   switch (command.type) {
-    case 'simple': {
-      const readForm = findReadForm(command);
-      if (readForm === undefined) return runSimpleCommand(command.words, shell, context);
-
-      const values = splitFields(
-        String(context.stdin).slice(0, -1),
-        readForm.separator,
-        readForm.names.length,
-      );
-      for (const [index, name] of readForm.names.entries()) {
-        assign(`${name}=${values[index] ?? ''}`, shell);
+    case 'simple':
+      return runSimpleCommand(command.words, shell, context);
+    case '[[': {
+      const args: string[] = [];
+      for (const word of command.words.slice(0, 2)) {
+        args.push(await expandText(word, shell, context));
       }
-      return 0;
+
+      const [left = '', operator = ''] = args;
+      const [, , right, other] = command.words;
+      if (other !== undefined) throw createSyntaxError('[[ with more than three words');
+      if (right && /^[=!]?=$/.test(operator)) {
+        const pattern = expandToPattern(
+          await substitute(right, shell, context),
+          createReader(shell, context),
+        );
+        return Number(pattern.test(left) === (operator === '!='));
+      }
+
+      if (right) args.push(await expandText(right, shell, context));
+      return runBuiltIn('test', args, shell, context);
     }
     case 'array':
-      shell.valuesByName.set(command.name, expand(command.words));
+      shell.valuesByName.set(command.name, await expandWords(command.words, shell, context));
       return 0;
     case 'function':
       shell.bodyByFunctionName.set(command.name, command.body);
@@ -407,7 +414,7 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
       return runScript(command.body, shell, context);
     case 'subshell':
       return runInSubshell(shell, (copy) =>
-        runScript(command.body, copy, { ...context, isInLoop: false }),
+        runScript(command.body, copy, { ...context, args: [...context.args], isInLoop: false }),
       );
     case 'if':
       return runScript(
@@ -416,34 +423,26 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
         context,
       );
     case 'for': {
-      const values = expand(command.words);
+      const values = await expandWords(command.words, shell, context);
       return runLoop(command.body, shell, context, async () => {
         const value = values.shift();
         if (value !== undefined) shell.valuesByName.set(command.name, [value]);
         return value !== undefined;
       });
     }
-    default:
-      if (context.isPiped) throw createSyntaxError(`"${command.type}" before a pipe`);
-      return runLoop(
-        command.body,
-        shell,
-        context,
-        async () => (await passes(command.condition)) === (command.type === 'while'),
-      );
-  }
-}
+    default: {
+      if (context.isPiped && !context.input) {
+        throw createSyntaxError(`"${command.type}" before a pipe`);
+      }
 
-/** For `IFS=: read -r name partitions <<< "$pair"`. */
-function findReadForm(command: Command) {
-  if (command.type !== 'simple' || command.redirections.at(-1)?.operator !== '<<<') {
-    return undefined;
+      let step: Script = [];
+      return runLoop(command.body, shell, context, async () => {
+        await passes(step);
+        step = command.step ?? [];
+        return (await passes(command.condition)) === (command.type === 'while');
+      });
+    }
   }
-
-  const line = command.words.map((word) => findLiteralText(word) ?? '$').join(' ');
-  const [, separator = ' ', names] =
-    /^(?:IFS=([ :,|;=]) )?read(?: -r)? (\w+(?: \w+)*)$/.exec(line) ?? [];
-  return names === undefined ? undefined : { separator, names: names.split(' ') };
 }
 
 function runLoop(
@@ -465,39 +464,36 @@ function runLoop(
   });
 }
 
-function assign(assignment: string, { valuesByName }: Shell): void {
-  const [name = '', ...valueParts] = assignment.split('=');
-  if (name === 'IFS') throw createSyntaxError(name);
-  if (valueParts.length > 0) valuesByName.set(name, [valueParts.join('=')]);
-}
-
 async function runSimpleCommand(
   givenWords: readonly Word[],
   shell: Shell,
   context: Context,
 ): Promise<number> {
-  const read = createReader(shell, context);
   const assignmentCount = [...givenWords, []].findIndex((word) => !isAssignment(word));
-  const commandWords = givenWords.slice(assignmentCount);
-  const isDeclaration = DECLARATIONS.includes(getUnquotedText(commandWords[0] ?? []));
-  const words = commandWords.flatMap((word) =>
-    isDeclaration && isAssignment(word) ? expandToText(word, read) : expandToFields(word, read),
-  );
-
   const assignments = givenWords.slice(0, assignmentCount);
+  const words = await expandWords(givenWords.slice(assignmentCount), shell, context);
+
   if (words.length === 0) {
-    for (const word of assignments) assign(expandToText(word, read), shell);
-    return 0;
+    for (const word of assignments) assign(await expandText(word, shell, context), shell);
+    return givenWords.flat().some((part) => 'command' in part) ? shell.lastExitCode : 0;
   }
   if (assignmentCount === 0) return runWords(words, shell, context);
 
-  const [program = ''] = words;
+  const [program = '', ...args] = words;
+  const firstAssignment = await expandText(assignments[0] ?? [], shell, context);
+  if (program === 'read' && assignmentCount === 1 && firstAssignment.startsWith('IFS=')) {
+    return runBuiltIn(program, args, shell, {
+      ...context,
+      separator: firstAssignment.slice('IFS='.length),
+    });
+  }
   if (BUILT_INS.includes(program) || shell.bodyByFunctionName.has(program)) {
     throw createUnknownStatementError(words, 'after an assignment');
   }
   return runInSubshell(shell, async (copy) => {
-    for (const word of assignments) {
-      await runWords(['export', expandToText(word, createReader(copy, context))], copy, context);
+    await runWords(['export', firstAssignment], copy, context);
+    for (const word of assignments.slice(1)) {
+      await runWords(['export', await expandText(word, copy, context)], copy, context);
     }
     return runWords(words, copy, context);
   });
@@ -511,6 +507,9 @@ async function runWords(words: readonly string[], shell: Shell, context: Context
 
   const body = shell.bodyByFunctionName.get(program);
   if (body !== undefined) return callFunction(body, shell, { ...context, args, depth });
+  if (program === 'exec' && args.length > 0) {
+    throw new Jump('exit', await runWords(args, shell, context));
+  }
   if (BUILT_INS.includes(withoutFolder(program))) {
     return runBuiltIn(withoutFolder(program), args, shell, context);
   }
@@ -520,10 +519,33 @@ async function runWords(words: readonly string[], shell: Shell, context: Context
       .filter(([name]) => shell.exportedNames.has(name))
       .map(([name, [value]]) => [name, value]),
   );
+  const file = program.includes('/') ? machine.statFile(program) : undefined;
+  if (file !== undefined && (file.mode & 0o111) === 0) {
+    context.stderr(`${describeMissingExecuteBit(program)}\n`);
+    return EXIT_CODE_IF.notExecutable;
+  }
+
   const call = findScriptCall(words, machine);
   if (call === undefined) {
     requireProgram(words, machine);
-    return machine.runProgram(words, variables, context);
+    if (
+      machine.isInit &&
+      machine.locateProgram(program, valuesByName.get('PATH')?.[0]) === undefined
+    ) {
+      context.stderr(
+        `${program}: command not found; ${machine.image} has ${machine.findImagePath(program)}\n`,
+      );
+      return EXIT_CODE_IF.notFound;
+    }
+
+    const { input } = context;
+    const streams = {
+      ...context,
+      isPiped: context.isPiped === true || context.isSubstituted === true,
+      ...(input && { stdin: input.rest }),
+    };
+    if (input && program.includes('producer')) input.rest = Buffer.alloc(0);
+    return machine.runProgram(words, variables, streams);
   }
 
   const {
@@ -534,7 +556,7 @@ async function runWords(words: readonly string[], shell: Shell, context: Context
   } = context;
   const child = { ...createShell(machine, variables, call.isDash), options: call.options };
   return catchJump('exit', () =>
-    runScript(call.script, child, { ...streams, args: call.args, depth }),
+    runScript(call.script, child, { ...streams, args: call.args, depth, scriptName: call.name }),
   );
 }
 
@@ -549,100 +571,4 @@ async function callFunction(body: Script, shell: Shell, context: Context): Promi
     else shell.valuesByName.set(name, values);
   }
   return exitCode;
-}
-
-async function runBuiltIn(
-  name: string,
-  args: readonly string[],
-  shell: Shell,
-  context: Context,
-): Promise<number> {
-  const { machine } = shell;
-  const { stdin, stdout, isPiped } = context;
-  const refuse = (): never => {
-    throw createUnknownStatementError([name], 'in this form');
-  };
-
-  switch (name) {
-    case 'echo':
-    case 'printf':
-      stdout(name === 'echo' ? formatEcho(args, shell.isDash) : formatPrintf(args));
-      return 0;
-    case 'cat':
-      if (!isPiped || args.length === 0) refuse();
-      for (const path of args) stdout(machine.readFile(path) ?? refuse());
-      return 0;
-    case 'grep': {
-      const { output, exitCode } = grepLines(args, (stdin ?? refuse()).toString());
-      stdout(output);
-      return exitCode;
-    }
-    case '[':
-      return args.at(-1) === ']' ? Number(!evaluateTest(args.slice(0, -1))) : refuse();
-    case 'test':
-      return Number(!evaluateTest(args));
-    case 'set':
-      return args.length > 0 && applyOptions(args, shell.options).length === 0 ? 0 : refuse();
-    case 'chmod':
-      // Each file that the tests have copied or mounted counts as executable.
-      return args.length > 1 && args.slice(1).every((path) => machine.readFile(path))
-        ? 0
-        : refuse();
-    case 'sleep':
-    case 'tail':
-      await machine.sleep(
-        (isPiped ? undefined : findDurationMs(`${name} ${args.join(' ')}`)) ?? refuse(),
-      );
-      return 0;
-    case 'exec':
-      throw new Jump('exit', args.length > 0 ? await runWords(args, shell, context) : refuse());
-    default:
-      if (JUMPS.includes(name)) throw createJump(name, args, shell, context) ?? refuse();
-      if (DECLARATIONS.includes(name) && !declare(name, args, shell, context)) refuse();
-      return Number(name === 'false');
-  }
-}
-
-function findDurationMs(line: string): number | undefined {
-  if (/^(?:sleep infinity|tail -[fF] \/dev\/null)$/.test(line)) return Infinity;
-
-  const [, amount, unit = ''] = /^sleep (\d*\.?\d+)([smhd]?)$/.exec(line) ?? [];
-  return amount === undefined ? undefined : Number(amount) * (MS_BY_UNIT[unit] ?? 0);
-}
-
-function createJump(
-  keyword: string,
-  args: readonly string[],
-  shell: Shell,
-  context: Context,
-): Jump | undefined {
-  if (keyword === 'break' || keyword === 'continue') {
-    return context.isInLoop && args.length === 0 ? new Jump(keyword, 0) : undefined;
-  }
-
-  const code = args.length === 0 ? `${shell.lastExitCode}` : args.join(' ');
-  const isKnown =
-    /^-?\d+$/.test(code) && (keyword === 'exit' || context.hiddenValues !== undefined);
-  return isKnown ? new Jump(keyword, Number(code) & 0xff) : undefined;
-}
-
-/** Returns whether the form is known. */
-function declare(
-  keyword: string,
-  args: readonly string[],
-  shell: Shell,
-  { hiddenValues }: Context,
-): boolean {
-  for (const arg of args) {
-    const name = /^[A-Za-z_]\w*(?==|$)/.exec(arg)?.[0];
-    if (name === undefined || (keyword === 'local' && hiddenValues === undefined)) return false;
-
-    if (keyword === 'export') shell.exportedNames.add(name);
-    if (keyword === 'local' && !hiddenValues?.has(name)) {
-      hiddenValues?.set(name, shell.valuesByName.get(name));
-      shell.valuesByName.delete(name);
-    }
-    assign(arg, shell);
-  }
-  return args.length > 0;
 }

@@ -1,10 +1,11 @@
 /** Reads a container's script. The grammar is closed: any other syntax of a shell is refused. */
-import { createUnsupportedError } from './failures.ts';
+import { addPlace, createUnsupportedError, type Place } from './failures.ts';
 import {
   createSyntaxError,
   getUnquotedText,
   MAX_SCRIPT_LENGTH,
   readWord,
+  toLiteralWord,
   type Word,
 } from './script-words.ts';
 
@@ -15,11 +16,16 @@ export interface Redirection {
 }
 
 type CommandForm =
-  | { readonly type: 'simple'; readonly words: readonly Word[] }
+  | { readonly type: 'simple' | '[['; readonly words: readonly Word[] }
   | { readonly type: 'array'; readonly name: string; readonly words: readonly Word[] }
   | { readonly type: 'group' | 'subshell'; readonly body: Script }
   | { readonly type: 'function'; readonly name: string; readonly body: Script }
-  | { readonly type: 'while' | 'until'; readonly condition: Script; readonly body: Script }
+  | {
+      readonly type: 'while' | 'until';
+      readonly condition: Script;
+      readonly body: Script;
+      readonly step?: Script;
+    }
   | {
       readonly type: 'if';
       readonly condition: Script;
@@ -33,7 +39,10 @@ type CommandForm =
       readonly body: Script;
     };
 
-export type Command = CommandForm & { readonly redirections: readonly Redirection[] };
+export type Command = CommandForm & {
+  readonly redirections: readonly Redirection[];
+  readonly place?: Place;
+};
 
 export interface Pipeline {
   readonly commands: readonly Command[];
@@ -47,20 +56,43 @@ export type Script = readonly Pipeline[];
 const BLANKS_PATTERN = /(?:[^\S\n]|\\\n)*(?:#.*)?/y;
 const REDIRECTION_PATTERN = /(?:[12]?>[>&]?|&>|<<<|<)(?![<>(|&])/y;
 const KEYWORD_PATTERN =
-  /(?:if|then|elif|else|fi|while|until|for|do|done|case|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
-const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', '}', ')'];
+  /(?:if|then|elif|else|fi|while|until|for|do|done|case|esac|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
+const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', 'esac', '}', ')'];
 
-export function parseScript(text: string): Script {
+const toPipeline = (form: CommandForm, terminator = ';', isNegated = false): Pipeline => ({
+  commands: [{ ...form, redirections: [] }],
+  isNegated,
+  terminator,
+});
+
+const toCalculation = (expression = ''): CommandForm => ({
+  type: 'simple',
+  words: [toLiteralWord('let'), readWord(`"${expression}"`, 0).word],
+});
+
+export function parseScript(text: string, name?: string): Script {
   if (text.length > MAX_SCRIPT_LENGTH) {
     throw createUnsupportedError(`read a script of more than ${MAX_SCRIPT_LENGTH} characters`);
   }
-  return new ScriptParser(text.replaceAll('\\\r\n', '\\\n')).readAll();
+
+  const parser = new ScriptParser(text.replaceAll('\\\r\n', '\\\n'));
+  try {
+    return parser.readAll();
+  } catch (error) {
+    throw name === undefined ? error : addPlace(error, name, parser.currentPlace);
+  }
 }
 
-/** Also those inside loops, branches and functions. */
+/** Also those inside loops, branches, functions and `$(…)`. */
 export function* listCommands(script: Script): Iterable<Command> {
   for (const command of script.flatMap(({ commands }) => commands)) {
     yield command;
+    for (const part of 'words' in command ? command.words.flat() : []) {
+      if (!('command' in part)) continue;
+      for (const inner of listCommands(parseScript(part.command))) {
+        yield { ...inner, ...(command.place && { place: command.place }) };
+      }
+    }
     if ('condition' in command) yield* listCommands(command.condition);
     if ('body' in command) yield* listCommands(command.body);
     if ('otherwise' in command) yield* listCommands(command.otherwise);
@@ -73,6 +105,16 @@ class ScriptParser {
 
   constructor(text: string) {
     this.#text = text;
+  }
+
+  get currentPlace(): Place {
+    const start = this.#text.slice(0, this.#index).lastIndexOf('\n') + 1;
+    return this.#findPlace(start, `${this.#text}\n`.indexOf('\n', start));
+  }
+
+  #findPlace(start: number, end: number): Place {
+    const line = this.#text.slice(0, start).split('\n').length;
+    return { line, statement: this.#text.slice(start, end) };
   }
 
   readAll(): Script {
@@ -119,6 +161,7 @@ class ScriptParser {
       this.#skipLineEnds();
       const isAtEnd =
         CLOSING_KEYWORDS.includes(this.#peek(KEYWORD_PATTERN)?.[0] ?? '') ||
+        this.#peek(/;;/y) !== null ||
         this.#index >= this.#text.length;
       if (isAtEnd && !['&&', '||'].includes(script.at(-1)?.terminator ?? '')) return script;
 
@@ -129,7 +172,7 @@ class ScriptParser {
         commands.push(this.#readCommand());
       }
 
-      const terminator = this.#take(/&&|\|\||[;&\n]/y)?.[0];
+      const terminator = this.#take(/&&|\|\||;(?!;)|[&\n]/y)?.[0];
       script.push({ commands, isNegated, terminator: terminator?.replace('\n', ';') ?? ';' });
       if (terminator === undefined) return script;
     }
@@ -145,7 +188,11 @@ class ScriptParser {
   #readWord(): Word | undefined {
     if (this.#peek(/[^\s;&|<>()]/y) === null) return undefined;
 
-    const { word, end } = readWord(this.#text, this.#index);
+    const { word, end } = readWord(this.#text, this.#index, (start) => {
+      this.#index = start;
+      this.#readBlock(')');
+      return this.#index;
+    });
     this.#index = end;
     return word;
   }
@@ -168,9 +215,13 @@ class ScriptParser {
   }
 
   #readCommand(): Command {
+    this.#peek(/$/y);
+    const start = this.#index;
     const form = this.#readDefinition() ?? this.#readCompound();
     const redirections = this.#readRedirections();
-    if (form !== undefined) return { ...form, redirections };
+    if (form !== undefined) {
+      return { ...form, redirections, place: this.#findPlace(start, this.#index) };
+    }
 
     const words: Word[] = [];
     for (let word = this.#readWord(); word; word = this.#readWord()) {
@@ -180,7 +231,7 @@ class ScriptParser {
 
     if (words.length + redirections.length === 0) this.#refuseNextToken();
     if (/^(?:echo|printf)$/.test(getUnquotedText(words[0] ?? []))) refuseWildcards(words);
-    return { type: 'simple', words, redirections };
+    return { type: 'simple', words, redirections, place: this.#findPlace(start, this.#index) };
   }
 
   #readDefinition(): CommandForm | undefined {
@@ -203,12 +254,30 @@ class ScriptParser {
   #readCompound(): CommandForm | undefined {
     if (this.#peek(KEYWORD_PATTERN) === null) return undefined;
 
-    const keyword = this.#takeKeyword('{', '(', 'if', 'while', 'until', 'for');
+    const calculation = this.#take(/\(\(((?:[^()]|\([^()]*\))*)\)\)/y);
+    if (calculation !== null) return toCalculation(calculation[1]);
+
+    const keyword = this.#takeKeyword('{', '(', 'if', 'while', 'until', 'for', '[[', 'case');
+    if (keyword === '[[') return this.#readTests();
+    if (keyword === 'case') return this.#readCases();
     if (keyword === '{') return { type: 'group', body: this.#readBlock('}') };
     if (keyword === '(') return { type: 'subshell', body: this.#readBlock(')') };
     if (keyword === 'if') return this.#readBranches();
     if (keyword === 'while' || keyword === 'until') {
       return { type: keyword, condition: this.#readBlock('do'), body: this.#readBlock('done') };
+    }
+
+    const [, first, condition, step] = this.#take(/\(\(([^;]*);([^;]*);([^;()]*)\)\) *;?/y) ?? [];
+    if (first !== undefined) {
+      this.#takeKeyword('do');
+      const loop = toPipeline({
+        type: 'while',
+        condition: [toPipeline(toCalculation(condition))],
+        step: [toPipeline(toCalculation(step))],
+        body: this.#readBlock('done'),
+      });
+      // The negation keeps `set -e` from taking a first value of 0 for a failure.
+      return { type: 'group', body: [toPipeline(toCalculation(first), ';', true), loop] };
     }
 
     const name = this.#take(/([A-Za-z_]\w*)\s+in(?=\s)/y)?.[1];
@@ -218,6 +287,44 @@ class ScriptParser {
     this.#take(/;/y);
     this.#takeKeyword('do');
     return { type: 'for', name, words, body: this.#readBlock('done') };
+  }
+
+  /** In `[[ … ]]`, `&&` binds more tightly than `||`. */
+  #readTests(): CommandForm {
+    const alternatives: Pipeline[] = [];
+    let tests: Pipeline[] = [];
+    for (;;) {
+      const isNegated = this.#take(/!(?=\s)/y) !== null;
+      const words: Word[] = [];
+      while (!this.#peek(/&&|\|\||\]\]/y)) words.push(this.#readWord() ?? this.#refuseNextToken());
+
+      const operator = this.#take(/../y)?.[0];
+      tests.push(toPipeline({ type: '[[', words }, operator === '&&' ? '&&' : ';', isNegated));
+      if (operator === '&&') continue;
+
+      alternatives.push(toPipeline({ type: 'group', body: tests }, operator === '||' ? '||' : ';'));
+      tests = [];
+      if (operator === ']]') return { type: 'subshell', body: alternatives };
+    }
+  }
+
+  /** Each case becomes a branch of an `if`. */
+  #readCases(givenSubject?: Word): CommandForm {
+    const subject = givenSubject ?? this.#readWord() ?? this.#refuseNextToken();
+    if (givenSubject === undefined && !this.#take(/in(?=\s)/y)) this.#refuseNextToken();
+    this.#skipLineEnds();
+    if (this.#take(/esac\b/y)) return { type: 'group', body: [] };
+
+    const condition: Pipeline[] = [];
+    do {
+      const words = [subject, toLiteralWord('=='), this.#readWord() ?? this.#refuseNextToken()];
+      condition.push(toPipeline({ type: '[[', words }, '||'));
+    } while (this.#take(/\|/y));
+
+    this.#takeKeyword(')');
+    const body = this.#readList();
+    this.#take(/;;/y);
+    return { type: 'if', condition, body, otherwise: [toPipeline(this.#readCases(subject))] };
   }
 
   #readBranches(): CommandForm {
@@ -231,8 +338,7 @@ class ScriptParser {
       return { ...branch, otherwise: keyword === 'else' ? this.#readBlock('fi') : [] };
     }
 
-    const commands = [{ ...this.#readBranches(), redirections: [] }];
-    return { ...branch, otherwise: [{ commands, isNegated: false, terminator: ';' }] };
+    return { ...branch, otherwise: [toPipeline(this.#readBranches())] };
   }
 }
 

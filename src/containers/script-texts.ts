@@ -1,4 +1,4 @@
-/** `echo`, `printf`, `test`, `read` and `grep`, in the forms that scripts for topics have. */
+/** `echo`, `printf`, `test`, `read` and `date`, in the forms that scripts for topics have. */
 import { createUnsupportedError } from './failures.ts';
 
 const CHARACTER_BY_ESCAPE: Record<string, string> = { n: '\n', t: '\t', r: '\r', '\\': '\\' };
@@ -61,41 +61,58 @@ export function evaluateTest(args: readonly string[]): boolean {
   throw createUnsupportedError('run a "test" that compares no texts or numbers');
 }
 
-/** Each field needs its own variable, because the rules for the rest of a line are intricate. */
-export function splitFields(line: string, separator: string, maxCount: number): string[] {
-  const fields = separator === ' ' ? line.split(' ').filter(Boolean) : line.split(separator);
-  if (fields.length <= maxCount && !/[\\\n\t]/.test(line)) return fields;
-  throw createUnsupportedError('run "read" with more than one plain field for each variable');
-}
-
-/** The pattern is a name or a few words, which mean the same in each syntax of grep. */
-export function grepLines(
-  args: readonly string[],
-  input: string,
-): { readonly output: string; readonly exitCode: number } {
-  const options = args
-    .filter((arg) => arg.startsWith('-'))
-    .map((arg) => arg.slice(1))
-    .join('');
-  const [pattern, file] = args.filter((arg) => !arg.startsWith('-'));
-  if (
-    !/^[qiwxEF]*$/.test(options) ||
-    file !== undefined ||
-    !/^\^?[\w .,:=/"-]+\$?$/.test(pattern ?? '')
-  ) {
-    throw createUnsupportedError(
-      'run "grep" with more than a plain name, and -q, -i, -w, -x or -F',
-    );
+/** The last variable gets the rest of the line. */
+export function splitFields(
+  line: string,
+  separator: string | undefined,
+  maxCount: number,
+): string[] {
+  if (separator === '') return [line];
+  if (separator !== undefined && !/^[ :,|;=]$/.test(separator)) {
+    throw createUnsupportedError('run "read" with this IFS');
   }
 
-  let source = options.includes('F') ? pattern?.replaceAll(/[.^$]/g, '\\$&') : pattern;
-  if (options.includes('w')) source = `(?<!\\w)${source}(?!\\w)`;
-  if (options.includes('x')) source = `^${source}$`;
+  const blank = separator === undefined ? '[ \\t]+' : separator === ' ' && ' +';
+  const delimiter = new RegExp(blank || `[${separator}]`);
+  const fields: string[] = [];
+  let rest = blank ? line.replaceAll(new RegExp(`^${blank}|${blank}$`, 'g'), '') : line;
+  while (rest !== '') {
+    const { index = rest.length, 0: match = '' } =
+      delimiter.exec(rest) ?? ({} as Partial<RegExpExecArray>);
+    const next = rest.slice(index + match.length);
+    if (fields.length === maxCount - 1 && next !== '') return [...fields, rest];
 
-  const expression = new RegExp(source ?? '', options.includes('i') ? 'i' : '');
-  const lines = input.split('\n').filter((line) => expression.test(line));
-  return {
-    output: options.includes('q') ? '' : lines.map((line) => `${line}\n`).join(''),
-    exitCode: lines.length > 0 ? 0 : 1,
+    fields.push(rest.slice(0, index));
+    rest = next;
+  }
+  return fields;
+}
+
+/** The images have the time zone UTC. Undefined for an unknown format. */
+export function formatDate(args: readonly string[], nowMs: number): string | undefined {
+  const [format = '+%a %b %e %T %Z %Y', ...others] = args.filter((arg) => arg !== '-u');
+  const [a, d = '', b, Y, T = ''] = new Date(nowMs).toUTCString().split(/,? /);
+  const [H, M, S] = T.split(':');
+  const F = new Date(nowMs).toISOString().slice(0, 10);
+  const fields: Record<string, string | undefined> = {
+    a,
+    b,
+    d,
+    Y,
+    T,
+    H,
+    M,
+    S,
+    F,
+    m: F.slice(5, 7),
+    e: d.replace(/^0/, ' '),
+    s: `${Math.floor(nowMs / 1000)}`,
+    Z: 'UTC',
+    z: '+0000',
   };
+
+  const text = format.slice(1).replaceAll(/%(.)/g, (field, name: string) => fields[name] ?? field);
+  return format.startsWith('+') && others.length === 0 && !text.includes('%')
+    ? `${text}\n`
+    : undefined;
 }

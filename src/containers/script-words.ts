@@ -1,10 +1,13 @@
 /** The words of a container's script: their quotes, and the few forms with `$` that are served. */
 import { createUnsupportedError, type EngineError } from './failures.ts';
+import { calculate } from './script-arithmetic.ts';
 
-/** `expression` is what stands in `${…}`, `$(…)` or `$((…))`. A command keeps its parentheses. */
+/** `expression` stands in `${…}` or `$((…))`. The `command` of `$(…)` is replaced by its `output`. */
 type WordPart = { readonly isQuoted: boolean } & (
   | { readonly text: string }
   | { readonly expression: string }
+  | { readonly command: string }
+  | { readonly output: string }
 );
 
 export type Word = readonly WordPart[];
@@ -16,24 +19,29 @@ export const MAX_SCRIPT_LENGTH = 64 * 1024;
 const MAX_RANGE_LENGTH = 10_000;
 
 const DOLLAR_PATTERN =
-  /\$(?:\{(?<braced>(?:[^{}]|\$\{\w+\})*)\}|(?<plain>[A-Za-z_]\w*|[\d?@]|\(\([^()]*\)\)|\([^()]*\)))/y;
-const VARIABLE_PATTERN = /^(?:\w+|\?)$/;
+  /\$(?:\{(?<braced>(?:[^{}]|\$\{\w+\})*)\}|(?<plain>[A-Za-z_]\w*|[\d?@#*]|\(\((?:[^()]|\([^()]*\))*\)\)))/y;
+const VARIABLE_PATTERN = /^(?:\w+|[?#])$/;
 const LIST_PATTERN = /^(?:(\w+)\[@\]|@)$/;
+const JOINED_PATTERN = /^(?:(\w+)\[\*\]|\*)$/;
+const COUNT_PATTERN = /^#(\w+)\[[@*]\]$/;
+const ITEM_PATTERN = /^(\w+)\[([\w$]+)\]$/;
+const REPLACEMENT_PATTERN = /^(\w+)\/\/([,;:.])\/([ \w-]?)$/;
 const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*|"[^'"`\\\s]+")$/;
 /** Takes a part of a pair such as `orders:3`. */
 const SUFFIX_PATTERN = /^(\w+)(%%?)([:,=|])\*$/;
 const PREFIX_PATTERN = /^(\w+)(##?)\*([:,=|])$/;
-const COUNTER_PATTERN = /^\(\( *\$?([A-Za-z_]\w*) *([+-]) *([1-9]\d*) *\)\)$/;
-const SEQUENCE_PATTERN = /^\(seq(?: +(\d+))? +(\d+|\$\w+|\$\{\w+\}|"\$\w+"|"\$\{\w+\}")\)$/;
-const HOSTNAME_COMMAND = '(hostname)';
+const ARITHMETIC_PATTERN = /^\(\((.*)\)\)$/s;
 const EXPRESSION_PATTERNS = [
   VARIABLE_PATTERN,
   LIST_PATTERN,
   DEFAULT_PATTERN,
   SUFFIX_PATTERN,
   PREFIX_PATTERN,
-  COUNTER_PATTERN,
-  SEQUENCE_PATTERN,
+  JOINED_PATTERN,
+  COUNT_PATTERN,
+  ITEM_PATTERN,
+  REPLACEMENT_PATTERN,
+  ARITHMETIC_PATTERN,
 ];
 /** A shell sets these by itself. */
 const SHELL_VARIABLE_PATTERN = /^(?:0|_|RANDOM|SECONDS|LINENO|PWD|HOME|E?UID|PIPESTATUS|BASH\w*)$/;
@@ -52,11 +60,11 @@ export const findLiteralText = (word: Word): string | undefined =>
 export const getUnquotedText = (word: Word): string =>
   word.map((part) => ('text' in part && !part.isQuoted ? part.text : '\0')).join('');
 
-/** Reads up to the first blank or operator outside quotes. */
+/** Reads up to the first blank or operator outside quotes. Without `findCommandEnd`, it reads all. */
 export function readWord(
   script: string,
   start: number,
-  endPattern = /[\s;&|<>()]/,
+  findCommandEnd?: (start: number) => number,
 ): { readonly word: Word; readonly end: number } {
   const word: WordPart[] = [];
   let index = start;
@@ -65,7 +73,7 @@ export function readWord(
   while (index < script.length) {
     const character = script.charAt(index);
     const next = script.charAt(index + 1);
-    if (!isQuoted && endPattern.test(character)) break;
+    if (!isQuoted && findCommandEnd && /[\s;&|<>()]/.test(character)) break;
     if (character === '`') throw createSyntaxError('`');
 
     if (character === '"') {
@@ -80,6 +88,10 @@ export function readWord(
     } else if (character === '\\' && (!isQuoted || /[\n$`"\\]/.test(next))) {
       if (next !== '\n') word.push({ text: next || '\\', isQuoted: true });
       index += 2;
+    } else if (findCommandEnd && /^\$\([^(]/.test(script.slice(index, index + 3))) {
+      const end = findCommandEnd(index + 2);
+      word.push({ command: script.slice(index + 2, end - 1), isQuoted });
+      index = end;
     } else if (character === '$' && (isQuoted ? /[\w{($!#*?@-]/ : /[\w{($!#*?@'"[-]/).test(next)) {
       word.push({ expression: readExpression(script, index), isQuoted });
       index = DOLLAR_PATTERN.lastIndex;
@@ -100,13 +112,13 @@ function readExpression(script: string, index: number): string {
   if (SHELL_VARIABLE_PATTERN.test(expression)) throw createSyntaxError(`$${expression}`);
 
   const isKnown = EXPRESSION_PATTERNS.some((pattern) => pattern.test(expression));
-  if (isKnown || expression === HOSTNAME_COMMAND) return expression;
+  if (isKnown) return expression;
 
   // The rest may be a secret.
   throw createSyntaxError(`${/^\$(?:[({]+[#!]?[\w-]{0,40}|.)/.exec(script.slice(index))?.[0]}…`);
 }
 
-function listRange(first: number, last: number): string[] {
+export function listRange(first: number, last: number): string[] {
   if (!(last - first < MAX_RANGE_LENGTH)) {
     throw createUnsupportedError(`count from ${first} to ${last} in a script`);
   }
@@ -115,8 +127,14 @@ function listRange(first: number, last: number): string[] {
 
 function evaluate(expression: string, read: ReadVariable): string {
   const readText = (name: string): string => read(name, true)?.[0] ?? '';
-  const expandText = (text: string): string => expandToText(readWord(text, 0, /$^/).word, read);
-  if (expression === HOSTNAME_COMMAND) return readText('HOSTNAME');
+  const expandText = (text: string): string => expandToText(readWord(text, 0).word, read);
+  const calculateText = (text: string): bigint =>
+    calculate(expandText(text), {
+      read: readText,
+      write: () => {
+        throw createSyntaxError('assignment in $((…))');
+      },
+    });
   if (VARIABLE_PATTERN.test(expression)) return readText(expression);
 
   const [, name, colon, operator, fallback = ''] = DEFAULT_PATTERN.exec(expression) ?? [];
@@ -138,19 +156,28 @@ function evaluate(expression: string, read: ReadVariable): string {
     return trim.startsWith('%') ? pair.slice(0, index) : pair.slice(index + 1);
   }
 
-  const [, counterName, sign, step] = COUNTER_PATTERN.exec(expression) ?? [];
-  if (counterName !== undefined) {
-    const count = readText(counterName);
-    if (!/^(?:0|-?[1-9]\d{0,14})?$/.test(count)) throw createSyntaxError(`$((${counterName}…`);
-    return `${Number(count) + Number(`${sign}${step}`)}`;
+  const joined = JOINED_PATTERN.exec(expression);
+  const joiner = read('IFS', false)?.[0]?.charAt(0) ?? ' ';
+  if (joined !== null) return (read(joined[1] ?? '@', false) ?? []).join(joiner);
+
+  const countedName = COUNT_PATTERN.exec(expression)?.[1];
+  if (countedName !== undefined) return `${read(countedName, false)?.length ?? 0}`;
+
+  const [, arrayName, position = ''] = ITEM_PATTERN.exec(expression) ?? [];
+  if (arrayName !== undefined) {
+    return read(arrayName, true)?.at(Number(calculateText(position))) ?? readText(expression);
   }
 
-  const [, first = '1', last = ''] = SEQUENCE_PATTERN.exec(expression) ?? [];
-  return listRange(Number(first), Number(expandText(last) || Number.NaN)).join('\n');
+  const [, listName, former = '', replacement = ''] = REPLACEMENT_PATTERN.exec(expression) ?? [];
+  if (listName !== undefined) return readText(listName).replaceAll(former, replacement);
+
+  return `${calculateText(expression.slice(2, -2))}`;
 }
 
 function listValues(part: WordPart, read: ReadVariable): readonly string[] {
   if ('text' in part) return [part.text];
+  if ('output' in part) return [part.output];
+  if ('command' in part) throw createSyntaxError('$(…) at this place');
 
   const list = LIST_PATTERN.exec(part.expression);
   return list === null ? [evaluate(part.expression, read)] : (read(list[1] ?? '@', false) ?? []);
@@ -163,6 +190,21 @@ export function expandToText(word: Word, read: ReadVariable): string {
   throw createUnsupportedError(`set a variable of more than ${MAX_SCRIPT_LENGTH} characters`);
 }
 
+/** For a pattern of `case` or `[[ … ]]`, in which quotes turn the wildcards off. */
+export function expandToPattern(word: Word, read: ReadVariable): RegExp {
+  const sources = word.map((part) =>
+    expandToText([part], read).replaceAll(/[$()*+.?[\\\]^{|}]/g, (character) => {
+      if (!part.isQuoted && /[[\\(]/.test(character)) {
+        throw createSyntaxError(`${character} in a pattern`);
+      }
+      return part.isQuoted || !/[*?]/.test(character)
+        ? `\\${character}`
+        : `.${character.replace('?', '')}`;
+    }),
+  );
+  return new RegExp(`^${sources.join('')}$`, 's');
+}
+
 export function expandToFields(word: Word, read: ReadVariable): string[] {
   const unquotedText = getUnquotedText(word);
   const [, first, last] = RANGE_PATTERN.exec(unquotedText) ?? [];
@@ -172,7 +214,9 @@ export function expandToFields(word: Word, read: ReadVariable): string[] {
   // Undefined stands for a field that has not begun.
   const fields: (string | undefined)[] = [undefined];
   for (const part of word) {
-    const isSplit = 'expression' in part && !part.isQuoted;
+    const isSplit = !('text' in part) && !part.isQuoted;
+    if (isSplit && read('IFS', false)) throw createSyntaxError('IFS for a value without quotes');
+
     const values = listValues(part, read);
     const pieces = isSplit ? values.join(' ').split(/[ \t\n]+/) : values;
 

@@ -3,7 +3,7 @@ import { splitCommaList } from '../config/list.ts';
 import { createHttpClient } from '../world/node/node-http-caller.ts';
 import type { ContainerPeers } from './container-peers.ts';
 import { createUnsupportedError } from './failures.ts';
-import type { Streams } from './script-runner.ts';
+import type { Streams } from './script-shell.ts';
 import { createUnknownStatementError } from './statements.ts';
 
 interface ProbeMachine {

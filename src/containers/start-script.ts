@@ -9,6 +9,7 @@ import type { ContainerFiles } from './container-files.ts';
 import { parseVariables } from './messages.ts';
 import {
   createUnknownStatementError,
+  describeMissingExecuteBit,
   findEchoedText,
   findInlineScript,
   SHELL_PATTERN,
@@ -109,11 +110,24 @@ function followStatements(command: readonly string[], files: ContainerFiles): St
   const pending: Statement[] = [
     { words: command.length > 0 ? command : ['/etc/kafka/docker/run'] },
   ];
+  const mayChangeMode = /\bchmod |! +-x /.test(readAllScripts(command, files));
   let scriptCount = 0;
 
   for (let next = pending.shift(); next !== undefined; next = pending.shift()) {
     const words = next.words[0] === 'exec' ? next.words.slice(1) : next.words;
     if (plan.outcome === 'launches') throw createUnknownStatementError(words, 'beside the broker');
+
+    const [program = ''] = words;
+    // Only the mode of a mounted or copied file is final. A command that writes one may go on with chmod.
+    const hasFinalMode = files.modeByPath.has(program) || files.isInBindMount(program);
+    if (
+      hasFinalMode &&
+      !mayChangeMode &&
+      files.isFile(program) &&
+      (files.readMode(program) & 0o111) === 0
+    ) {
+      throw new Error(describeMissingExecuteBit(program));
+    }
 
     const script = findInlineScript(words) ?? readScriptFile(words, files);
     if (script !== undefined && scriptCount++ < MAX_SCRIPT_COUNT) {

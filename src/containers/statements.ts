@@ -63,3 +63,6 @@ export function findEchoedText({ words: [program, ...args] }: Statement): string
   if (program === 'echo') return `${text}\n`;
   return program === 'printf' && args.length === 1 && !/[%\\]/.test(text) ? text : undefined;
 }
+
+export const describeMissingExecuteBit = (path: string): string =>
+  `${path}: Permission denied; the file is not executable, so run chmod +x on it before you mount or copy it`;

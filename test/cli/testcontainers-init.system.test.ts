@@ -1,4 +1,6 @@
 /** Init containers under `--testcontainers`. Docker Compose runs them in compat/testcontainers. */
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { type DockerApi, failureOf, inNetwork, openDockerApi } from '../support/docker-api.ts';
@@ -57,6 +59,27 @@ describe('an init container under --testcontainers', function () {
     expect(await readLog(id)).to.match(/\[\].*codes 22 7 1/s);
 
     expect(await waitForExitCode(await startScript('curl registry:8081 || true', 'other'))).to.equal(125);
+  });
+
+  it('runs a mounted script only with the execute bit, and leaves the mode of the file alone', async () => {
+    const path = join(folder, 'topics.sh');
+    writeFileSync(path, 'exit 3', { mode: 0o644 });
+    const run = (script: string, mode: string) =>
+      startScript(script, '', { HostConfig: { Binds: [`${path}:/topics.sh:${mode}`] } });
+
+    const id = await run('/topics.sh', 'rw');
+    expect(await waitForExitCode(id)).to.equal(126);
+    expect(await readLog(id)).to.match(/Permission denied.*chmod \+x/);
+    expect(await waitForExitCode(await run('ls -l /topics.sh && chmod +x /topics.sh && /topics.sh', 'rw'))).to.equal(3);
+    expect(await waitForExitCode(await run('chmod +x /topics.sh && /topics.sh', 'ro'))).to.equal(1);
+    expect(statSync(path).mode & 0o111).to.equal(0);
+  });
+
+  it('finds a tool only where the image has it', async () => {
+    const script = 'command -v kafka-topics.sh || which /opt/kafka/bin/kafka-topics.sh && kafka-topics --list';
+    const id = await startScript(script, 'shop', { Image: 'apache/kafka' });
+    expect(await waitForExitCode(id)).to.equal(127);
+    expect(await readLog(id)).to.match(/kafka-topics\.sh\n.*not found; apache\/kafka has \/opt\/kafka\/bin\/kafka-topics\.sh/s);
   });
 
   it('runs until it is stopped, and again after a new start', async () => {

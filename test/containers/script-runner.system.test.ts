@@ -1,7 +1,8 @@
 /** Compares the reading of a container's scripts with bash, where a function stands for the tool. */
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
-import { runCommand, type ScriptMachine } from '../../src/containers/script-runner.ts';
+import { runCommand } from '../../src/containers/script-runner.ts';
+import type { ScriptMachine } from '../../src/containers/script-shell.ts';
 import { needsLinux } from '../support/skips.ts';
 
 /** It prints its arguments and its input, and fails if the first argument is a number. */
@@ -38,6 +39,15 @@ const SCRIPTS = [
   "printf 'orders\\norders.v2\\nx\\n' | grep orders; echo a.b | grep -qx a || echo no; echo ab | grep -F a.; echo A-b | grep -iw '^a'",
   'tool a 2>&1 >/dev/null; tool b &>/dev/null; echo c >&2 2>/dev/null; tool d 1>/dev/null e',
   'bash -ec "tool 3; tool a" || exec echo b; tool c',
+  'f() { local a=$1; shift; tool $a $# "$*"; shift 5 || (shift); tool "$@"; }; f a b c; tool $(command -v tool)',
+  'n=7; tool $((n * 2 + 1)) $(( (n - $n - 9) / 2 )) $((n % 4 > 2)) $((30 * 24 * 3600 * 1000))',
+  'set -e; for ((i=0; i<3; i++)); do ((i == 1)) && continue; tool a$i; done; n=0; ((n += 0)) || ((n++)); tool a',
+  'set -e; a=$(tool 1; tool ")"); tool "$a" $(echo "b $(echo c)"); export b=$(tool 2); c=$(tool 3); tool d',
+  '[[ $LIST == *a* && -z $EMPTY || a == b ]]; tool x$?; [[ ab == "a*" ]] || [[ ! 1 -lt 2 ]] || [ ! -z a ]; set -e; [[ a != a ]]; tool b',
+  'for t in a b.c d; do case $t in a|x) tool A;; *.c)\n tool C\n ;;\n *) tool other\n esac; done',
+  't=(a b); printf "a\\nb\\nc" | grep -E "^($(IFS="|"; echo "${t[*]}"))$" | grep -v "^$" | wc -l; tool a${#t[@]} ${t[1]} ${PAIR//:/ }',
+  'printf "a b  c \\nd\\ne" | while read -r x y; do tool "$x" "$y"; done; IFS=: read -ra p <<< "$PAIR:"; IFS=: read a b <<< $PAIR; tool "${p[@]}" $b',
+  'echo $PAIR | cut -d: -f2; echo $PAIR | tr : "\\n" | head -n 2 | sed "s/^/  /"; echo "a|b" | grep -c "x\\|a|b"; date -u +%F | wc -l',
 ];
 
 async function runWithoutShell(script: string) {
@@ -50,6 +60,13 @@ async function runWithoutShell(script: string) {
       streams.stdout(`${args.map((arg) => `<${arg}>`).join('')}\n${args[0] === 'in' ? String(streams.stdin) : ''}`);
       return /^[1-9]$/.test(args[0] ?? '') ? Number(args[0]) : 0;
     },
+    isInit: false,
+    findImagePath: (name) => name,
+    locateProgram: (name) => name,
+    statFile: () => undefined,
+    listFolder: () => [],
+    changeMode: () => false,
+    now: Date.now,
     readFile: () => undefined,
     writeFile: () => Promise.reject(new Error('no script here writes a file')),
     sleep: async () => undefined,
@@ -73,8 +90,10 @@ describe("a container's script", () => {
   for (const [script, cause] of Object.entries({
     'rm -r a || true': '"rm"',
     'P=rm; $P a || true': '"rm"',
-    'tool $(cat secret)': '$(cat',
-    'while read t; do tool $t; done <<< a': '"read"',
+    'tool a\nb=$(rm -r a)': 'line 2 of the command, `b=$(rm -r a)`',
+    'login --password secret': '`login --pass…`',
+    'tool a\r\ntool b': 'CRLF',
+    'tool $((1 / 0))': 'calculate',
     'tool --create\n --topic a': 'at the start of a line',
     'tool `a`': '`',
     'tool $RANDOM': '$RANDOM',
@@ -83,10 +102,9 @@ describe("a container's script", () => {
     'tool in <<EOF\na\nEOF': '<<',
     'tool a > list': '> list',
     'for f in *.json; do tool $f; done': '*',
-    'case a in a) tool a;; esac': 'case',
     'IFS=,; tool $LIST': 'IFS',
     'while true; do echo a; done | tool in': 'before a pipe',
-    'echo a | grep "a|b"': 'grep',
+    'echo a | grep -o a': 'grep',
     'f() { f; }; f': 'call each other',
     'for t in a; do tool $t': 'incomplete',
     'tool a &&': 'incomplete',

@@ -2,7 +2,7 @@
  * The files as a process in a container sees them: copies in a folder of this machine, and mounts.
  * No path or link leads to any other file of this machine.
  */
-import { lstatSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type FileStat, StorageFailure } from '../files.ts';
 import { NodeFiles } from './node-files.ts';
@@ -46,6 +46,11 @@ export class ViewedFiles extends NodeFiles {
 
   override stat(path: string): FileStat | undefined {
     return this.withHostPath('stat', path, (hostPath) => super.stat(hostPath));
+  }
+
+  /** The permissions of a file that exists. */
+  readMode(path: string): number {
+    return this.withHostPath('stat', path, (hostPath) => statSync(hostPath).mode & 0o777);
   }
 
   override readFile(path: string): Buffer {

@@ -1,0 +1,189 @@
+/** The commands of a container's script that need no broker: those of the shell, and small programs. */
+import { calculate } from './script-arithmetic.ts';
+import { changeModes, listFiles, testFile } from './script-files.ts';
+import { FILTER_BY_NAME } from './script-filters.ts';
+import {
+  applyOptions,
+  assign,
+  type Context,
+  createReader,
+  Jump,
+  type Shell,
+} from './script-shell.ts';
+import { evaluateTest, formatDate, formatEcho, formatPrintf, splitFields } from './script-texts.ts';
+import { listRange } from './script-words.ts';
+import { createUnknownStatementError } from './statements.ts';
+
+export const DECLARATIONS = ['export', 'local', 'readonly'];
+const JUMPS = ['exit', 'return', 'break', 'continue'];
+export const BUILT_INS = [
+  ...DECLARATIONS,
+  ...JUMPS,
+  ...FILTER_BY_NAME.keys(),
+  ...': [ command echo exec false let printf read set shift test true'.split(' '),
+  ...'cat chmod date hostname ls seq sleep tail which'.split(' '),
+];
+const MS_BY_UNIT: Record<string, number> = { '': 1000, s: 1000, m: 60e3, h: 3600e3, d: 86_400e3 };
+
+export async function runBuiltIn(
+  name: string,
+  args: readonly string[],
+  shell: Shell,
+  context: Context,
+): Promise<number> {
+  const { machine } = shell;
+  const { input, stdout, isPiped } = context;
+  const read = createReader(shell, context);
+  const refuse = (): never => {
+    throw createUnknownStatementError([name], 'in this form');
+  };
+
+  const filter = FILTER_BY_NAME.get(name);
+  if (filter !== undefined && input !== undefined) {
+    const { output, exitCode = 0 } = filter(args, input.rest.toString()) ?? refuse();
+    input.rest = Buffer.alloc(0);
+    stdout(output);
+    return exitCode;
+  }
+
+  switch (name) {
+    case 'echo':
+    case 'printf':
+      stdout(name === 'echo' ? formatEcho(args, shell.isDash) : formatPrintf(args));
+      return 0;
+    case 'cat':
+      if (!(isPiped || context.isSubstituted) || args.length === 0) refuse();
+      for (const path of args) stdout(machine.readFile(path) ?? refuse());
+      return 0;
+    case 'date':
+      stdout(formatDate(args, machine.now()) ?? refuse());
+      return 0;
+    case 'hostname':
+      stdout(args.length === 0 ? `${read('HOSTNAME', false)?.[0]}\n` : refuse());
+      return 0;
+    case 'seq': {
+      const [, first = '1', last = refuse()] = /^(?:(\d+) )?(\d+)$/.exec(args.join(' ')) ?? [];
+      for (const number of listRange(Number(first), Number(last))) stdout(`${number}\n`);
+      return 0;
+    }
+    case 'command':
+    case 'which': {
+      const [option, program = '', other] = name === 'which' ? ['-v', ...args] : args;
+      if (option !== '-v' || other !== undefined || !machine.hasProgram(program)) refuse();
+
+      const path = machine.locateProgram(program, read('PATH', false)?.[0]);
+      if (path !== undefined) stdout(`${path}\n`);
+      return Number(path === undefined);
+    }
+    case 'shift': {
+      const count = /^\d*$/.test(args.join(' ')) ? Number(args[0] ?? 1) : refuse();
+      if (count > context.args.length) return shell.isDash ? refuse() : 1;
+
+      context.args.splice(0, count);
+      return 0;
+    }
+    case 'let': {
+      const value = calculate(args.length === 1 ? args.join('') : refuse(), {
+        read: (counter) => read(counter, true)?.[0] ?? '',
+        write: (counter, text) => shell.valuesByName.set(counter, [text]),
+      });
+      return Number(value === 0n);
+    }
+    case 'read':
+      return readLine(args, shell, context) ?? refuse();
+    case 'ls':
+      return listFiles(args, machine, context) ?? refuse();
+    case '[':
+      return args.at(-1) === ']' ? runBuiltIn('test', args.slice(0, -1), shell, context) : refuse();
+    case 'test': {
+      const isNegated = args[0] === '!' && args.length > 1 && !/^[=!]?=$/.test(args[1] ?? '');
+      const operands = args.slice(Number(isNegated));
+      return Number((testFile(operands, machine) ?? evaluateTest(operands)) === isNegated);
+    }
+    case 'set':
+      return args.length > 0 && applyOptions(args, shell.options).length === 0 ? 0 : refuse();
+    case 'chmod':
+      return changeModes(args, machine, context) ?? refuse();
+    case 'sleep':
+    case 'tail':
+      await machine.sleep(
+        (isPiped ? undefined : findDurationMs(`${name} ${args.join(' ')}`)) ?? refuse(),
+      );
+      return 0;
+    case ':':
+    case 'true':
+    case 'false':
+      return Number(name === 'false');
+    default:
+      if (JUMPS.includes(name)) throw createJump(name, args, shell, context) ?? refuse();
+      return DECLARATIONS.includes(name) && declare(name, args, shell, context) ? 0 : refuse();
+  }
+}
+
+/** Undefined if the form is unknown. */
+function readLine(
+  args: readonly string[],
+  { valuesByName }: Shell,
+  context: Context,
+): number | undefined {
+  const { input, separator = valuesByName.get('IFS')?.[0] } = context;
+  const [, options = '', nameList] = /^((?:-r?a? )*)(\w+(?: \w+)*)$/.exec(args.join(' ')) ?? [];
+  if (input === undefined || nameList === undefined) return undefined;
+
+  const end = input.rest.indexOf('\n');
+  const line = input.rest.subarray(0, end === -1 ? undefined : end).toString();
+  if (line.includes('\\') && !options.includes('r')) return undefined;
+  input.rest = input.rest.subarray(end === -1 ? input.rest.length : end + 1);
+
+  const names = nameList.split(' ');
+  const isArray = options.includes('a');
+  const fields = splitFields(line, separator, isArray ? Infinity : names.length);
+  for (const [index, name] of names.entries()) {
+    valuesByName.set(name, isArray ? fields : [fields[index] ?? '']);
+  }
+  return Number(end === -1);
+}
+
+function findDurationMs(line: string): number | undefined {
+  if (/^(?:sleep infinity|tail -[fF] \/dev\/null)$/.test(line)) return Infinity;
+
+  const [, amount, unit = ''] = /^sleep (\d*\.?\d+)([smhd]?)$/.exec(line) ?? [];
+  return amount === undefined ? undefined : Number(amount) * (MS_BY_UNIT[unit] ?? 0);
+}
+
+function createJump(
+  keyword: string,
+  args: readonly string[],
+  shell: Shell,
+  context: Context,
+): Jump | undefined {
+  if (keyword === 'break' || keyword === 'continue') {
+    return context.isInLoop && args.length === 0 ? new Jump(keyword, 0) : undefined;
+  }
+
+  const code = args.length === 0 ? `${shell.lastExitCode}` : args.join(' ');
+  const isKnown =
+    /^-?\d+$/.test(code) && (keyword === 'exit' || context.hiddenValues !== undefined);
+  return isKnown ? new Jump(keyword, Number(code) & 0xff) : undefined;
+}
+
+/** Returns whether the form is known. */
+function declare(
+  keyword: string,
+  args: readonly string[],
+  shell: Shell,
+  { hiddenValues }: Context,
+): boolean {
+  for (const arg of args) {
+    const name = /^[A-Za-z_]\w*(?==|$)/.exec(arg)?.[0];
+    if (name === undefined || (keyword === 'local' && hiddenValues === undefined)) return false;
+
+    if (keyword === 'export') shell.exportedNames.add(name);
+    if (keyword === 'local' && !hiddenValues?.has(name)) {
+      hiddenValues?.set(name, shell.valuesByName.get(name));
+      shell.valuesByName.delete(name);
+    }
+    assign(arg, shell);
+  }
+  return args.length > 0;
+}

@@ -1,0 +1,116 @@
+/** The state of a running script, and what it needs of its container. */
+import type { Environment } from '../basics/environment.ts';
+import type { StreamName } from './output.ts';
+import type { Script } from './script-syntax.ts';
+import { createSyntaxError, type ReadVariable } from './script-words.ts';
+
+export type Write = (content: Buffer | string) => void;
+
+export interface Streams extends Readonly<Record<StreamName, Write>> {
+  readonly stdin?: Buffer;
+  /** The next command of a pipe starts only when this one has ended. */
+  readonly isPiped?: boolean;
+}
+
+export interface ScriptMachine {
+  readonly image: string;
+  readonly hasDashAsSh: boolean;
+  readonly isInit: boolean;
+  hasProgram(name: string): boolean;
+  /** Where the real image has a served program. */
+  findImagePath(name: string): string;
+  /** Undefined if the real image's shell would not find the served program in this way. */
+  locateProgram(name: string, searchPath?: string): string | undefined;
+  statFile(
+    path: string,
+  ): { readonly mode: number; readonly size: number; readonly directory: boolean } | undefined;
+  listFolder(path: string): string[];
+  /** Returns false on a read-only mount. */
+  changeMode(path: string, mode: number): boolean;
+  now(): number;
+  runProgram(words: readonly string[], variables: Environment, streams: Streams): Promise<number>;
+  /** Undefined if the tests have neither copied nor mounted the file. */
+  readFile(path: string): Buffer | undefined;
+  writeFile(path: string, content: Buffer, isAppended: boolean): Promise<void>;
+  /** Throws once the command is cancelled. */
+  sleep(durationMs: number): Promise<void>;
+}
+
+export interface Shell {
+  readonly machine: ScriptMachine;
+  readonly valuesByName: Map<string, readonly string[]>;
+  readonly exportedNames: Set<string>;
+  readonly bodyByFunctionName: Map<string, Script>;
+  /** `e`, `u` and `pipefail`. */
+  readonly options: Set<string>;
+  readonly isDash: boolean;
+  lastExitCode: number;
+}
+
+export interface Context extends Streams {
+  /** `shift` changes them. */
+  readonly args: string[];
+  readonly scriptName: string;
+  /** What no command has read yet from a pipe or a file. */
+  readonly input?: { rest: Buffer };
+  /** The value in `IFS=… read`. */
+  readonly separator?: string;
+  /** Set inside `$(…)`. */
+  readonly isSubstituted?: boolean;
+  readonly depth: number;
+  /** In a condition, `set -e` has no effect. */
+  readonly isTested?: boolean;
+  readonly isInLoop?: boolean;
+  /** Set in a function: what its `local` variables hide. */
+  readonly hiddenValues?: Map<string, readonly string[] | undefined>;
+}
+
+/** `exit`, `return`, `break` or `continue`, on its way to the command that it ends. */
+export class Jump extends Error {
+  readonly exitCode: number;
+
+  constructor(keyword: string, exitCode: number) {
+    super(keyword);
+    this.exitCode = exitCode;
+  }
+}
+
+/** Returns the other arguments. A login, a trace and `-E` change no result. */
+export function applyOptions(givenArgs: readonly string[], options: Set<string>): string[] {
+  const args = [...givenArgs];
+  while (/^[-+]/.test(args[0] ?? '')) {
+    const [sign, ...letters] = (args.shift() ?? '').split('');
+    for (const letter of letters) {
+      const name = letter === 'o' ? (args.shift() ?? '') : letter;
+      const option = { errexit: 'e', nounset: 'u', xtrace: 'x' }[name] ?? name;
+      if (!/^(?:[ceulxE]|pipefail)$/.test(option)) throw createSyntaxError(`option -${option}`);
+
+      if (sign === '-') options.add(option);
+      else options.delete(option);
+    }
+  }
+  return args;
+}
+
+export function createReader(
+  { valuesByName, options, lastExitCode }: Shell,
+  context: Context,
+): ReadVariable {
+  return (name, isRequired) => {
+    if (name === '?') return [`${lastExitCode}`];
+    if (name === '#') return [`${context.args.length}`];
+    if (name === '@') return context.args;
+
+    const arg = context.args[Number(name) - 1];
+    const values = arg === undefined ? valuesByName.get(name) : [arg];
+    if (values !== undefined || !isRequired || !options.has('u')) return values;
+
+    context.stderr(`${name}: unbound variable\n`);
+    throw new Jump('exit', 1);
+  };
+}
+
+export function assign(assignment: string, { valuesByName }: Shell): void {
+  const [name = '', ...valueParts] = assignment.split('=');
+  if (valueParts.length > 0) valuesByName.set(name, [valueParts.join('=')]);
+}
