@@ -85,6 +85,7 @@ export function checkCommand(words: readonly string[], machine: ScriptMachine, d
 
 function requireProgram(words: readonly string[], machine: ScriptMachine): void {
   const [program = ''] = words;
+  if (words.join(' ') === 'ls') throw createUnsupportedError('run "ls" in a folder of the image');
   if (BUILT_INS.includes(withoutFolder(program)) || machine.hasProgram(program)) return;
 
   // Compose drops a backslash at the end of a line if the command is one string.

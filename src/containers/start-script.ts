@@ -118,8 +118,8 @@ function followStatements(command: readonly string[], files: ContainerFiles): St
     if (plan.outcome === 'launches') throw createUnknownStatementError(words, 'beside the broker');
 
     const [program = ''] = words;
-    // Only the mode of a mounted or copied file is final. A command that writes one may go on with chmod.
-    const hasFinalMode = files.modeByPath.has(program) || files.isInBindMount(program);
+    // A copied start script may get its mode from a later command, so only a mounted one is checked.
+    const hasFinalMode = files.isInBindMount(program) && !files.modeByPath.has(program);
     if (
       hasFinalMode &&
       !mayChangeMode &&

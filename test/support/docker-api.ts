@@ -101,10 +101,7 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
   const findPort = async (id: string) => Object.values((await inspect(id)).NetworkSettings.Ports).find(Boolean)?.[0]?.HostPort;
 
   async function copy(id: string, name: string, text: string) {
-    await call(
-      `PUT /containers/${id}/archive?path=/`,
-      await packTar([{ header: { name, size: text.length, mode: 0o755 }, body: text }]),
-    );
+    await call(`PUT /containers/${id}/archive?path=/`, await packTar([{ header: { name, size: text.length }, body: text }]));
   }
 
   async function start(config: object) {
