@@ -126,7 +126,7 @@ export class ClientConnection implements SaslSessionConnection {
     this.openedAtMs = this.lastActiveMs;
 
     this.#machine = new ConnectionMachine(options.quotas);
-    this.#reader = new RequestReader(options, () => this.#handleInput());
+    this.#reader = new RequestReader(options, this.#machine, () => this.#handleInput());
     this.#writer = new ResponseWriter(connection);
 
     const { dispatch, apis, clock, security } = options;
@@ -431,6 +431,8 @@ export class ClientConnection implements SaslSessionConnection {
         return this.#answerRequest();
       case 'write':
         return this.#writeResponses();
+      case 'yield':
+        return this.#yieldTurn();
       case 'logIn':
         return this.#continueLogin();
       case 'timeOut':
@@ -493,7 +495,9 @@ export class ClientConnection implements SaslSessionConnection {
   }
 
   #answerRequest(): void {
-    const { header, frameBytes } = this.#machine.answerOldestRequest();
+    const request = this.#machine.answerOldestRequest();
+    const { header, frameBytes } = request;
+    this.#machine.chargeTurn(request, this.hasQueuedRequests);
 
     // Only the Produce handler is known to copy all data that it keeps, so only its request buffer
     // is recycled. After a timeout, that handler still runs.
@@ -504,10 +508,19 @@ export class ClientConnection implements SaslSessionConnection {
 
   #writeResponses(): void {
     this.#recordActivity();
+    this.#reader.retryReadAhead();
     if (this.#writer.write(this.#machine.takeOutgoingChunks())) return;
 
     this.#machine.isClientSlow = true;
     this.#options.onSlowClient();
+  }
+
+  #yieldTurn(): void {
+    this.#machine.yieldTurn();
+    this.#options.clock.endOfTurn(() => {
+      this.#machine.beginTurn();
+      this.#runSteps();
+    });
   }
 
   #timeOutRequest(): void {

@@ -1,35 +1,68 @@
 /**
- * Limits the memory that the queued requests of all connections use (`queued.max.request.bytes`;
- * unlimited if not set).
+ * Limits the memory that the requests of all connections use (`queued.max.request.bytes`; unlimited
+ * if not set).
  *
- * While any memory is free, the next request is admitted as a whole, so that every request that has
- * begun to arrive can complete. A single request may therefore exceed the limit.
+ * Invariants:
+ * - The next request of an idle connection waits only for requests that are still arriving, as in
+ *   Apache Kafka. A request that has arrived may wait for another one: a Produce for a follower's
+ *   Fetch, or a JoinGroup for the other members. If it kept that one out, both would time out.
+ * - A connection reads ahead of its responses only while all unanswered requests together are below
+ *   the limit. So beyond the limit, only one request of each connection waits.
+ * - While any memory is free, a request is admitted as a whole, so that every request that has
+ *   begun to arrive can complete. A single request may therefore exceed the limit.
  */
 export class RequestMemory {
-  #freeBytes: number;
+  readonly #limitBytes: number;
+  /** The size of all requests from their admission to their response. */
+  #heldBytes = 0;
+  /** The part of `#heldBytes` that idle connections are still receiving. */
+  #arrivingBytes = 0;
   readonly #retryCallbacks = new Set<() => void>();
 
   constructor(limitBytes: number) {
-    this.#freeBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
+    this.#limitBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
+  }
+
+  get #isExhausted(): boolean {
+    return this.#arrivingBytes >= this.#limitBytes;
   }
 
   /**
-   * Returns false if no memory is free. In that case, `retry` runs once when memory may be free
-   * again.
+   * For an idle connection. Returns false if no memory is free. In that case, `retry` runs once when
+   * memory may be free again.
    */
   tryAcquire(bytes: number, retry: () => void): boolean {
-    if (this.#freeBytes <= 0) {
+    if (this.#isExhausted) {
       this.#retryCallbacks.add(retry);
       return false;
     }
 
-    this.#freeBytes -= bytes;
+    this.#heldBytes += bytes;
+    this.#arrivingBytes += bytes;
     return true;
   }
 
+  /** For a connection that owes its client a response. It tries again after that response. */
+  tryAcquireAhead(bytes: number): boolean {
+    if (this.#heldBytes >= this.#limitBytes) return false;
+
+    this.#heldBytes += bytes;
+    return true;
+  }
+
+  /** Call this once for each `tryAcquire` that has succeeded, also if the connection closes. */
+  finishArrival(bytes: number): void {
+    this.#arrivingBytes -= bytes;
+    this.#runRetries();
+  }
+
   release(bytes: number): void {
-    this.#freeBytes += bytes;
-    if (this.#freeBytes <= 0 || this.#retryCallbacks.size === 0) return;
+    this.#heldBytes -= bytes;
+    this.#runRetries();
+  }
+
+  #runRetries(): void {
+    if (this.#retryCallbacks.size === 0 || this.#isExhausted) return;
 
     // The set is cleared first, since a retry that still finds no memory registers itself again.
     const retries = [...this.#retryCallbacks];

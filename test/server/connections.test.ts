@@ -353,27 +353,136 @@ describe('Connections', () => {
     expect(requests.length).to.equal(100);
   });
 
-  it('hold at most queued.max.request.bytes plus one request in memory, in total', async () => {
+  it('receive at most queued.max.request.bytes plus one request at a time', async () => {
     const { network, port, requests, serve } = await started({ 'queued.max.request.bytes': '3000' });
     serve();
-    const clients = Array.from({ length: 10 }, () => network.connect(port));
-    for (const [i, { connection }] of clients.entries()) connection.write([produce(i, 1000)]);
+    const senders = [1, 2, 3].map((id) => ({ connection: network.connect(port).connection, frame: produce(id, 1000) }));
+    for (const { connection, frame } of senders) connection.write([frame.subarray(0, -1)]);
     await turns();
-    expect(requests.length).to.equal(3);
-    for (let i = 0; i < 10; i++) {
-      requests[i]?.answer();
+
+    const largeSender = network.connect(port).connection;
+    largeSender.write([produce(4, 5000).subarray(0, -1)]);
+    await turns();
+    network.connect(port).connection.write([heartbeat(5)]);
+    await turns();
+    expect(requests).to.have.length(0);
+
+    // The fourth request takes over the memory, and more.
+    for (const { connection, frame } of senders.slice(1)) connection.write([frame.subarray(-1)]);
+    senders[0]?.connection.destroy();
+    await turns();
+    expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([2, 3]);
+
+    largeSender.destroy();
+    await turns();
+    expect(requests.at(-1)?.correlationId, 'what a closed connection held is free again').to.equal(5);
+  });
+
+  const WAITING_REQUESTS = {
+    Produce: produce,
+    Fetch: (id: number, padding: number) => requestFrame('fetch', 4, id, { maxWaitMs: 500, minBytes: 1, topics: [] }, padding),
+  };
+  for (const [api, buildRequest] of Object.entries(WAITING_REQUESTS))
+    for (const state of ['waits', 'is throttled', 'does not read'] as const)
+      it(`serve others while a client with many ${api} requests ${state}`, async () => {
+        const { network, port, requests, serve } = await started({ 'queued.max.request.bytes': '1000' });
+        serve();
+        const client = network.connect(port).connection;
+        if (state === 'does not read') client.pause();
+        client.write([buildRequest(1, state === 'waits' ? 1000 : 0), buildRequest(2, 1000).subarray(0, -1)]);
+        await turns();
+
+        if (state === 'is throttled') requests[0]?.connection.mute(1000);
+        if (state !== 'waits') requests[0]?.answer(state === 'is throttled' ? 0 : 10_000_000);
+        await turns();
+
+        network.connect(port).connection.write([heartbeat(3)]);
+        await turns();
+        expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 3]);
+      });
+
+  it('overlap Produce requests only while all requests together hold less than queued.max.request.bytes', async () => {
+    const { network, port, requests, serve } = await started({ 'queued.max.request.bytes': '3000' });
+    serve();
+    const listStarted = (): number[] => requests.map(({ correlationId }) => correlationId);
+    for (const firstId of [10, 20, 30]) {
+      network.connect(port).connection.write([0, 1, 2, 3].map((index) => produce(firstId + index, 1000)));
       await turns();
     }
-    expect(requests.length).to.equal(10);
-    const [first] = clients;
-    first?.connection.write([produce(11, 1000)]);
+    expect(listStarted()).to.deep.equal([10, 11, 12, 20, 30]);
+
+    for (let index = 0; index < 12; index++) {
+      requests[index]?.answer();
+      await turns(5);
+    }
+    expect(listStarted()).to.have.members([10, 11, 12, 13, 20, 21, 22, 23, 30, 31, 32, 33]);
+  });
+
+  const PIPELINES = [
+    { name: 'small responses', buildRequest: heartbeat, responseBytes: 0, maxInTurn: 16 },
+    { name: 'large responses', buildRequest: heartbeat, responseBytes: 40_000, maxInTurn: 2 },
+    { name: 'no responses', buildRequest: produce, responseBytes: undefined, maxInTurn: 256 },
+  ];
+  for (const { name, buildRequest, responseBytes, maxInTurn } of PIPELINES)
+    for (const isAsync of [false, true])
+      it(`give way to others between many requests with ${name}${isAsync ? ', from an async handler' : ''}`, async () => {
+        const { network, port, listeners, clock } = await started();
+        const requestCount = 3 * maxInTurn;
+        const turnCounts: number[] = [];
+        let isTurnOver = true;
+        listeners.serve(
+          (head) => {
+            if (isTurnOver) clock.endOfTurn(() => (isTurnOver = true));
+            turnCounts.push(isTurnOver ? 1 : (turnCounts.pop() ?? 0) + 1);
+            isTurnOver = false;
+
+            const response = responseBytes === undefined ? undefined : answerOf(head, responseBytes);
+            return isAsync ? Promise.resolve(response) : response;
+          },
+          { hasAnyQuota: false },
+        );
+
+        const frames = Array.from({ length: requestCount }, (_, id) => buildRequest(id));
+        network.connect(port).connection.write([Buffer.concat(frames)]);
+        await turns();
+        expect(turnCounts).to.deep.equal([maxInTurn, maxInTurn, maxInTurn]);
+      });
+
+  it('build no further responses for a client that sends many requests and does not read', async () => {
+    const { network, port, listeners } = await started();
+    let responseCount = 0;
+    listeners.serve(
+      (head) => {
+        responseCount++;
+        return answerOf(head, 1_000_000);
+      },
+      { hasAnyQuota: false },
+    );
+
+    const { connection } = network.connect(port);
+    connection.pause();
+    connection.write([Buffer.concat(Array.from({ length: 20 }, (_, id) => heartbeat(id)))]);
     await turns();
-    first?.connection.destroy();
+    expect(responseCount).to.equal(1);
+  });
+
+  it('answer all requests that have arrived if a stop begins between two of their turns', async () => {
+    const { network, port, listeners, clock } = await started();
+    let stopped: Promise<void> | undefined;
+    listeners.serve(
+      (head) => {
+        if (head.correlationId === 0) clock.endOfTurn(() => (stopped = listeners.stop()));
+        return answerOf(head, 0);
+      },
+      { hasAnyQuota: false },
+    );
+
+    const client = network.connect(port);
+    const ids = Array.from({ length: 50 }, (_, id) => id);
+    client.connection.write([Buffer.concat(ids.map(heartbeat))]);
     await turns();
-    const later = network.connect(port);
-    later.connection.write([produce(12, 1000)]);
-    await turns();
-    expect(requests.at(-1)?.correlationId, 'what a closed connection held is free again').to.equal(12);
+    await stopped;
+    expect(correlationIdsIn(client.take())).to.deep.equal(ids);
   });
 
   it('keep the order of responses when a finished request frees the memory for the next one', async () => {

@@ -67,11 +67,24 @@ const FRAMES: Record<Kind, (id: number, padding: number) => Buffer> = {
 
 class CountedMemory extends RequestMemory {
   heldBytes = 0;
+  arrivingBytes = 0;
 
   override tryAcquire(bytes: number, retry: () => void): boolean {
     const isAcquired = super.tryAcquire(bytes, retry);
     if (isAcquired) this.heldBytes += bytes;
+    if (isAcquired) this.arrivingBytes += bytes;
     return isAcquired;
+  }
+
+  override tryAcquireAhead(bytes: number): boolean {
+    const isAcquired = super.tryAcquireAhead(bytes);
+    if (isAcquired) this.heldBytes += bytes;
+    return isAcquired;
+  }
+
+  override finishArrival(bytes: number): void {
+    this.arrivingBytes -= bytes;
+    super.finishArrival(bytes);
   }
 
   override release(bytes: number): void {
@@ -80,10 +93,22 @@ class CountedMemory extends RequestMemory {
   }
 }
 
+class TurnCountingClock extends VirtualClock {
+  waitingCount = 0;
+
+  override endOfTurn(run: () => void): void {
+    this.waitingCount++;
+    super.endOfTurn(() => {
+      this.waitingCount--;
+      run();
+    });
+  }
+}
+
 /** What the connections of one seed share. */
 class Run {
   readonly random: SeededRandom;
-  readonly clock = new VirtualClock();
+  readonly clock = new TurnCountingClock();
   readonly limitBytes: number;
   readonly memory: CountedMemory;
   readonly quotas: { hasAnyQuota: boolean };
@@ -101,7 +126,7 @@ class Run {
   }
 
   get surroundings(): Surroundings {
-    const isMemoryFull = this.memory.heldBytes >= this.limitBytes;
+    const isMemoryFull = this.memory.arrivingBytes >= this.limitBytes;
     return { nowMs: this.clock.monotonic(), hasQuotas: this.quotas.hasAnyQuota, isMemoryFull };
   }
 
@@ -432,13 +457,17 @@ class Client {
     }
     this.#demand(reasonToBeClosed === undefined, `is open, although ${reasonToBeClosed}`);
 
+    // A connection that could not read ahead tries again only after its next response.
+    const isBusy = listUnanswered(model).length > 0;
+    const lacksMemory = isBusy ? Number.isFinite(this.#run.limitBytes) : surroundings.isMemoryFull;
+
     const [next] = listWaiting(model);
     if (next !== undefined) {
-      const reasonToWait = findReasonNotToStart(model, next, surroundings) ?? (surroundings.isMemoryFull && 'no memory is free');
+      const reasonToWait = findReasonNotToStart(model, next, surroundings) ?? (lacksMemory && 'no memory is free');
       this.#demand(reasonToWait !== false, `did not start ${next.id}`);
       reached.add(String(reasonToWait));
       this.#demand(model.arrivedBytes - next.end <= READ_AHEAD_BYTES + MAX_CHUNK_BYTES, 'read too far ahead');
-    } else if (findReasonNotToRead(model, surroundings) === undefined && !surroundings.isMemoryFull) {
+    } else if (findReasonNotToRead(model, surroundings) === undefined && !lacksMemory) {
       this.#demand(!this.#isPaused || model.client !== 'connected', 'does not read the rest of a request');
     }
   }
@@ -470,7 +499,8 @@ async function runSeed(seed: number, reached: Set<string>): Promise<void> {
   for (let step = 0; step < STEP_COUNT && clients.length > 0; step++) {
     const before = run.surroundings;
     random.pick(WEIGHTED_EVENTS)(random.pick(clients), run, clients);
-    await new Promise(setImmediate);
+    do await new Promise(setImmediate);
+    while (run.clock.waitingCount > 0);
 
     for (const client of clients) client.check(before);
     clients = clients.filter(({ connection }) => !connection.closed);
@@ -481,6 +511,10 @@ async function runSeed(seed: number, reached: Set<string>): Promise<void> {
       memory.heldBytes >= leastBytes && memory.heldBytes <= mostBytes,
       `the connections hold ${memory.heldBytes} bytes, instead of ${leastBytes} to ${mostBytes}`,
     );
+
+    const idleClients = clients.filter(({ model }) => listUnanswered(model).every(({ isLogin }) => isLogin));
+    const mostArrivingBytes = idleClients.reduce((sum, { memoryBounds }) => sum + memoryBounds.mostBytes, 0);
+    run.demand(memory.arrivingBytes <= mostArrivingBytes, 'a connection that waits for a response keeps others out');
 
     if (run.violations.length > 0) expect.fail(`SEED=${seed}: ${run.violations[0]}\n${run.trace.slice(-30).join('\n')}`);
   }

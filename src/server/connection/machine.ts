@@ -14,6 +14,8 @@
  *   requests of an idempotent producer overlap, so its retained batches cover all of them.
  * - No request starts while the client logs in, does not read its responses, or is over a quota
  *   (KIP-219).
+ * - A client that sends many requests at once gets a bounded share of each turn of the event loop.
+ *   Then its responses are written, and other clients are served.
  * - If a bad request, an error with acks=0 or an expired login closes the connection, earlier
  *   requests are answered, and later ones do not start.
  * - The connection outlasts its client until each request that has arrived has started, and each
@@ -32,6 +34,14 @@ import { APIS_SERVED_DURING_SHUTDOWN } from '../stopping.ts';
 const PRODUCE_KEY = 0;
 const MAX_PIPELINED_PRODUCE_REQUESTS = 64;
 const MAX_PIPELINED_PRODUCE_BYTES = 8 * 1024 * 1024;
+
+/**
+ * A connection's share of a turn, in bytes of responses. Each request adds a fixed amount, so a turn
+ * has at most 256 Produce requests or 16 others. Sizes need no clock, so simulations replay.
+ */
+const TURN_SHARE_BYTES = 64 * 1024;
+const PRODUCE_CHARGE_BYTES = TURN_SHARE_BYTES / 256;
+const REQUEST_CHARGE_BYTES = TURN_SHARE_BYTES / 16;
 
 /** Shutdown does not wait for these requests, since they may wait for other clients. */
 const LONG_POLLING_APIS: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
@@ -52,6 +62,8 @@ export type Step =
   | 'start'
   /** Write the result of `takeOutgoingChunks`. */
   | 'write'
+  /** Call `beginTurn` once other connections have been served. */
+  | 'yield'
   /** The broker may stop, although the connection stays until its client is quiet. */
   | 'reportDrained'
   /** Close the socket once the written bytes are sent. */
@@ -109,6 +121,9 @@ export class ConnectionMachine {
   #inFlightBytes = 0;
   #maxPipelinedRequests = MAX_PIPELINED_PRODUCE_REQUESTS;
   #outgoingChunks: Chunk[] = NO_CHUNKS;
+  /** What the requests that have followed each other without a pause have used of the share. */
+  #chargedBytes = 0;
+  #isYielding = false;
   /** How the connection closes after the responses to the requests before a failure. */
   #closingStep: 'end' | 'destroy' | undefined;
   #clientClose: ClientClose | undefined;
@@ -128,6 +143,10 @@ export class ConnectionMachine {
 
   get hasNextRequest(): boolean {
     return this.#nextRequest !== undefined;
+  }
+
+  get owesResponse(): boolean {
+    return this.#inFlightRequests.length > 0 || this.#outgoingChunks.length > 0;
   }
 
   get isClosedByClient(): boolean {
@@ -150,6 +169,7 @@ export class ConnectionMachine {
     const request = this.#nextRequest;
     if (request === undefined && !this.hasInput) return undefined;
     if (!this.#acceptsInput()) return undefined;
+    if (this.#chargedBytes >= TURN_SHARE_BYTES) return this.#isYielding ? undefined : 'yield';
 
     if (request === undefined) return this.isLoggingIn ? 'logIn' : 'read';
     return this.#canOverlap(request) && this.#isServed(request) ? 'start' : undefined;
@@ -217,6 +237,9 @@ export class ConnectionMachine {
   #decideEndOfShutdown({ isQuiet, isDrained }: Shutdown): Step {
     const oldestRequest = this.#inFlightRequests[0];
     if (oldestRequest !== undefined) return isLongPolling(oldestRequest) ? 'end' : 'wait';
+
+    // Further requests have arrived.
+    if (this.#isYielding) return 'wait';
 
     if (isQuiet || this.isClientSlow || this.#nextRequest !== undefined) return 'end';
     return isDrained ? 'wait' : 'reportDrained';
@@ -290,6 +313,26 @@ export class ConnectionMachine {
     this.#inFlightBytes -= request.frameBytes;
     this.queueResponse(request.responseChunks);
     return request;
+  }
+
+  /** A request that no other one follows is free, since the connection pauses anyway. */
+  chargeTurn(request: ReceivedRequest, hasQueuedRequests: boolean): void {
+    if (!hasQueuedRequests) {
+      this.#chargedBytes = 0;
+      return;
+    }
+
+    this.#chargedBytes += isProduce(request) ? PRODUCE_CHARGE_BYTES : REQUEST_CHARGE_BYTES;
+    for (const chunk of request.responseChunks ?? NO_CHUNKS) this.#chargedBytes += chunk.length;
+  }
+
+  yieldTurn(): void {
+    this.#isYielding = true;
+  }
+
+  beginTurn(): void {
+    this.#isYielding = false;
+    this.#chargedBytes = 0;
   }
 
   /** A login calls this itself. It overlaps with no request, so its responses are in order. */

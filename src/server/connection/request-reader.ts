@@ -2,7 +2,8 @@
  * Turns a client's bytes into frames, within the broker's memory for requests.
  *
  * Invariants:
- * - A request holds its memory until it is answered, or until its connection closes.
+ * - A request holds its memory until it is answered, or until its connection closes. It keeps the
+ *   requests of idle connections out only while it arrives, which depends on its client alone.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next
  *   request.
  */
@@ -27,12 +28,20 @@ export class RequestReader {
   hasReceivedFrame = false;
   readonly #options: RequestReaderOptions;
   readonly #requestFrames: FrameReader;
+  readonly #machine: { readonly owesResponse: boolean };
   readonly #onMemoryAvailable: () => void;
   #acquiredBytes = 0;
+  #arrivingBytes = 0;
+  #isReadAheadRefused = false;
   #isPaused = false;
 
-  constructor(options: RequestReaderOptions, onMemoryAvailable: () => void) {
+  constructor(
+    options: RequestReaderOptions,
+    machine: { readonly owesResponse: boolean },
+    onMemoryAvailable: () => void,
+  ) {
     this.#options = options;
+    this.#machine = machine;
     this.#onMemoryAvailable = onMemoryAvailable;
     this.#requestFrames = new FrameReader(options.maxRequestBytes, (bytes) =>
       this.#tryAdmitFrame(bytes),
@@ -44,7 +53,15 @@ export class RequestReader {
     if (!this.hasReceivedFrame && isNonKafkaProtocol(bytes)) {
       throw new ImpossibleSize(bytes, ' as a first request');
     }
-    if (!this.#options.memory.tryAcquire(bytes, this.#onMemoryAvailable)) return false;
+
+    const { memory } = this.#options;
+    if (this.#machine.owesResponse) {
+      this.#isReadAheadRefused = !memory.tryAcquireAhead(bytes);
+      if (this.#isReadAheadRefused) return false;
+    } else {
+      if (!memory.tryAcquire(bytes, this.#onMemoryAvailable)) return false;
+      this.#arrivingBytes = bytes;
+    }
 
     this.#acquiredBytes += bytes;
     return true;
@@ -52,8 +69,17 @@ export class RequestReader {
 
   readNextFrame(): Buffer | undefined {
     const frame = this.frames.next();
-    if (frame !== undefined) this.hasReceivedFrame = true;
+    if (frame === undefined) return undefined;
+
+    this.hasReceivedFrame = true;
+    this.#finishArrival();
     return frame;
+  }
+
+  #finishArrival(): void {
+    const bytes = this.#arrivingBytes;
+    this.#arrivingBytes = 0;
+    this.#options.memory.finishArrival(bytes);
   }
 
   /**
@@ -68,6 +94,15 @@ export class RequestReader {
   releaseMemory(bytes: number): void {
     this.#acquiredBytes -= bytes;
     this.#options.memory.release(bytes);
+    this.retryReadAhead();
+  }
+
+  /** Call this when the connection may have become idle. */
+  retryReadAhead(): void {
+    if (!this.#isReadAheadRefused) return;
+
+    this.#isReadAheadRefused = false;
+    this.#onMemoryAvailable();
   }
 
   updateBackpressure(isClientSlow: boolean): void {
@@ -81,6 +116,7 @@ export class RequestReader {
 
   close(): void {
     this.#options.memory.cancelRetry(this.#onMemoryAvailable);
+    this.#finishArrival();
     this.releaseMemory(this.#acquiredBytes);
   }
 }
