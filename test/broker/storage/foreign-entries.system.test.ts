@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { removeFolder, temporaryFolder } from '../../../compat/temporary-folder.ts';
+import { until } from '../../../compat/until.ts';
+import { tryOrUndefined } from '../../../src/basics/thrown.ts';
 import { classifyDirectoryEntries } from '../../../src/broker/storage/directory-entries.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
@@ -38,6 +40,13 @@ describe("A data directory in a project's folder", function () {
       writeFileSync(path, 'of the user');
     }
   }
+
+  /** A node may create a file during the removal. */
+  const removeRunningCluster = (): Promise<boolean> =>
+    until('the removal of the data', () => {
+      tryOrUndefined(() => rmSync(dataDir, { recursive: true }));
+      return !existsSync(dataDir);
+    });
 
   it('is ignored by Git with its keys and snapshots, unless it existed', async function () {
     needsGit(this);
@@ -124,7 +133,7 @@ describe("A data directory in a project's folder", function () {
 
   it('of a cluster in this process is reported as gone, and the controller stops, too', async () => {
     const cluster = await Cluster.start({ brokers: 1, dataDir, log });
-    rmSync(dataDir, { recursive: true });
+    await removeRunningCluster();
     expect(await failureOf(cluster.stop())).to.include('broker-1 is gone');
     expect(cluster.controllers.map(({ isRunning }) => isRunning)).to.deep.equal([false]);
   });
@@ -135,7 +144,7 @@ describe("A data directory in a project's folder", function () {
     try {
       await cluster.ready;
       expect(classifyDirectoryEntries(new NodeFiles(), dataDir).foreign).to.deep.equal(['a.csv']);
-      rmSync(dataDir, { recursive: true });
+      await removeRunningCluster();
     } finally {
       cluster.process.kill();
     }
