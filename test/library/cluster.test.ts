@@ -121,6 +121,10 @@ describe('A cluster in a test', function () {
       `${folder} holds a cluster of 3 brokers, not of 2; start 3, or name another directory`,
     );
     await using again = await Cluster.start({ dataDir: folder });
+    const listedIds = again.brokers.map(({ services }) =>
+      [1, 2, 3].filter((id) => services.image.brokers.get(id)?.fenced === false),
+    );
+    expect(listedIds.map(String), 'each broker lists all brokers at once').to.deep.equal(['1,2,3', '1,2,3', '1,2,3']);
     expect(again.clusterId).to.equal(clusterId);
     expect(again.brokers[1]?.services.partitions.find('orders', 0)?.log.logEndOffset).to.equal(1);
   });

@@ -43,6 +43,16 @@ interface JoinContext {
   readonly localHost: string;
 }
 
+/** Also resolves if the log closes, or if the registration is gone, so that no start hangs. */
+function waitUntilUnfenced(metadata: MetadataLog, brokerEpoch: number): Promise<unknown> {
+  const { quorum, nodeId } = metadata;
+  return quorum.conditionWaiters.waitUntil(() => {
+    // The controller unfences only a broker that has applied its registration.
+    const broker = metadata.image.brokers.get(nodeId);
+    return quorum.isStopped || broker?.epoch !== brokerEpoch || !broker.fenced;
+  });
+}
+
 export function createBrokerLifecycle(
   { settings, world: { clock, random }, loggers }: StorageOptions,
   { listenerConfigs: configs, clientListeners }: NodeListeners,
@@ -75,6 +85,7 @@ export function createBrokerLifecycle(
       formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,
+    waitUntilUnfencedInMetadata: (brokerEpoch) => waitUntilUnfenced(metadata, brokerEpoch),
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
     maxElectionMs: hasMultipleControllers(settings) ? computeMaxElectionMs(settings) : 0,

@@ -30,6 +30,8 @@ export interface BrokerLifecycleOptions {
   readonly previousBrokerEpoch: number;
   /** The last offset of the metadata log that this broker has applied. */
   metadataOffset(): number;
+  /** Resolves when this broker's own metadata shows that the registration is unfenced. */
+  waitUntilUnfencedInMetadata(brokerEpoch: number): Promise<unknown>;
   /** Whether a sync or a read of this node's metadata log hangs. */
   isStalled?(): boolean;
   /** Further sentences for the message that the controllers have another cluster id. */
@@ -126,7 +128,7 @@ export class BrokerLifecycle {
     await this.#waitUntil(() => this.#phase !== 'starting');
   }
 
-  /** Resolves once the broker is unfenced. */
+  /** Resolves once the broker is unfenced, and lists itself in its responses to Metadata. */
   async serve(): Promise<void> {
     if (this.#phase !== 'caughtUp') {
       throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
@@ -135,6 +137,12 @@ export class BrokerLifecycle {
     this.#wantsToServe = true;
     this.#triggerHeartbeat();
     await this.#waitUntil(() => this.#phase !== 'caughtUp');
+
+    // The response to the heartbeat may overtake the record that unfences the broker.
+    await Promise.race([
+      this.#options.waitUntilUnfencedInMetadata(this.#epoch),
+      this.#waitUntil(() => this.#phase !== 'serving'),
+    ]);
   }
 
   /**

@@ -282,6 +282,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       await Promise.all(nodeGroup.map((node) => node.start()));
     }
     hasStarted = true;
+    await cluster.waitForBrokerLists();
 
     const topics =
       sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
@@ -616,6 +617,16 @@ export class RunningCluster implements RestorableKafka {
    */
   async waitForTopicLeaders(topic: string): Promise<void> {
     while (!this.#areLeadersPropagated(topic)) await this.#sleepPollInterval();
+  }
+
+  /** A broker that is ready lists itself, but may not have read yet that the others are ready. */
+  async waitForBrokerLists(): Promise<void> {
+    const { brokers } = this.components;
+    const catchUpPromises = brokers.flatMap(({ services }) => {
+      const listsAll = brokers.every(({ id }) => services.image.brokers.get(id)?.fenced === false);
+      return listsAll ? [] : (waitForMetadataCatchUp(services) ?? []);
+    });
+    if (catchUpPromises.length > 0) await this.advanceClockDuring(Promise.all(catchUpPromises));
   }
 
   /**

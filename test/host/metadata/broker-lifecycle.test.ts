@@ -47,6 +47,7 @@ async function withController(
     getOfflineLogDirIds: () => [],
     getCordonedLogDirIds: () => [],
     metadataOffset: () => 0,
+    waitUntilUnfencedInMetadata: () => Promise.resolve(),
     previousBrokerEpoch: -1,
     heartbeatIntervalMs,
     registrationTimeoutMs: 1e4,
