@@ -471,7 +471,7 @@ describe('Connections', () => {
     let stopped: Promise<void> | undefined;
     listeners.serve(
       (head) => {
-        if (head.correlationId === 0) clock.endOfTurn(() => (stopped = listeners.stop()));
+        if (head.correlationId === 0) clock.endOfTurn(() => void (stopped = listeners.stop()));
         return answerOf(head, 0);
       },
       { hasAnyQuota: false },
