@@ -98,11 +98,7 @@ export class CommandMachine implements ScriptMachine {
 
     // The image has further files in a folder that is not mounted.
     if (stat === undefined || (stat.directory && !findMount(files.mounts, path))) return undefined;
-    return { ...stat, mode: files.readMode(path) };
-  }
-
-  listFolder(path: string): string[] {
-    return this.#container.files.list(resolve('/', this.#workingDir, path)).map(({ name }) => name);
+    return { mode: files.readMode(path) };
   }
 
   changeMode(givenPath: string, mode: number): boolean {
@@ -112,10 +108,6 @@ export class CommandMachine implements ScriptMachine {
 
     files.modeByPath.set(path, mode);
     return true;
-  }
-
-  now(): number {
-    return new NodeClock().now();
   }
 
   writeFile(givenPath: string, content: Buffer, isAppended: boolean): Promise<void> {

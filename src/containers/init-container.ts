@@ -6,7 +6,7 @@ import type { Container, ContainerServer } from './container.ts';
 import { Exec } from './exec.ts';
 import { withTopicAdvice } from './failures.ts';
 import { listCommandWords } from './messages.ts';
-import { checkCommand } from './script-runner.ts';
+import { checkCommand } from './script-check.ts';
 
 /** `onExit` is called if the command has ended by itself. */
 export function startInitContainer(

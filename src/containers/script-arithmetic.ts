@@ -1,67 +1,28 @@
-/** A shell's arithmetic with decimal integers: `$((…))` and `((…))`. */
+/** The counters and durations in `$((…))`: `+ - * /` with decimal integers and variables. */
 import { createUnsupportedError } from './failures.ts';
 
-export interface Counters {
-  read(name: string): string;
-  write(name: string, value: string): void;
-}
-
+const OPERAND = /\s*(?:\$?[A-Za-z_]\w*|\$\d|\$\{\w+\}|0|[1-9]\d*)\s*/.source;
+export const ARITHMETIC_PATTERN = new RegExp(`^\\(\\((${OPERAND}(?:[-+*/]${OPERAND})*)\\)\\)$`);
 const NUMBER_PATTERN = /^(?:0|-?[1-9]\d{0,17})?$/;
-const ASSIGNMENT_PATTERN = /^\s*([A-Za-z_]\w*)\s*([-+*/%]?)=(?!=)(.*)$/s;
-const STEP_PATTERN = /^\s*(\+\+|--)?([A-Za-z_]\w*)(\+\+|--)?\s*$/;
 
-/** The last group binds most tightly. */
-const OPERATIONS: readonly Record<string, (left: bigint, right: bigint) => bigint | boolean>[] = [
-  { '==': (a, b) => a === b, '!=': (a, b) => a !== b },
-  { '<': (a, b) => a < b, '<=': (a, b) => a <= b, '>': (a, b) => a > b, '>=': (a, b) => a >= b },
-  { '+': (a, b) => a + b, '-': (a, b) => a - b },
-  { '*': (a, b) => a * b, '/': (a, b) => a / (b || refuse()), '%': (a, b) => a % (b || refuse()) },
-];
-
-function refuse(): never {
-  throw createUnsupportedError('calculate more than + - * / % and comparisons of decimal integers');
-}
-
-const toNumber = (text: string): bigint =>
-  NUMBER_PATTERN.test(text.trim()) ? BigInt(text) : refuse();
-
-export function calculate(expression: string, counters: Counters): bigint {
-  const [, target, operator, rest] = ASSIGNMENT_PATTERN.exec(expression) ?? [];
-  if (target !== undefined) {
-    const value = calculate(`${operator && target}${operator}(${rest})`, counters);
-    counters.write(target, `${value}`);
-    return value;
-  }
-
-  const [, before, name, after] = STEP_PATTERN.exec(expression) ?? [];
-  const step = before ?? after;
-  if (name !== undefined && step !== undefined) {
-    const formerValue = toNumber(counters.read(name));
-    const value = calculate(`${name}${step.charAt(0)}=1`, counters);
-    return before === undefined ? formerValue : value;
-  }
-
-  const tokens: string[] = expression.match(/\w+|[<>=!]=|\+\+|--|\S/g) ?? [];
-  const readOperand = (): bigint => {
-    const token = tokens.shift() ?? refuse();
-    if (token === '-') return -readOperand();
-    if (token !== '(') return toNumber(/^[A-Za-z_]/.test(token) ? counters.read(token) : token);
-
-    const value = readLevel(0);
-    return tokens.shift() === ')' ? value : refuse();
-  };
-  const readLevel = (level: number): bigint => {
-    const operations = OPERATIONS[level];
-    if (operations === undefined) return readOperand();
-
-    let value = readLevel(level + 1);
-    while (Object.hasOwn(operations, tokens[0] ?? '')) {
-      const operate = operations[tokens.shift() ?? ''] ?? refuse();
-      value = BigInt.asIntN(64, BigInt(operate(value, readLevel(level + 1))));
+/** `formula` is the group of `ARITHMETIC_PATTERN`. */
+export function calculate(formula: string, readVariable: (name: string) => string): bigint {
+  let sum = 0n;
+  let term = 0n;
+  for (const [, operator, operand = ''] of `+${formula}`.matchAll(/([-+*/])\s*([\w${}]+)/g)) {
+    const text = /^\d/.test(operand) ? operand : readVariable(operand.replaceAll(/[${}]/g, ''));
+    const isMissing = text === '' && operand.startsWith('$');
+    if (isMissing || !NUMBER_PATTERN.test(text) || (operator === '/' && BigInt(text) === 0n)) {
+      throw createUnsupportedError(`calculate with this value of ${operand}`);
     }
-    return value;
-  };
 
-  const value = readLevel(0);
-  return tokens.length === 0 ? value : refuse();
+    const value = BigInt(text);
+    if (operator === '*') term = BigInt.asIntN(64, term * value);
+    else if (operator === '/') term /= value;
+    else {
+      sum += term;
+      term = operator === '-' ? -value : value;
+    }
+  }
+  return BigInt.asIntN(64, sum + term);
 }

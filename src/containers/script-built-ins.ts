@@ -1,7 +1,6 @@
 /** The commands of a container's script that need no broker: those of the shell, and small programs. */
-import { calculate } from './script-arithmetic.ts';
-import { changeModes, listFiles, testFile } from './script-files.ts';
-import { FILTER_BY_NAME } from './script-filters.ts';
+import { changeModes } from './script-chmod.ts';
+import { runGrep } from './script-grep.ts';
 import {
   applyOptions,
   assign,
@@ -10,18 +9,17 @@ import {
   Jump,
   type Shell,
 } from './script-shell.ts';
-import { evaluateTest, formatDate, formatEcho, formatPrintf, splitFields } from './script-texts.ts';
+import { evaluateTest, formatEcho, formatPrintf } from './script-texts.ts';
 import { listRange } from './script-words.ts';
 import { createUnknownStatementError } from './statements.ts';
 
-export const DECLARATIONS = ['export', 'local', 'readonly'];
+export const DECLARATIONS = ['export', 'local'];
 const JUMPS = ['exit', 'return', 'break', 'continue'];
 export const BUILT_INS = [
   ...DECLARATIONS,
   ...JUMPS,
-  ...FILTER_BY_NAME.keys(),
-  ...': [ command echo exec false let printf read set shift test true'.split(' '),
-  ...'cat chmod date hostname ls seq sleep tail which'.split(' '),
+  ...': [ command echo exec false printf set test true'.split(' '),
+  ...'cat chmod grep hostname seq sleep tail'.split(' '),
 ];
 const MS_BY_UNIT: Record<string, number> = { '': 1000, s: 1000, m: 60e3, h: 3600e3, d: 86_400e3 };
 
@@ -38,14 +36,6 @@ export async function runBuiltIn(
     throw createUnknownStatementError([name], 'in this form');
   };
 
-  const filter = FILTER_BY_NAME.get(name);
-  if (filter !== undefined && input !== undefined) {
-    const { output, exitCode = 0 } = filter(args, input.rest.toString()) ?? refuse();
-    input.rest = Buffer.alloc(0);
-    stdout(output);
-    return exitCode;
-  }
-
   switch (name) {
     case 'echo':
     case 'printf':
@@ -55,9 +45,13 @@ export async function runBuiltIn(
       if (!(isPiped || context.isSubstituted) || args.length === 0) refuse();
       for (const path of args) stdout(machine.readFile(path) ?? refuse());
       return 0;
-    case 'date':
-      stdout(formatDate(args, machine.now()) ?? refuse());
-      return 0;
+    case 'grep': {
+      if (input === undefined) return refuse();
+
+      const text = input.rest.toString();
+      input.rest = Buffer.alloc(0);
+      return runGrep(args, text, stdout) ?? refuse();
+    }
     case 'hostname':
       stdout(args.length === 0 ? `${read('HOSTNAME', false)?.[0]}\n` : refuse());
       return 0;
@@ -66,39 +60,20 @@ export async function runBuiltIn(
       for (const number of listRange(Number(first), Number(last))) stdout(`${number}\n`);
       return 0;
     }
-    case 'command':
-    case 'which': {
-      const [option, program = '', other] = name === 'which' ? ['-v', ...args] : args;
+    case 'command': {
+      const [option, program = '', other] = args;
       if (option !== '-v' || other !== undefined || !machine.hasProgram(program)) refuse();
 
       const path = machine.locateProgram(program, read('PATH', false)?.[0]);
       if (path !== undefined) stdout(`${path}\n`);
       return Number(path === undefined);
     }
-    case 'shift': {
-      const count = /^\d*$/.test(args.join(' ')) ? Number(args[0] ?? 1) : refuse();
-      if (count > context.args.length) return shell.isDash ? refuse() : 1;
-
-      context.args.splice(0, count);
-      return 0;
-    }
-    case 'let': {
-      const value = calculate(args.length === 1 ? args.join('') : refuse(), {
-        read: (counter) => read(counter, true)?.[0] ?? '',
-        write: (counter, text) => shell.valuesByName.set(counter, [text]),
-      });
-      return Number(value === 0n);
-    }
-    case 'read':
-      return readLine(args, shell, context) ?? refuse();
-    case 'ls':
-      return listFiles(args, machine, context) ?? refuse();
     case '[':
       return args.at(-1) === ']' ? runBuiltIn('test', args.slice(0, -1), shell, context) : refuse();
     case 'test': {
       const isNegated = args[0] === '!' && args.length > 1 && !/^[=!]?=$/.test(args[1] ?? '');
       const operands = args.slice(Number(isNegated));
-      return Number((testFile(operands, machine) ?? evaluateTest(operands)) === isNegated);
+      return Number(evaluateTest(operands) === isNegated);
     }
     case 'set':
       return args.length > 0 && applyOptions(args, shell.options).length === 0 ? 0 : refuse();
@@ -118,30 +93,6 @@ export async function runBuiltIn(
       if (JUMPS.includes(name)) throw createJump(name, args, shell, context) ?? refuse();
       return DECLARATIONS.includes(name) && declare(name, args, shell, context) ? 0 : refuse();
   }
-}
-
-/** Undefined if the form is unknown. */
-function readLine(
-  args: readonly string[],
-  { valuesByName }: Shell,
-  context: Context,
-): number | undefined {
-  const { input, separator = valuesByName.get('IFS')?.[0] } = context;
-  const [, options = '', nameList] = /^((?:-r?a? )*)(\w+(?: \w+)*)$/.exec(args.join(' ')) ?? [];
-  if (input === undefined || nameList === undefined) return undefined;
-
-  const end = input.rest.indexOf('\n');
-  const line = input.rest.subarray(0, end === -1 ? undefined : end).toString();
-  if (line.includes('\\') && !options.includes('r')) return undefined;
-  input.rest = input.rest.subarray(end === -1 ? input.rest.length : end + 1);
-
-  const names = nameList.split(' ');
-  const isArray = options.includes('a');
-  const fields = splitFields(line, separator, isArray ? Infinity : names.length);
-  for (const [index, name] of names.entries()) {
-    valuesByName.set(name, isArray ? fields : [fields[index] ?? '']);
-  }
-  return Number(end === -1);
 }
 
 function findDurationMs(line: string): number | undefined {

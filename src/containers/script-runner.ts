@@ -3,10 +3,12 @@
  * of the `ScriptMachine`. A refusal ends the whole script, so that no `|| true` hides it.
  */
 import type { Environment } from '../basics/environment.ts';
-import { addPlace, createUnsupportedError, EngineError } from './failures.ts';
+import { addPlace, createUnsupportedError } from './failures.ts';
 import { BUILT_INS, DECLARATIONS, runBuiltIn } from './script-built-ins.ts';
+import { findScriptCall, INLINE_SCRIPT_NAME } from './script-calls.ts';
+import { checkCommand, MAX_DEPTH, requireProgram, withoutFolder } from './script-check.ts';
+import { createCollector, runRedirected } from './script-redirections.ts';
 import {
-  applyOptions,
   assign,
   type Context,
   createReader,
@@ -14,86 +16,21 @@ import {
   type ScriptMachine,
   type Shell,
   type Streams,
-  type Write,
 } from './script-shell.ts';
-import {
-  type Command,
-  listCommands,
-  parseScript,
-  type Pipeline,
-  type Script,
-} from './script-syntax.ts';
+import { type Command, parseScript, type Pipeline, type Script } from './script-syntax.ts';
+import { splitFields } from './script-texts.ts';
 import {
   createSyntaxError,
   expandToFields,
-  expandToPattern,
   expandToText,
-  findLiteralText,
   getUnquotedText,
+  isAssignment,
   toLiteralWord,
   type Word,
 } from './script-words.ts';
-import {
-  createUnknownStatementError,
-  describeMissingExecuteBit,
-  SHELL_PATTERN,
-} from './statements.ts';
+import { createUnknownStatementError, describeMissingExecuteBit } from './statements.ts';
 
-const INLINE_SCRIPT_NAME = 'the command';
 const EXIT_CODE_IF = { notExecutable: 126, notFound: 127 };
-const MAX_DEPTH = 16;
-const MAX_PIPED_BYTES = 64 * 1024 * 1024;
-const ASSIGNMENT_PATTERN = /^[A-Za-z_]\w*=/;
-const TCP_PATH_PATTERN = /^\/dev\/tcp\/([\w.-]+)\/(\d+)$/;
-
-const isAssignment = (word: Word): boolean => ASSIGNMENT_PATTERN.test(getUnquotedText(word));
-const withoutFolder = (program: string): string => program.replace(/^(?:\/usr)?\/bin\//, '');
-
-/** Refuses what can be seen before the start, so that such a command has no effect. */
-export function checkCommand(words: readonly string[], machine: ScriptMachine, depth = 0): void {
-  const call = findScriptCall(words, machine);
-  if (call === undefined) return requireProgram(words, machine);
-  if (depth === MAX_DEPTH) throw createUnsupportedError('run scripts that call each other');
-
-  const commands = [...listCommands(call.script)];
-  const functionNames = commands.flatMap((command) =>
-    command.type === 'function' ? [command.name] : [],
-  );
-  const checkedLines = new Set<string>();
-
-  for (const command of commands) {
-    if (command.type !== 'simple') continue;
-
-    const texts = command.words.filter((word) => !isAssignment(word)).map(findLiteralText);
-    const [program] = texts;
-    if (program === undefined || functionNames.includes(program)) continue;
-    if (SHELL_PATTERN.test(program) && texts.includes(undefined)) continue;
-    if (checkedLines.has(texts.join(' '))) continue;
-
-    checkedLines.add(texts.join(' '));
-    try {
-      checkCommand(
-        texts.map((text) => text ?? ''),
-        machine,
-        depth + 1,
-      );
-    } catch (error) {
-      throw command.place ? addPlace(error, call.name, command.place) : error;
-    }
-  }
-}
-
-function requireProgram(words: readonly string[], machine: ScriptMachine): void {
-  const [program = ''] = words;
-  if (words.join(' ') === 'ls') throw createUnsupportedError('run "ls" in a folder of the image');
-  if (BUILT_INS.includes(withoutFolder(program)) || machine.hasProgram(program)) return;
-
-  // Compose drops a backslash at the end of a line if the command is one string.
-  const place = program.startsWith('--')
-    ? 'as a program, at the start of a line'
-    : `in ${machine.image}`;
-  throw createUnknownStatementError(words, place);
-}
 
 export function runCommand(
   words: readonly string[],
@@ -120,70 +57,6 @@ function createShell(machine: ScriptMachine, variables: Environment, isDash: boo
   };
 }
 
-/** For `sh -c SCRIPT`, `sh FILE`, and a file with or without `#!`. */
-function findScriptCall(words: readonly string[], machine: ScriptMachine) {
-  const [program = '', ...args] = words;
-  if (!SHELL_PATTERN.test(program)) {
-    const text = program.includes('/') ? machine.readFile(program)?.toString() : undefined;
-    if (text === undefined) return undefined;
-
-    const firstLine = /^#! *(?:\/usr\/bin\/env +)?(.*)/.exec(text)?.[1] ?? 'sh';
-    const interpreter = firstLine.trim().split(/ +/);
-    if (!SHELL_PATTERN.test(interpreter[0] ?? '')) {
-      throw createUnknownStatementError(interpreter, `for ${program}`);
-    }
-    return findCallOfShell([...interpreter, ...words], machine);
-  }
-  return findCallOfShell([program, ...args], machine);
-}
-
-function findCallOfShell([program = '', ...args]: readonly string[], machine: ScriptMachine) {
-  const options = new Set<string>();
-  const [source, ...scriptArgs] = applyOptions(args, options);
-  const isInline = options.delete('c');
-  const text = isInline ? source : source && machine.readFile(source)?.toString();
-  if (text === undefined) {
-    throw createUnknownStatementError([source ?? program], `in ${machine.image}`);
-  }
-
-  const name = isInline ? INLINE_SCRIPT_NAME : (source ?? '');
-  if (/^[^#\n]*\r\n|^#!.*\r\n/m.test(text)) {
-    throw new EngineError(
-      400,
-      `${name} has CRLF line ends, which the image's shell cannot read; save it with LF`,
-    );
-  }
-
-  const script = parseScript(text, name);
-  const isDash = machine.hasDashAsSh && !program.endsWith('bash');
-  if (isDash && [...listCommands(script)].some(needsBash)) {
-    throw new EngineError(
-      400,
-      `${name} has syntax that the sh of ${machine.image} lacks; run it with bash`,
-    );
-  }
-
-  const bodies = [...listCommands(script)].flatMap((command) =>
-    'body' in command ? command.body : [],
-  );
-  if ([...script, ...bodies].some(({ terminator }) => terminator === '&')) {
-    throw createSyntaxError('&');
-  }
-
-  return {
-    name,
-    script,
-    options,
-    args: scriptArgs.slice(isInline ? 1 : 0),
-    isDash,
-  };
-}
-
-const needsBash = (command: Command): boolean =>
-  command.type === 'array' ||
-  command.redirections.some(({ operator }) => operator === '<<<') ||
-  /^(?:\[\[|\(\(|for *\(\(|function |set .*pipefail)/.test(command.place?.statement ?? '');
-
 async function catchJump(keyword: string, run: () => Promise<number>): Promise<number> {
   try {
     return await run();
@@ -206,7 +79,7 @@ async function runScript(script: Script, shell: Shell, context: Context): Promis
 
     // The commands inside a loop, a branch or a group have had their own check.
     const isChecked = pipeline.commands.some(
-      ({ type }, position) => position > 0 || type === 'simple' || type === 'subshell',
+      ({ type }, position) => position > 0 || ['simple', '[[', 'read'].includes(type),
     );
     if (exitCode !== 0 && isChecked && !isTested && shell.options.has('e')) {
       throw new Jump('exit', exitCode);
@@ -227,21 +100,6 @@ function runInSubshell(shell: Shell, run: (copy: Shell) => Promise<number>): Pro
   );
 }
 
-function createCollector(): { readonly write: Write; readonly read: () => Buffer } {
-  const pieces: Buffer[] = [];
-  let byteCount = 0;
-  return {
-    write: (content) => {
-      byteCount += Buffer.byteLength(content);
-      if (byteCount <= MAX_PIPED_BYTES) pieces.push(Buffer.from(content));
-    },
-    read: () => {
-      if (byteCount > MAX_PIPED_BYTES) throw createUnsupportedError('pipe more than 64 MiB');
-      return Buffer.concat(pieces);
-    },
-  };
-}
-
 async function runPipeline(
   { commands }: Pipeline,
   shell: Shell,
@@ -255,7 +113,6 @@ async function runPipeline(
     const pipe = createCollector();
     const ownContext = {
       ...context,
-      args: [...context.args],
       isInLoop: false,
       ...(input && { input }),
       ...(command !== commands.at(-1) && { stdout: pipe.write, isPiped: true }),
@@ -270,7 +127,10 @@ async function runPipeline(
 
 async function runPlaced(command: Command, shell: Shell, context: Context): Promise<number> {
   try {
-    return await runRedirected(command, shell, context);
+    return await runRedirected(command, shell.machine, context, {
+      expand: (word) => expandText(word, shell, context),
+      run: (redirected) => runForm(command, shell, redirected),
+    });
   } catch (error) {
     throw command.place && !context.isSubstituted
       ? addPlace(error, context.scriptName, command.place)
@@ -292,7 +152,6 @@ async function substitute(word: Word, shell: Shell, context: Context): Promise<W
       if (!shell.isDash) copy.options.delete('e');
       const ownContext = {
         ...context,
-        args: [...context.args],
         stdout,
         isSubstituted: true,
         isInLoop: false,
@@ -326,58 +185,6 @@ async function expandWords(
   return fields;
 }
 
-async function runRedirected(command: Command, shell: Shell, outer: Context): Promise<number> {
-  const { machine } = shell;
-  const collector = createCollector();
-  const discard = (): void => undefined;
-  let context = outer;
-  let file: { readonly path: string; readonly isAppended: boolean } | undefined;
-
-  for (const { operator, target } of command.redirections) {
-    const path = await expandText(target, shell, context);
-    if (operator === '<<<') {
-      context = { ...context, input: { rest: Buffer.from(`${path}\n`) } };
-      continue;
-    }
-
-    const [, host, port = ''] = TCP_PATH_PATTERN.exec(path) ?? [];
-    if (
-      host !== undefined &&
-      (await machine.runProgram(['nc', '-z', host, port], {}, context)) !== 0
-    ) {
-      return 1;
-    }
-
-    const isDiscarded = host !== undefined || path === '/dev/null';
-    const stdin = isDiscarded ? Buffer.alloc(0) : operator === '<' && machine.readFile(path);
-    const program = command.type === 'simple' ? findLiteralText(command.words[0] ?? []) : '';
-    if (operator === '<' && stdin) {
-      context = { ...context, input: { rest: stdin } };
-    } else if (`${operator}${path}` === '2>&1') {
-      context = { ...context, stderr: context.stdout };
-    } else if (['>&2', '>/dev/stderr'].includes(`${operator}${path}`)) {
-      context = { ...context, stdout: context.stderr };
-    } else if (isDiscarded) {
-      if (!operator.startsWith('2')) context = { ...context, stdout: discard };
-      if (/^2|&/.test(operator)) context = { ...context, stderr: discard };
-    } else if (
-      /^>>?$/.test(operator) &&
-      /^(?:echo|printf)$/.test(program ?? '') &&
-      !file &&
-      !path.startsWith('/dev/')
-    ) {
-      file = { path, isAppended: operator === '>>' };
-      context = { ...context, stdout: collector.write };
-    } else {
-      throw createSyntaxError(`${operator} ${path}`);
-    }
-  }
-
-  const exitCode = await runForm(command, shell, context);
-  if (file !== undefined) await machine.writeFile(file.path, collector.read(), file.isAppended);
-  return exitCode;
-}
-
 async function runForm(command: Command, shell: Shell, context: Context): Promise<number> {
   const passes = async (condition: Script): Promise<boolean> =>
     (await runScript(condition, shell, { ...context, isTested: true })) === 0;
@@ -387,23 +194,18 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
       return runSimpleCommand(command.words, shell, context);
     case '[[': {
       const args: string[] = [];
-      for (const word of command.words.slice(0, 2)) {
-        args.push(await expandText(word, shell, context));
-      }
-
-      const [left = '', operator = ''] = args;
-      const [, , right, other] = command.words;
-      if (other !== undefined) throw createSyntaxError('[[ with more than three words');
-      if (right && /^[=!]?=$/.test(operator)) {
-        const pattern = expandToPattern(
-          await substitute(right, shell, context),
-          createReader(shell, context),
-        );
-        return Number(pattern.test(left) === (operator === '!='));
-      }
-
-      if (right) args.push(await expandText(right, shell, context));
+      for (const word of command.words) args.push(await expandText(word, shell, context));
       return runBuiltIn('test', args, shell, context);
+    }
+    case 'read': {
+      const [line = ''] = (await expandText(command.words[0] ?? [], shell, context)).split('\n');
+      if (line.includes('\\') && !command.isRaw) throw createSyntaxError('"read" without -r');
+
+      const fields = splitFields(line, command.separator, command.names.length);
+      for (const [index, name] of command.names.entries()) {
+        shell.valuesByName.set(name, [fields[index] ?? '']);
+      }
+      return 0;
     }
     case 'array':
       shell.valuesByName.set(command.name, await expandWords(command.words, shell, context));
@@ -413,10 +215,6 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
       return 0;
     case 'group':
       return runScript(command.body, shell, context);
-    case 'subshell':
-      return runInSubshell(shell, (copy) =>
-        runScript(command.body, copy, { ...context, args: [...context.args], isInLoop: false }),
-      );
     case 'if':
       return runScript(
         (await passes(command.condition)) ? command.body : command.otherwise,
@@ -432,16 +230,17 @@ async function runForm(command: Command, shell: Shell, context: Context): Promis
       });
     }
     default: {
-      if (context.isPiped && !context.input) {
+      if (context.isPiped) {
         throw createSyntaxError(`"${command.type}" before a pipe`);
       }
 
-      let step: Script = [];
-      return runLoop(command.body, shell, context, async () => {
-        await passes(step);
-        step = command.step ?? [];
-        return (await passes(command.condition)) === (command.type === 'while');
-      });
+      const isWhile = command.type === 'while';
+      return runLoop(
+        command.body,
+        shell,
+        context,
+        async () => (await passes(command.condition)) === isWhile,
+      );
     }
   }
 }
@@ -480,20 +279,12 @@ async function runSimpleCommand(
   }
   if (assignmentCount === 0) return runWords(words, shell, context);
 
-  const [program = '', ...args] = words;
-  const firstAssignment = await expandText(assignments[0] ?? [], shell, context);
-  if (program === 'read' && assignmentCount === 1 && firstAssignment.startsWith('IFS=')) {
-    return runBuiltIn(program, args, shell, {
-      ...context,
-      separator: firstAssignment.slice('IFS='.length),
-    });
-  }
+  const [program = ''] = words;
   if (BUILT_INS.includes(program) || shell.bodyByFunctionName.has(program)) {
     throw createUnknownStatementError(words, 'after an assignment');
   }
   return runInSubshell(shell, async (copy) => {
-    await runWords(['export', firstAssignment], copy, context);
-    for (const word of assignments.slice(1)) {
+    for (const word of assignments) {
       await runWords(['export', await expandText(word, copy, context)], copy, context);
     }
     return runWords(words, copy, context);

@@ -21,13 +21,9 @@ export interface ScriptMachine {
   findImagePath(name: string): string;
   /** Undefined if the real image's shell would not find the served program in this way. */
   locateProgram(name: string, searchPath?: string): string | undefined;
-  statFile(
-    path: string,
-  ): { readonly mode: number; readonly size: number; readonly directory: boolean } | undefined;
-  listFolder(path: string): string[];
+  statFile(path: string): { readonly mode: number } | undefined;
   /** Returns false on a read-only mount. */
   changeMode(path: string, mode: number): boolean;
-  now(): number;
   runProgram(words: readonly string[], variables: Environment, streams: Streams): Promise<number>;
   /** Undefined if the tests have neither copied nor mounted the file. */
   readFile(path: string): Buffer | undefined;
@@ -48,13 +44,10 @@ export interface Shell {
 }
 
 export interface Context extends Streams {
-  /** `shift` changes them. */
-  readonly args: string[];
+  readonly args: readonly string[];
   readonly scriptName: string;
   /** What no command has read yet from a pipe or a file. */
   readonly input?: { rest: Buffer };
-  /** The value in `IFS=… read`. */
-  readonly separator?: string;
   /** Set inside `$(…)`. */
   readonly isSubstituted?: boolean;
   readonly depth: number;
@@ -98,7 +91,6 @@ export function createReader(
 ): ReadVariable {
   return (name, isRequired) => {
     if (name === '?') return [`${lastExitCode}`];
-    if (name === '#') return [`${context.args.length}`];
     if (name === '@') return context.args;
 
     const arg = context.args[Number(name) - 1];

@@ -2,10 +2,10 @@
 import { addPlace, createUnsupportedError, type Place } from './failures.ts';
 import {
   createSyntaxError,
+  findLiteralText,
   getUnquotedText,
   MAX_SCRIPT_LENGTH,
   readWord,
-  toLiteralWord,
   type Word,
 } from './script-words.ts';
 
@@ -18,13 +18,19 @@ export interface Redirection {
 type CommandForm =
   | { readonly type: 'simple' | '[['; readonly words: readonly Word[] }
   | { readonly type: 'array'; readonly name: string; readonly words: readonly Word[] }
-  | { readonly type: 'group' | 'subshell'; readonly body: Script }
+  | {
+      readonly type: 'read';
+      readonly names: readonly string[];
+      readonly separator: string | undefined;
+      readonly isRaw: boolean;
+      readonly words: readonly Word[];
+    }
+  | { readonly type: 'group'; readonly body: Script }
   | { readonly type: 'function'; readonly name: string; readonly body: Script }
   | {
       readonly type: 'while' | 'until';
       readonly condition: Script;
       readonly body: Script;
-      readonly step?: Script;
     }
   | {
       readonly type: 'if';
@@ -56,19 +62,11 @@ export type Script = readonly Pipeline[];
 const BLANKS_PATTERN = /(?:[^\S\n]|\\\n)*(?:#.*)?/y;
 const REDIRECTION_PATTERN = /(?:[12]?>[>&]?|&>|<<<|<)(?![<>(|&])/y;
 const KEYWORD_PATTERN =
-  /(?:if|then|elif|else|fi|while|until|for|do|done|case|esac|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
-const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', 'esac', '}', ')'];
-
-const toPipeline = (form: CommandForm, terminator = ';', isNegated = false): Pipeline => ({
-  commands: [{ ...form, redirections: [] }],
-  isNegated,
-  terminator,
-});
-
-const toCalculation = (expression = ''): CommandForm => ({
-  type: 'simple',
-  words: [toLiteralWord('let'), readWord(`"${expression}"`, 0).word],
-});
+  /(?:if|then|elif|else|fi|while|until|for|do|done|case|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
+const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', '}', ')'];
+const READ_PATTERN = /(?:IFS=(?:([:,])|(['"])([:,| ])\2) +)?read +(-r +)?(\w+(?: +\w+)*) *<<</y;
+/** Wait loops put this probe in parentheses, to hide its error message. */
+const ENCLOSED_PROBE_PATTERN = /\((?= *(?:echo *)?[<>] *"?\/dev\/tcp\/)/y;
 
 export function parseScript(text: string, name?: string): Script {
   if (text.length > MAX_SCRIPT_LENGTH) {
@@ -161,7 +159,6 @@ class ScriptParser {
       this.#skipLineEnds();
       const isAtEnd =
         CLOSING_KEYWORDS.includes(this.#peek(KEYWORD_PATTERN)?.[0] ?? '') ||
-        this.#peek(/;;/y) !== null ||
         this.#index >= this.#text.length;
       if (isAtEnd && !['&&', '||'].includes(script.at(-1)?.terminator ?? '')) return script;
 
@@ -217,7 +214,13 @@ class ScriptParser {
   #readCommand(): Command {
     this.#peek(/$/y);
     const start = this.#index;
-    const form = this.#readDefinition() ?? this.#readCompound();
+    if (this.#take(ENCLOSED_PROBE_PATTERN)) {
+      const probe = this.#readCommand();
+      this.#takeKeyword(')');
+      return { ...probe, redirections: [...this.#readRedirections(), ...probe.redirections] };
+    }
+
+    const form = this.#readDefinition() ?? this.#readSplit() ?? this.#readCompound();
     const redirections = this.#readRedirections();
     if (form !== undefined) {
       return { ...form, redirections, place: this.#findPlace(start, this.#index) };
@@ -230,6 +233,9 @@ class ScriptParser {
     }
 
     if (words.length + redirections.length === 0) this.#refuseNextToken();
+    if (words.some((word) => getUnquotedText(word).startsWith('IFS='))) {
+      throw createSyntaxError('IFS, except in `IFS=: read -r a b <<< TEXT`');
+    }
     if (/^(?:echo|printf)$/.test(getUnquotedText(words[0] ?? []))) refuseWildcards(words);
     return { type: 'simple', words, redirections, place: this.#findPlace(start, this.#index) };
   }
@@ -251,33 +257,31 @@ class ScriptParser {
     return { type: 'array', name, words };
   }
 
+  #readSplit(): CommandForm | undefined {
+    const [, plain, , quoted, option, names] = this.#take(READ_PATTERN) ?? [];
+    if (names === undefined) return undefined;
+
+    return {
+      type: 'read',
+      names: names.split(/ +/),
+      separator: plain ?? quoted,
+      isRaw: option !== undefined,
+      words: [this.#readWord() ?? this.#refuseNextToken()],
+    };
+  }
+
   #readCompound(): CommandForm | undefined {
     if (this.#peek(KEYWORD_PATTERN) === null) return undefined;
 
-    const calculation = this.#take(/\(\(((?:[^()]|\([^()]*\))*)\)\)/y);
-    if (calculation !== null) return toCalculation(calculation[1]);
+    const unknown = this.#peek(/case|select|\(\(?/y)?.[0];
+    if (unknown !== undefined) throw createSyntaxError(`"${unknown}"`);
 
-    const keyword = this.#takeKeyword('{', '(', 'if', 'while', 'until', 'for', '[[', 'case');
-    if (keyword === '[[') return this.#readTests();
-    if (keyword === 'case') return this.#readCases();
+    const keyword = this.#takeKeyword('{', 'if', 'while', 'until', 'for', '[[');
+    if (keyword === '[[') return this.#readTest();
     if (keyword === '{') return { type: 'group', body: this.#readBlock('}') };
-    if (keyword === '(') return { type: 'subshell', body: this.#readBlock(')') };
     if (keyword === 'if') return this.#readBranches();
     if (keyword === 'while' || keyword === 'until') {
       return { type: keyword, condition: this.#readBlock('do'), body: this.#readBlock('done') };
-    }
-
-    const [, first, condition, step] = this.#take(/\(\(([^;]*);([^;]*);([^;()]*)\)\) *;?/y) ?? [];
-    if (first !== undefined) {
-      this.#takeKeyword('do');
-      const loop = toPipeline({
-        type: 'while',
-        condition: [toPipeline(toCalculation(condition))],
-        step: [toPipeline(toCalculation(step))],
-        body: this.#readBlock('done'),
-      });
-      // The negation keeps `set -e` from taking a first value of 0 for a failure.
-      return { type: 'group', body: [toPipeline(toCalculation(first), ';', true), loop] };
     }
 
     const name = this.#take(/([A-Za-z_]\w*)\s+in(?=\s)/y)?.[1];
@@ -289,42 +293,20 @@ class ScriptParser {
     return { type: 'for', name, words, body: this.#readBlock('done') };
   }
 
-  /** In `[[ … ]]`, `&&` binds more tightly than `||`. */
-  #readTests(): CommandForm {
-    const alternatives: Pipeline[] = [];
-    let tests: Pipeline[] = [];
-    for (;;) {
-      const isNegated = this.#take(/!(?=\s)/y) !== null;
-      const words: Word[] = [];
-      while (!this.#peek(/&&|\|\||\]\]/y)) words.push(this.#readWord() ?? this.#refuseNextToken());
+  #readTest(): CommandForm {
+    const words: Word[] = [];
+    while (!this.#take(/\]\]/y)) words.push(this.#readWord() ?? this.#refuseNextToken());
 
-      const operator = this.#take(/../y)?.[0];
-      tests.push(toPipeline({ type: '[[', words }, operator === '&&' ? '&&' : ';', isNegated));
-      if (operator === '&&') continue;
-
-      alternatives.push(toPipeline({ type: 'group', body: tests }, operator === '||' ? '||' : ';'));
-      tests = [];
-      if (operator === ']]') return { type: 'subshell', body: alternatives };
+    // Without quotes, the right side of a comparison of texts is a pattern.
+    const [operator = [], right = []] = words.slice(-2);
+    const mayBePattern = right.some(
+      (part) => !part.isQuoted && (!('text' in part) || /[*?[]/.test(part.text)),
+    );
+    const operatorText = findLiteralText(operator) ?? '';
+    if (operatorText === '=~' || (/^[=!]?=$/.test(operatorText) && mayBePattern)) {
+      throw createSyntaxError('pattern in [[ … ]]');
     }
-  }
-
-  /** Each case becomes a branch of an `if`. */
-  #readCases(givenSubject?: Word): CommandForm {
-    const subject = givenSubject ?? this.#readWord() ?? this.#refuseNextToken();
-    if (givenSubject === undefined && !this.#take(/in(?=\s)/y)) this.#refuseNextToken();
-    this.#skipLineEnds();
-    if (this.#take(/esac\b/y)) return { type: 'group', body: [] };
-
-    const condition: Pipeline[] = [];
-    do {
-      const words = [subject, toLiteralWord('=='), this.#readWord() ?? this.#refuseNextToken()];
-      condition.push(toPipeline({ type: '[[', words }, '||'));
-    } while (this.#take(/\|/y));
-
-    this.#takeKeyword(')');
-    const body = this.#readList();
-    this.#take(/;;/y);
-    return { type: 'if', condition, body, otherwise: [toPipeline(this.#readCases(subject))] };
+    return { type: '[[', words };
   }
 
   #readBranches(): CommandForm {
@@ -338,7 +320,8 @@ class ScriptParser {
       return { ...branch, otherwise: keyword === 'else' ? this.#readBlock('fi') : [] };
     }
 
-    return { ...branch, otherwise: [toPipeline(this.#readBranches())] };
+    const commands = [{ ...this.#readBranches(), redirections: [] }];
+    return { ...branch, otherwise: [{ commands, isNegated: false, terminator: ';' }] };
   }
 }
 

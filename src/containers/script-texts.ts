@@ -1,4 +1,4 @@
-/** `echo`, `printf`, `test`, `read` and `date`, in the forms that scripts for topics have. */
+/** `echo`, `printf`, `test` and `read`, in the forms that scripts for topics have. */
 import { createUnsupportedError } from './failures.ts';
 
 const CHARACTER_BY_ESCAPE: Record<string, string> = { n: '\n', t: '\t', r: '\r', '\\': '\\' };
@@ -67,11 +67,6 @@ export function splitFields(
   separator: string | undefined,
   maxCount: number,
 ): string[] {
-  if (separator === '') return [line];
-  if (separator !== undefined && !/^[ :,|;=]$/.test(separator)) {
-    throw createUnsupportedError('run "read" with this IFS');
-  }
-
   const blank = separator === undefined ? '[ \\t]+' : separator === ' ' && ' +';
   const delimiter = new RegExp(blank || `[${separator}]`);
   const fields: string[] = [];
@@ -86,33 +81,4 @@ export function splitFields(
     rest = next;
   }
   return fields;
-}
-
-/** The images have the time zone UTC. Undefined for an unknown format. */
-export function formatDate(args: readonly string[], nowMs: number): string | undefined {
-  const [format = '+%a %b %e %T %Z %Y', ...others] = args.filter((arg) => arg !== '-u');
-  const [a, d = '', b, Y, T = ''] = new Date(nowMs).toUTCString().split(/,? /);
-  const [H, M, S] = T.split(':');
-  const F = new Date(nowMs).toISOString().slice(0, 10);
-  const fields: Record<string, string | undefined> = {
-    a,
-    b,
-    d,
-    Y,
-    T,
-    H,
-    M,
-    S,
-    F,
-    m: F.slice(5, 7),
-    e: d.replace(/^0/, ' '),
-    s: `${Math.floor(nowMs / 1000)}`,
-    Z: 'UTC',
-    z: '+0000',
-  };
-
-  const text = format.slice(1).replaceAll(/%(.)/g, (field, name: string) => fields[name] ?? field);
-  return format.startsWith('+') && others.length === 0 && !text.includes('%')
-    ? `${text}\n`
-    : undefined;
 }

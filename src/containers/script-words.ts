@@ -1,6 +1,6 @@
 /** The words of a container's script: their quotes, and the few forms with `$` that are served. */
 import { createUnsupportedError, type EngineError } from './failures.ts';
-import { calculate } from './script-arithmetic.ts';
+import { ARITHMETIC_PATTERN, calculate } from './script-arithmetic.ts';
 
 /** `expression` stands in `${…}` or `$((…))`. The `command` of `$(…)` is replaced by its `output`. */
 type WordPart = { readonly isQuoted: boolean } & (
@@ -20,27 +20,18 @@ const MAX_RANGE_LENGTH = 10_000;
 
 const DOLLAR_PATTERN =
   /\$(?:\{(?<braced>(?:[^{}]|\$\{\w+\})*)\}|(?<plain>[A-Za-z_]\w*|[\d?@#*]|\(\((?:[^()]|\([^()]*\))*\)\)))/y;
-const VARIABLE_PATTERN = /^(?:\w+|[?#])$/;
+const VARIABLE_PATTERN = /^(?:\w+|\?)$/;
 const LIST_PATTERN = /^(?:(\w+)\[@\]|@)$/;
-const JOINED_PATTERN = /^(?:(\w+)\[\*\]|\*)$/;
-const COUNT_PATTERN = /^#(\w+)\[[@*]\]$/;
-const ITEM_PATTERN = /^(\w+)\[([\w$]+)\]$/;
-const REPLACEMENT_PATTERN = /^(\w+)\/\/([,;:.])\/([ \w-]?)$/;
 const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*|"[^'"`\\\s]+")$/;
 /** Takes a part of a pair such as `orders:3`. */
 const SUFFIX_PATTERN = /^(\w+)(%%?)([:,=|])\*$/;
 const PREFIX_PATTERN = /^(\w+)(##?)\*([:,=|])$/;
-const ARITHMETIC_PATTERN = /^\(\((.*)\)\)$/s;
 const EXPRESSION_PATTERNS = [
   VARIABLE_PATTERN,
   LIST_PATTERN,
   DEFAULT_PATTERN,
   SUFFIX_PATTERN,
   PREFIX_PATTERN,
-  JOINED_PATTERN,
-  COUNT_PATTERN,
-  ITEM_PATTERN,
-  REPLACEMENT_PATTERN,
   ARITHMETIC_PATTERN,
 ];
 /** A shell sets these by itself. */
@@ -59,6 +50,8 @@ export const findLiteralText = (word: Word): string | undefined =>
 /** Each character in quotes and each expression becomes a NUL, which has no meaning. */
 export const getUnquotedText = (word: Word): string =>
   word.map((part) => ('text' in part && !part.isQuoted ? part.text : '\0')).join('');
+
+export const isAssignment = (word: Word): boolean => /^[A-Za-z_]\w*=/.test(getUnquotedText(word));
 
 /** Reads up to the first blank or operator outside quotes. Without `findCommandEnd`, it reads all. */
 export function readWord(
@@ -93,8 +86,9 @@ export function readWord(
       word.push({ command: script.slice(index + 2, end - 1), isQuoted });
       index = end;
     } else if (character === '$' && (isQuoted ? /[\w{($!#*?@-]/ : /[\w{($!#*?@'"[-]/).test(next)) {
-      word.push({ expression: readExpression(script, index), isQuoted });
-      index = DOLLAR_PATTERN.lastIndex;
+      const { expression, end } = readExpression(script, index);
+      word.push({ expression, isQuoted });
+      index = end;
     } else {
       word.push({ text: character, isQuoted });
       index++;
@@ -105,14 +99,19 @@ export function readWord(
   return { word, end: index };
 }
 
-function readExpression(script: string, index: number): string {
+function readExpression(script: string, index: number) {
   DOLLAR_PATTERN.lastIndex = index;
   const { braced, plain } = DOLLAR_PATTERN.exec(script)?.groups ?? {};
+  const end = DOLLAR_PATTERN.lastIndex;
   const expression = braced ?? plain ?? '';
   if (SHELL_VARIABLE_PATTERN.test(expression)) throw createSyntaxError(`$${expression}`);
 
   const isKnown = EXPRESSION_PATTERNS.some((pattern) => pattern.test(expression));
-  if (isKnown) return expression;
+  if (isKnown) {
+    // Reading a default refuses its unknown forms before the script runs.
+    readWord(DEFAULT_PATTERN.exec(expression)?.[4] ?? '', 0);
+    return { expression, end };
+  }
 
   // The rest may be a secret.
   throw createSyntaxError(`${/^\$(?:[({]+[#!]?[\w-]{0,40}|.)/.exec(script.slice(index))?.[0]}…`);
@@ -127,14 +126,6 @@ export function listRange(first: number, last: number): string[] {
 
 function evaluate(expression: string, read: ReadVariable): string {
   const readText = (name: string): string => read(name, true)?.[0] ?? '';
-  const expandText = (text: string): string => expandToText(readWord(text, 0).word, read);
-  const calculateText = (text: string): bigint =>
-    calculate(expandText(text), {
-      read: readText,
-      write: () => {
-        throw createSyntaxError('assignment in $((…))');
-      },
-    });
   if (VARIABLE_PATTERN.test(expression)) return readText(expression);
 
   const [, name, colon, operator, fallback = ''] = DEFAULT_PATTERN.exec(expression) ?? [];
@@ -142,7 +133,7 @@ function evaluate(expression: string, read: ReadVariable): string {
     const value = read(name, false)?.[0];
     if (value !== undefined && (value !== '' || colon === '')) return value;
     if (operator === '?') throw createUnsupportedError(`run a script that lacks $${name}`);
-    return expandText(fallback);
+    return expandToText(readWord(fallback, 0).word, read);
   }
 
   const [, pairName, trim = '', separator = ''] =
@@ -156,22 +147,7 @@ function evaluate(expression: string, read: ReadVariable): string {
     return trim.startsWith('%') ? pair.slice(0, index) : pair.slice(index + 1);
   }
 
-  const joined = JOINED_PATTERN.exec(expression);
-  const joiner = read('IFS', false)?.[0]?.charAt(0) ?? ' ';
-  if (joined !== null) return (read(joined[1] ?? '@', false) ?? []).join(joiner);
-
-  const countedName = COUNT_PATTERN.exec(expression)?.[1];
-  if (countedName !== undefined) return `${read(countedName, false)?.length ?? 0}`;
-
-  const [, arrayName, position = ''] = ITEM_PATTERN.exec(expression) ?? [];
-  if (arrayName !== undefined) {
-    return read(arrayName, true)?.at(Number(calculateText(position))) ?? readText(expression);
-  }
-
-  const [, listName, former = '', replacement = ''] = REPLACEMENT_PATTERN.exec(expression) ?? [];
-  if (listName !== undefined) return readText(listName).replaceAll(former, replacement);
-
-  return `${calculateText(expression.slice(2, -2))}`;
+  return `${calculate(expression.slice(2, -2), readText)}`;
 }
 
 function listValues(part: WordPart, read: ReadVariable): readonly string[] {
@@ -190,21 +166,6 @@ export function expandToText(word: Word, read: ReadVariable): string {
   throw createUnsupportedError(`set a variable of more than ${MAX_SCRIPT_LENGTH} characters`);
 }
 
-/** For a pattern of `case` or `[[ … ]]`, in which quotes turn the wildcards off. */
-export function expandToPattern(word: Word, read: ReadVariable): RegExp {
-  const sources = word.map((part) =>
-    expandToText([part], read).replaceAll(/[$()*+.?[\\\]^{|}]/g, (character) => {
-      if (!part.isQuoted && /[[\\(]/.test(character)) {
-        throw createSyntaxError(`${character} in a pattern`);
-      }
-      return part.isQuoted || !/[*?]/.test(character)
-        ? `\\${character}`
-        : `.${character.replace('?', '')}`;
-    }),
-  );
-  return new RegExp(`^${sources.join('')}$`, 's');
-}
-
 export function expandToFields(word: Word, read: ReadVariable): string[] {
   const unquotedText = getUnquotedText(word);
   const [, first, last] = RANGE_PATTERN.exec(unquotedText) ?? [];
@@ -215,8 +176,6 @@ export function expandToFields(word: Word, read: ReadVariable): string[] {
   const fields: (string | undefined)[] = [undefined];
   for (const part of word) {
     const isSplit = !('text' in part) && !part.isQuoted;
-    if (isSplit && read('IFS', false)) throw createSyntaxError('IFS for a value without quotes');
-
     const values = listValues(part, read);
     const pieces = isSplit ? values.join(' ').split(/[ \t\n]+/) : values;
 

@@ -53,7 +53,7 @@ describe('an init container under --testcontainers', function () {
     });
 
     const script = `cub kafka-ready -b kafka:9092 1 5 && cub sr-ready registry 8081 5 && curl -sf registry:8081/subjects
-      curl -sf http://registry:8081/subjects/a/versions; a=$?; curl -s localhost:8081; b=$?; nc -z kafka 1; echo "codes $a $b $?"`;
+      curl -sf http://registry:8081/subjects/a/versions; a=$?; curl -s localhost:8081; b=$?; nc -z kafka 1 || (echo > /dev/tcp/kafka/1) 2>/dev/null; echo "codes $a $b $?"`;
     const id = await startScript(script, 'schemas');
     expect(await waitForExitCode(id)).to.equal(0);
     expect(await readLog(id)).to.match(/\[\].*codes 22 7 1/s);
@@ -70,13 +70,13 @@ describe('an init container under --testcontainers', function () {
     const id = await run('/topics.sh', 'rw');
     expect(await waitForExitCode(id)).to.equal(126);
     expect(await readLog(id)).to.match(/Permission denied.*chmod \+x/);
-    expect(await waitForExitCode(await run('ls -l /topics.sh && chmod +x /topics.sh && /topics.sh', 'rw'))).to.equal(3);
+    expect(await waitForExitCode(await run('chmod +x /topics.sh && /topics.sh', 'rw'))).to.equal(3);
     expect(await waitForExitCode(await run('chmod +x /topics.sh && /topics.sh', 'ro'))).to.equal(1);
     expect(statSync(path).mode & 0o111).to.equal(0);
   });
 
   it('finds a tool only where the image has it', async () => {
-    const script = 'command -v kafka-topics.sh || which /opt/kafka/bin/kafka-topics.sh && kafka-topics --list';
+    const script = 'command -v kafka-topics.sh || command -v /opt/kafka/bin/kafka-topics.sh && kafka-topics --list';
     const id = await startScript(script, 'shop', { Image: 'apache/kafka' });
     expect(await waitForExitCode(id)).to.equal(127);
     expect(await readLog(id)).to.match(/kafka-topics\.sh\n.*not found; apache\/kafka has \/opt\/kafka\/bin\/kafka-topics\.sh/s);

@@ -17,7 +17,7 @@ const SCRIPTS = [
   'tool a &&\n\n  # why\n tool b \\\n c # d\ntool e#f',
   'tool a \\ \ntool b',
   'set -e; tool 1 && tool a; ! tool b; tool 2 || tool 3; tool c',
-  'set -e; { tool 1 && tool a; }; tool b; (tool 2 && tool c); tool d',
+  'set -e; { tool 1 && tool a; }; tool b; tool d',
   'set -e; f() { tool 1; tool a; }; f || tool b; if f; then f; fi; tool c',
   'set -e; set +e; tool 1; set -o errexit; for t in a 2 b; do tool $t; done',
   'tool 2 | tool in; tool $?; set -euo pipefail; tool 2 | tool in; tool a',
@@ -33,30 +33,27 @@ const SCRIPTS = [
   'if tool 1; then tool a; elif [ -z "$EMPTY" ]; then tool 2; else tool b; fi; tool $?; if false; then :; fi',
   't=x; function f { local t=$1 p=${2:-3}; tool $t $p "$@"; return 5; }; f a; f "b c" 1; tool $t $?',
   'tool 1 || { echo failed; exit 7; }; tool a',
-  'tool 1 || (a=1; exit 7); tool $? $a; exit 258',
+  'a=$(b=1; exit 7); tool $? $b; exit 258',
   "echo -e 'a\\nb\\033[0m\\q' | tool in; echo -n a; echo 'a\\nb' -n; echo; echo --- -e; printf '%s=%s\\n' a b c",
   'for i in 1 2; do echo "{\\"id\\":$i}"; done |\n tool in',
   "printf 'orders\\norders.v2\\nx\\n' | grep orders; echo a.b | grep -qx a || echo no; echo ab | grep -F a.; echo A-b | grep -iw '^a'",
   'tool a 2>&1 >/dev/null; tool b &>/dev/null; echo c >&2 2>/dev/null; tool d 1>/dev/null e',
   'bash -ec "tool 3; tool a" || exec echo b; tool c',
-  'f() { local a=$1; shift; tool $a $# "$*"; shift 5 || (shift); tool "$@"; }; f a b c; tool $(command -v tool)',
-  'n=7; tool $((n * 2 + 1)) $(( (n - $n - 9) / 2 )) $((n % 4 > 2)) $((30 * 24 * 3600 * 1000))',
-  'set -e; for ((i=0; i<3; i++)); do ((i == 1)) && continue; tool a$i; done; n=0; ((n += 0)) || ((n++)); tool a',
+  'tool $(command -v tool)',
+  'n=7; tool $((n * 2 + 1)) $(( 1 - $n / 2 - ${n} * m )) $((30 * 24 * 3600 * 1000)) ${m:-$n}x',
   'set -e; a=$(tool 1; tool ")"); tool "$a" $(echo "b $(echo c)"); export b=$(tool 2); c=$(tool 3); tool d',
-  '[[ $LIST == *a* && -z $EMPTY || a == b ]]; tool x$?; [[ ab == "a*" ]] || [[ ! 1 -lt 2 ]] || [ ! -z a ]; set -e; [[ a != a ]]; tool b',
-  'for t in a b.c d; do case $t in a|x) tool A;; *.c)\n tool C\n ;;\n *) tool other\n esac; done',
-  't=(a b); printf "a\\nb\\nc" | grep -E "^($(IFS="|"; echo "${t[*]}"))$" | grep -v "^$" | wc -l; tool a${#t[@]} ${t[1]} ${PAIR//:/ }',
-  'printf "a b  c \\nd\\ne" | while read -r x y; do tool "$x" "$y"; done; IFS=: read -ra p <<< "$PAIR:"; IFS=: read a b <<< $PAIR; tool "${p[@]}" $b',
-  'echo $PAIR | cut -d: -f2; echo $PAIR | tr : "\\n" | head -n 2 | sed "s/^/  /"; echo "a|b" | grep -c "x\\|a|b"; date -u +%F | wc -l',
+  '[[ -z $EMPTY ]]; tool x$?; [[ ab == "a*" ]] || [[ ! 1 -lt 2 ]] || [ ! -z a ]; set -e; [[ $LIST != "$LIST" ]]; tool b',
+  `IFS=':' read a b <<< $PAIR; tool $a $b; echo "a|b" | grep "x|a"; echo a.b | grep "^a\\.b$"`,
 ];
 
-async function runWithoutShell(script: string) {
+async function runWithoutShell(script: string, calls: string[][] = []) {
   let stdout = '';
   const machine: ScriptMachine = {
     image: 'apache/kafka',
     hasDashAsSh: false,
     hasProgram: (name) => name === 'tool',
     runProgram: async ([, ...args], _variables, streams) => {
+      calls.push(args);
       streams.stdout(`${args.map((arg) => `<${arg}>`).join('')}\n${args[0] === 'in' ? String(streams.stdin) : ''}`);
       return /^[1-9]$/.test(args[0] ?? '') ? Number(args[0]) : 0;
     },
@@ -64,9 +61,7 @@ async function runWithoutShell(script: string) {
     findImagePath: (name) => name,
     locateProgram: (name) => name,
     statFile: () => undefined,
-    listFolder: () => [],
     changeMode: () => false,
-    now: Date.now,
     readFile: () => undefined,
     writeFile: () => Promise.reject(new Error('no script here writes a file')),
     sleep: async () => undefined,
@@ -102,9 +97,7 @@ describe("a container's script", () => {
     'tool in <<EOF\na\nEOF': '<<',
     'tool a > list': '> list',
     'for f in *.json; do tool $f; done': '*',
-    'IFS=,; tool $LIST': 'IFS',
     'while true; do echo a; done | tool in': 'before a pipe',
-    'echo a | grep -o a': 'grep',
     'f() { f; }; f': 'call each other',
     'for t in a; do tool $t': 'incomplete',
     'tool a &&': 'incomplete',
@@ -114,6 +107,36 @@ describe("a container's script", () => {
       expect(await runWithoutShell(script).catch(String))
         .to.include(cause)
         .and.not.include('secret');
+    });
+  }
+
+  for (const [script, cause] of Object.entries({
+    'case a in a) tool b;; esac': '"case"',
+    '((n++))': '"(("',
+    'for ((i=0; i<3; i++)); do tool $i; done': '"for" without "in"',
+    '(tool a)': '"("',
+    'tool $((n++))': '$((n…',
+    'tool $(((1 + 2) * 3))': '$(((1…',
+    'tool ${#list[@]}': '${#list…',
+    'tool ${a:-$#}': '$#',
+    'echo a | while read -r t; do tool $t; done': '"read"',
+    'IFS=: read -ra p <<< $PAIR': 'IFS',
+    'IFS=,; tool $LIST': 'IFS',
+    '[[ a == a* ]]': 'pattern',
+    '[[ a == $PAIR ]]': 'pattern',
+    '[[ a =~ a ]]': 'pattern',
+    '[[ a && b ]]': '"&&"',
+    '[[ -f a ]]': '"test"',
+    '[ ! -f a ]': '"["',
+    'echo a | grep -E "$PAIR"': '"grep"',
+    'echo a | grep "$PAIR.*"': '"grep"',
+    'a=$(echo a | cut -d: -f1)': '"cut"',
+    'f() { shift; }': '"shift"',
+  })) {
+    it(`is refused before its first command: ${JSON.stringify(script)}`, async () => {
+      const calls: string[][] = [];
+      expect(await runWithoutShell(`tool first; ${script}`, calls).catch(String)).to.include(cause);
+      expect(calls).to.deep.equal([]);
     });
   }
 });
