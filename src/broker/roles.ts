@@ -11,6 +11,10 @@ import type { ListenerConfigs } from '../server/listener-config.ts';
 const hasRole = (settings: BrokerConfigs, role: string): boolean =>
   settings.list('process.roles').includes(role);
 
+/** Whether the settings need other nodes. */
+export const isClusterNode = (settings: BrokerConfigs): boolean =>
+  settings.list('process.roles').length === 1 || hasMultipleControllers(settings);
+
 /** Whether this is a broker with a remote controller. */
 export const isBrokerOnly = (settings: BrokerConfigs): boolean => !hasRole(settings, 'controller');
 

@@ -9,7 +9,7 @@ import {
 } from '../../config/broker-requirements.ts';
 import type { ConfigLayers } from '../../config/sources.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { hasMultipleControllers } from '../roles.ts';
+import { isClusterNode } from '../roles.ts';
 
 /** The config layers at startup, which contain no dynamic configs. */
 export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers {
@@ -22,9 +22,7 @@ export function checkSettingCombinations(settings: BrokerConfigs): void {
   const problem = findBrokerRequirementProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT_FAILED_PREFIX, ''));
 
-  if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) {
-    checkClusterRequirements(settings);
-  }
+  if (isClusterNode(settings)) checkClusterRequirements(settings);
 }
 
 /** The `replica.selector.class` that lets consumers fetch from the replica in their rack. */

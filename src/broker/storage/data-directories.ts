@@ -26,7 +26,9 @@ import { randomUuid } from '../../wire/uuid.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { willBeRemoved } from '../../world/node/node-temporary.ts';
 import type { World } from '../../world/world.ts';
+import { isClusterNode } from '../roles.ts';
 import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
+import { mayHaveNewParent, syncParents } from './parent-folders.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { isError } from '../../basics/thrown.ts';
 import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
@@ -147,7 +149,14 @@ export async function openDirectories(
         batchThread,
       };
 
-      const directory = await openDirectory(options, inspection, inspection.path === metadataPath);
+      // A cluster creates the folder that contains the directories of its nodes.
+      const needsHigherSyncs = (): boolean =>
+        !options.isTemporary &&
+        (isClusterNode(settings) ||
+          mayHaveNewParent(world.files, inspection.path, [...paths, metadataPath]));
+
+      const isMetadata = inspection.path === metadataPath;
+      const directory = await openDirectory(options, inspection, isMetadata, needsHigherSyncs);
       directoryByPath.set(inspection.path, directory);
     }
     checkAnyUsable(paths, directoryByPath);
@@ -310,8 +319,9 @@ function checkOwnership(
 
 async function openDirectory(
   options: LogDirectoryOptions,
-  { failure }: DirectoryInspection,
+  { failure, meta }: DirectoryInspection,
   isMetadata: boolean,
+  needsHigherSyncs: () => boolean,
 ): Promise<LogDirectory> {
   const lostDirectoryOptions = {
     ...options,
@@ -322,6 +332,12 @@ async function openDirectory(
   let directory: LogDirectory | undefined;
   try {
     directory = await LogDirectory.open(options);
+    // Formatting syncs the first parent. But it may have been killed after meta.properties.
+    const isFormattedNow = meta === undefined;
+    if (isFormattedNow ? needsHigherSyncs() : !directory.cleanShutdown) {
+      await syncParents(options.files, options.path, { isFirstSynced: isFormattedNow });
+    }
+
     await discardProvisionalBootstrap(options.files, options.path);
     return directory;
   } catch (error) {
