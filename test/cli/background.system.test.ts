@@ -27,6 +27,8 @@ describe('a broker in the background', function () {
   const readState = (dataDir: string) =>
     JSON.parse(read(`${dataDir}/blumfeld.state`).split('\n')[0] ?? '') as { owner: { pid: number; startedAt: string | null } };
   const portOf = ({ stdout }: Ended): number => Number(/ready on \S+?:(\d+)/.exec(stdout)?.[1]);
+  const withoutAge = ({ stdout }: Ended): string => stdout.replace(/\d+ ms since/, '');
+  const ageMsOf = ({ stdout }: Ended): number => Number(/(\d+) ms since/.exec(stdout)?.[1]);
 
   async function run(line: string, expectedCode = 0, variables = {}): Promise<Ended> {
     const ended = await begin(line, variables).ended;
@@ -50,14 +52,15 @@ describe('a broker in the background', function () {
     const start = `start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter2 --override num.partitions=3`;
     const [first, second] = await Promise.all([run(start), run(start)]);
     expect(first.stdout).to.match(/^blumfeld is ready on 127.0.0.1:\d+, .*token=/);
-    expect(second.stdout).to.equal(first.stdout);
+    expect(withoutAge(second)).to.equal(withoutAge(first));
     expect(read('data/blumfeld.log').match(/starts in the background/g)).to.have.length(1);
     expect((await ask(portOf(first), '127.0.0.1', 'apiVersions', 0, {})).errorCode).to.equal(0);
 
     fs.symlinkSync('data', at('link'));
     const respelt = `start --topic=b --user ann --topic a:2 --detach --data-dir link ${LOCAL}`;
     const again = await run(respelt, 0, { KAFKA_NUM_PARTITIONS: '3', BLUMFELD_PASSWORD_ANN: 'hunter2' });
-    expect(again.stdout).to.equal(first.stdout);
+    expect(withoutAge(again)).to.equal(withoutAge(first));
+    expect(ageMsOf(again)).to.be.above(ageMsOf(first));
 
     const { stderr } = await run(`start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter3 --log-level info`, 1);
     expect(stderr).to.include(
@@ -82,6 +85,49 @@ describe('a broker in the background', function () {
       .to.include('.kafka_cleanshutdown')
       .and.not.include('blumfeld.state');
     await run('status', 3);
+    expect(read('data/blumfeld.log'))
+      .to.match(/ the broker is ready on 127.0.0.1:\d+\n.* the broker has stopped cleanly\n$/)
+      .and.not.include('token');
+    expect(first.stderr + second.stderr).to.not.include('is ready');
+  });
+
+  it('compares only what has an effect, and names a variable as the user wrote it', async () => {
+    const start = 'start -d --port 0 --for-containers';
+    const first = await run(`${start} --control 0`, 0, { KAFKA_CFG_LOG_RETENTION_MS: '5000' });
+    const controlPort = /control at \S+:(\d+)/.exec(first.stdout)?.[1];
+    await run(`${start} --host localhost --like kafka:4.4 --control ${controlPort} --override log.retention.ms=5000`, 0, {
+      KAFKA_BROKER_URL: 'localhost:9092',
+      KAFKA_NUM_NETWORK_THREADS: '7',
+    });
+
+    const { stderr } = await run(`${start} --control 0 --override num.partition=2`, 1, {
+      KAFKA_NUM_PARTITIONS: '2',
+      BLUMFELD_LIKE: 'kafka:3.9',
+    });
+    expect(stderr.match(/\S+(?= \(running)/g)).to.have.members([
+      'KAFKA_CFG_LOG_RETENTION_MS',
+      'KAFKA_NUM_PARTITIONS',
+      'BLUMFELD_LIKE',
+      'num.partition',
+    ]);
+    await run('stop');
+  });
+
+  it('starts afresh after its directory was removed, and is named in another folder', async () => {
+    const port = await freePort();
+    const start = `start -d --host 127.0.0.1 --port ${port} --no-control --data-dir kafka`;
+    await run(start);
+    const { pid } = readState('kafka').owner;
+    fs.rmSync(at('kafka'), { recursive: true, maxRetries: 5 });
+    await run(start);
+    expect(readState('kafka').owner.pid).to.not.equal(pid);
+
+    // A test must not open the default port.
+    fs.copyFileSync(at(`blumfeld-port-${port}`), at('blumfeld-port-9092'));
+    for (const { stdout } of [await run('status', 3), await run('stop')]) {
+      expect(stdout.split('\n')[1]).to.equal(`The broker on port 9092 runs in ${at('kafka')}`);
+    }
+    expect((await run('stop --data-dir kafka')).stdout).to.match(/^Stopped/);
   });
 
   it('is known to be gone after a kill, also if another process has its id', async () => {
@@ -115,6 +161,14 @@ describe('a broker in the background', function () {
     expect(stderr).to.equal(
       `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, a Blumfeld broker; choose another port with --port, or stop it: blumfeld stop --data-dir ${at('one')}\n`,
     );
+
+    fs.renameSync(at('one'), at('one.moved'));
+    fs.renameSync(at('two'), at('two.moved'));
+    expect((await run(`start -d --host 127.0.0.1 --port ${port} --no-control`, 1)).stderr).to.include(
+      `a Blumfeld broker whose data directory ${at('one')} is gone; choose another port with --port, or end process ${readState('one.moved').owner.pid}`,
+    );
+    fs.renameSync(at('one.moved'), at('one'));
+    fs.renameSync(at('two.moved'), at('two'));
 
     await run('stop server.properties --delete');
     expect((await foreground.ended).code).to.equal(0);
@@ -197,15 +251,49 @@ describe('a broker in the background', function () {
   it('may be a cluster, whose nodes `stop` also finds after a kill of their parent', async () => {
     const start = `cluster -d --brokers 1 ${LOCAL}`;
     const [first, second] = await Promise.all([run(start), run(start)]);
-    expect(second.stdout).to.equal(first.stdout);
+    expect(withoutAge(second)).to.equal(withoutAge(first));
     expect((await run('status')).stdout).to.match(/^The cluster is ready, in the background\n/);
 
     const owners = ['broker-1', 'controller'].map((name) => readState(`cluster/${name}`).owner);
     await kill('cluster');
     await run('stop --delete');
-    expect(owners.filter(({ pid, startedAt }) => isProcessRunning(pid, startedAt))).to.deep.equal([]);
+    const listRunning = () => owners.filter(({ pid, startedAt }) => isProcessRunning(pid, startedAt));
+    // Except on Linux, an ended process seems to run until the system has noticed the end.
+    if (process.platform !== 'linux') await until('the end of the nodes', () => listRunning().length === 0);
+    expect(listRunning()).to.deep.equal([]);
     expect(fs.readdirSync(folder)).to.deep.equal([]);
   });
+
+  it('names the nodes of a cluster that are down, and a command that starts them', async () => {
+    const start = `cluster -d --brokers 2 ${LOCAL}`;
+    await run(start);
+    await kill('cluster/broker-1');
+    const startCommand = `blumfeld start --detach ${at('cluster/broker-1.properties')}`;
+    const status = JSON.parse((await run('status --json')).stdout) as { state: string; downNodes: object[] };
+    expect(status.state).to.equal('degraded');
+    expect(status.downNodes).to.have.length(1);
+    expect(status.downNodes[0]).to.include({ name: 'broker-1', startCommand });
+    const repeated = await run(start, 1);
+    expect(repeated.stdout).to.equal('');
+    expect(repeated.stderr).to.include(startCommand);
+
+    await run(startCommand.replace('blumfeld ', ''));
+    expect((await run(start)).stdout).to.include(`1 is ${readState('cluster/broker-1').owner.pid},`);
+
+    for (const name of ['broker-1', 'broker-2']) await kill(`cluster/${name}`);
+    expect((await run('status', 1)).stdout).to.match(/^The cluster is unavailable.*\nbroker-1 .* is down.*\nbroker-2 .* is down/);
+    await run('stop');
+  });
+
+  for (const command of ['console', 'schema-registry']) {
+    it(`removes the ready file of a killed ${command}, but not that of a running one`, async () => {
+      await using broker = await Broker.start({ port: 0 });
+      fs.writeFileSync(at('running'), `${broker.bootstrapServers}\n`);
+      fs.writeFileSync(at('killed'), `127.0.0.1:${await freePort()}\n`);
+      for (const name of ['running', 'killed']) await run(`${command} mistake --ready-file ${name}`, 2);
+      expect(fs.readdirSync(folder)).to.deep.equal(['running']);
+    });
+  }
 
   it('takes a repeated SIGTERM, as make and npx send it, for one', () => {
     const program = `

@@ -20,6 +20,12 @@ import {
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { onShutdownSignals } from '../signals.ts';
 import { warn } from '../warn.ts';
+import {
+  findNodeStatuses,
+  formatDownNode,
+  listDownNodes,
+  type NodeStatus,
+} from './cluster-nodes.ts';
 import { hasBrokerData } from './deletion.ts';
 import {
   describeOtherOccupant,
@@ -37,6 +43,9 @@ import { getStatePath, type ProcessState, type ReadyState } from './state-file.t
 const LOG_VARIABLE = 'BLUMFELD_DETACHED_LOG';
 const MAX_LOG_BYTES = 5 * 1024 * 1024;
 const STARTUP_TEXT = 'starts in the background';
+/** The user gets the ready line instead. */
+const READY_LOG_PATTERN = /^\S+ info the \w+ is ready on .*\n/m;
+const DEFAULT_CONTROL_PORT = '9080';
 const STATE_CHECK_INTERVAL_MS = 2000;
 const SLOW_WAIT_MS = 3000;
 
@@ -47,11 +56,10 @@ const CONFLICT_BY_FLAG: Readonly<Record<string, string>> = {
   'write-settings': 'that flag starts no broker; leave one of them out',
 };
 
-interface DetachRequest {
+interface DetachRequest extends OptionSummary {
   readonly kind: ProcessState['kind'];
   /** The first one gets the log. */
   readonly dataDirs: readonly string[];
-  readonly options: OptionSummary;
   readonly givenFlags: readonly { readonly name: string }[];
 }
 
@@ -79,14 +87,16 @@ export async function detach(request: DetachRequest): Promise<number | string> {
 
 export const detachBroker = (
   sources: readonly SettingsSource[],
-  request: Pick<DetachRequest, 'options' | 'givenFlags'>,
+  request: Omit<DetachRequest, 'kind' | 'dataDirs'>,
 ): Promise<number | string> =>
   detach({ ...request, kind: 'broker', dataDirs: listDataDirs(sources) });
 
 /** After `rm -rf data`, no command could find a detached process, and it would keep its ports. */
 export function onStateLost(getDataDirs: () => readonly string[], stop: () => void): void {
+  // A new broker may have written its own file in the meantime.
   const isLost = (dataDir: string): boolean =>
-    tryOrUndefined(() => files.stat(getStatePath(dataDir)) === undefined) === true;
+    tryOrUndefined(() => files.stat(getStatePath(dataDir)) === undefined) === true ||
+    (readState(dataDir)?.owner.pid ?? process.pid) !== process.pid;
 
   const cancel = startBackgroundTask({
     intervalMs: STATE_CHECK_INTERVAL_MS,
@@ -128,7 +138,11 @@ async function startUnlessRunning(request: DetachRequest): Promise<number> {
   }
 }
 
-function reportRunning(request: DetachRequest, dataDir: string, state: ProcessState): number {
+async function reportRunning(
+  request: DetachRequest,
+  dataDir: string,
+  state: ProcessState,
+): Promise<number> {
   const { kind, ready, version } = state;
   const [requestedDir = ''] = request.dataDirs;
   const isSelected = request.dataDirs.includes(dataDir);
@@ -137,7 +151,7 @@ function reportRunning(request: DetachRequest, dataDir: string, state: ProcessSt
     throw new Error(`a ${kind} already runs in ${dataDir}; ${advice}`);
   }
 
-  const differences = listDifferences(ready.options, request.options);
+  const differences = listDifferences(ready, request);
   const hasOtherDirs =
     state.dataDirs.length !== request.dataDirs.length ||
     request.dataDirs.some((path) => readState(path)?.owner.pid !== state.owner.pid);
@@ -148,27 +162,67 @@ function reportRunning(request: DetachRequest, dataDir: string, state: ProcessSt
     );
   }
 
+  const nodes = await findNodeStatuses(dataDir, state);
+  const nodeLines = listDownNodes(nodes).map(formatDownNode);
+  if (nodeLines.length > 0) {
+    const problem = `a cluster already runs in ${dataDir}, but not all of its nodes do`;
+    throw new Error([problem, ...nodeLines, `To start all nodes again, ${advice}`].join('\n'));
+  }
+
   const versionText = version === formatVersionLine() ? '' : `, but with ${version}`;
   warn(`this ${kind} already runs, as process ${state.owner.pid}${versionText}`);
-  printReadyMessage(ready, state);
+  printReadyMessage(updateMessages(ready, state, nodes), state);
   return 0;
 }
 
-function listDifferences(running: OptionSummary, requested: OptionSummary): string[] {
+/** Programs parse the ready line, so it keeps its form, and gets the numbers of this moment. */
+function updateMessages(
+  { messages }: ReadyState,
+  { startTimeMs = 0 }: ProcessState,
+  nodes: readonly NodeStatus[],
+): ReadyState['messages'] {
+  const withCurrentPids = (message: string): string =>
+    message.replaceAll(/\b(\d+) is (\d+)\b/g, (text, id: string, pid: string) => {
+      const node = nodes.find((one) => one.id === Number(id) && one.pid === Number(pid));
+      return node === undefined ? text : `${id} is ${node.currentPid ?? 'unknown'}`;
+    });
+
+  const ageMs = Math.max(0, Math.round(new NodeClock().now() - startTimeMs));
+  return {
+    forPrograms: withCurrentPids(messages.forPrograms).replace(
+      /\d+(?= ms since the process began)/,
+      `${ageMs}`,
+    ),
+    forTerminals: withCurrentPids(messages.forTerminals).replace(/, \d+ ms after its start/, ''),
+  };
+}
+
+function listDifferences(running: ReadyState, requested: OptionSummary): string[] {
   const format = (value: string | number | undefined): string =>
     typeof value === 'number' ? 'set' : (value ?? 'not set');
 
-  return Object.keys({ ...running, ...requested })
-    .filter((label) => running[label] !== requested[label])
+  // Without the flag, or with 0, the control interface has chosen a port.
+  const controlPort = /:(\d+)\//.exec(running.addresses.controlUrl ?? '')?.[1];
+  const hasControlPort = controlPort === (requested.options['--control'] ?? DEFAULT_CONTROL_PORT);
+
+  return Object.keys({ ...running.options, ...requested.options })
+    .filter((label) => running.options[label] !== requested.options[label])
+    .filter((label) => label !== '--control' || !hasControlPort)
     .map((label) => {
-      const [runningText, requestedText] = [running[label], requested[label]].map(format);
+      const [runningText, requestedText] = [running, requested].map(({ options }) =>
+        format(options[label]),
+      );
+      const name = requested.variables?.[label] ?? running.variables?.[label] ?? label;
       return runningText === requestedText
-        ? `${label} (another value)`
-        : `${label} (running: ${runningText}, now: ${requestedText})`;
+        ? `${name} (another value)`
+        : `${name} (running: ${runningText}, now: ${requestedText})`;
     });
 }
 
-function printReadyMessage({ messages }: ReadyState, { logFile, dataDirs }: ProcessState): void {
+function printReadyMessage(
+  messages: ReadyState['messages'],
+  { logFile, dataDirs }: ProcessState,
+): void {
   if (!process.stdout.isTTY) return void process.stdout.write(messages.forPrograms);
 
   const logText = logFile === undefined ? '' : `Log: ${logFile}\n`;
@@ -237,7 +291,7 @@ async function launch(kind: ProcessState['kind'], dataDir: string): Promise<numb
       return 1;
     }
     if (state?.ready !== undefined && state.phase === 'ready' && state.owner.pid === child.pid) {
-      printReadyMessage(state.ready, state);
+      printReadyMessage(state.ready.messages, state);
       return 0;
     }
     await waitForNextPoll();
@@ -250,7 +304,7 @@ function createLogForwarder(child: DetachedProcess): (hasEnded: boolean) => void
   let earlyText: string | undefined = '';
 
   return (hasEnded) => {
-    const text = `${earlyText ?? ''}${child.readNewOutput()}`;
+    const text = `${earlyText ?? ''}${child.readNewOutput()}`.replace(READY_LOG_PATTERN, '');
     if (earlyText === undefined) return void process.stderr.write(text);
 
     earlyText = hasEnded || startupPattern.test(text) ? undefined : text;

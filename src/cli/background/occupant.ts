@@ -48,7 +48,7 @@ export function readState(dataDir: string): ProcessState | undefined {
   }
 }
 
-async function findOccupant(dataDir: string): Promise<Occupant | undefined> {
+export async function findOccupant(dataDir: string): Promise<Occupant | undefined> {
   for (let pollCount = 0; ; pollCount++) {
     const occupant = await probeDirectory(dataDir);
     const isSettled =

@@ -4,13 +4,32 @@
  */
 import { resolve } from 'node:path';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
+import { isKnownSetting, withoutListenerPrefix } from '../../broker/settings/settings.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { crc32c } from '../../wire/crc32c.ts';
 import type { ClusterCommandOptions } from '../cluster/options.ts';
 import type { StartOptions } from '../start/options.ts';
 
-/** By the name of the flag or setting. A text may be shown, and a number is a checksum. */
-export type OptionSummary = Readonly<Record<string, string | number>>;
+export interface OptionSummary {
+  /** By the name of the flag or setting. A text may be shown, and a number is a checksum. */
+  readonly options: Readonly<Record<string, string | number>>;
+  /** For the options that come from a variable: its name. */
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+export const DEFAULT_PORT = 9092;
+const DEFAULT_RELEASE = 'kafka:4.4';
+
+/** These have an effect, although they are no settings of Apache Kafka 4.4. */
+const OTHER_SETTING_PATTERN = /^org\.apache\.kafka\.|^log\.message\.timestamp\.difference\./;
+
+const VARIABLE_BY_FLAG: Readonly<Record<string, string>> = {
+  like: 'BLUMFELD_LIKE',
+  'worst-case': 'BLUMFELD_WORST_CASE',
+  'schema-registry': 'BLUMFELD_SCHEMA_REGISTRY',
+  'schema-registry-ca': 'BLUMFELD_SCHEMA_REGISTRY_CA',
+};
 
 /** These do not change what the broker does, or select it. */
 const IGNORED_NAMES = new Set(['clock', 'dataDir', 'warnings', 'clusterNodePropertiesFile']);
@@ -22,29 +41,80 @@ const LABEL_BY_NAME: Readonly<Record<string, string>> = {
   formatting: 'STORAGE_FORMAT_ARGS',
 };
 
-export function summarizeStartOptions(
-  { sources, port, ...options }: StartOptions,
-  host: string | undefined,
-): OptionSummary {
-  const settings = new Map(
-    sources.flatMap(({ origin, values }) => (origin === '--host' ? [] : [...values])),
-  );
-  return summarizeOptions(settings, {
-    ...options,
-    host,
-    port: port ?? (settings.has('listeners') ? undefined : 9092),
-    readyFile: options.readyFile && resolve(options.readyFile),
-  });
+type GivenFlags = Readonly<Record<string, unknown>>;
+
+/** The port of the first listener. */
+export function getFirstPort({ port, sources }: Pick<StartOptions, 'port' | 'sources'>): number {
+  const listeners = sources
+    .findLast(({ values }) => values.has('listeners'))
+    ?.values.get('listeners');
+  return port ?? Number(/:(\d+)\s*(?:,|$)/.exec(listeners ?? '')?.[1] ?? DEFAULT_PORT);
 }
 
-export function summarizeClusterOptions(clusterOptions: ClusterCommandOptions): OptionSummary {
-  const { overrides, nodeOptions, topics, ...options } = clusterOptions;
-  return summarizeOptions(overrides, {
-    ...options,
-    ...nodeOptions,
-    topics: topics.map((text) => parseTopicSpec(text, '--topic')),
-  });
+export function summarizeStartOptions(
+  { sources, ...options }: StartOptions,
+  flags: GivenFlags,
+): OptionSummary {
+  const settings = new Map<string, string>();
+  const variables = listFlagVariables(flags);
+  for (const { origin, values, written } of sources) {
+    if (origin === '--host') continue;
+
+    for (const [name, value] of values) {
+      // A misspelt override is an error, which a repeated start must not hide.
+      const isMistake = origin === '--override' && !isKnownSetting(name);
+      if (!isMistake && !hasEffect(name)) continue;
+
+      settings.set(name, value);
+      const variable = written?.get(name);
+      if (variable === undefined) variables.delete(name);
+      else variables.set(name, variable);
+    }
+  }
+  for (const { name, mayHaveFewerReplicas } of options.topics) {
+    if (mayHaveFewerReplicas) variables.set(`--topic ${name}`, `${name} in KAFKA_CREATE_TOPICS`);
+  }
+
+  const hasImpliedHost = sources.some(({ origin }) => origin === '--host');
+  return {
+    options: summarizeOptions(settings, {
+      ...options,
+      host: flags['host'] ?? (hasImpliedHost ? 'localhost' : undefined),
+      port: getFirstPort({ ...options, sources }),
+      readyFile: options.readyFile && resolve(options.readyFile),
+    }),
+    variables: Object.fromEntries(variables),
+  };
 }
+
+export function summarizeClusterOptions(
+  { overrides, nodeOptions, topics, ...options }: ClusterCommandOptions,
+  flags: GivenFlags,
+): OptionSummary {
+  return {
+    options: summarizeOptions(new Map([...overrides].filter(([name]) => hasEffect(name))), {
+      ...options,
+      ...nodeOptions,
+      topics: topics.map((text) => parseTopicSpec(text, '--topic')),
+    }),
+    variables: Object.fromEntries(listFlagVariables(flags)),
+  };
+}
+
+function hasEffect(name: string): boolean {
+  const definition = BROKER_CONFIGS_BY_NAME.get(withoutListenerPrefix(name));
+  return definition === undefined
+    ? isKnownSetting(name) || OTHER_SETTING_PATTERN.test(name)
+    : definition.effectIndex !== undefined;
+}
+
+/** The variables that stand in for flags. */
+const listFlagVariables = (flags: GivenFlags): Map<string, string> =>
+  new Map(
+    Object.entries(VARIABLE_BY_FLAG)
+      .filter(([flag, variable]) => flags[flag] === undefined && process.env[variable])
+      .map(([flag, variable]) => [`--${flag}`, variable]),
+  );
 
 type CommonOptions = Pick<StartOptions, 'topics'> & {
   readonly [Name in 'users' | 'like' | 'control' | 'schemaRegistry']?:
@@ -62,7 +132,7 @@ function summarizeOptions(
     schemaRegistry,
     ...others
   }: CommonOptions & Record<string, unknown>,
-): OptionSummary {
+): OptionSummary['options'] {
   const summary: Record<string, string | number> = {};
   // A checksum of 32 bits shows a change, but is too short to contain a password.
   const addHidden = (label: string, value: unknown): void => {
@@ -98,7 +168,10 @@ function summarizeOptions(
     add(`--schema ${subject}`, typeof file === 'string' ? resolve(file) : file);
   }
 
-  add('--like', like !== undefined && isProfilePath(like) ? resolve(like) : like);
+  add(
+    '--like',
+    like !== undefined && isProfilePath(like) ? resolve(like) : (like ?? DEFAULT_RELEASE),
+  );
   add('--no-control', control === undefined);
   add('--control', control?.port);
   add('--control-host', control?.names?.toSorted().join() || undefined);

@@ -11,7 +11,8 @@ import { resolveDirectoryPaths } from '../../broker/storage/data-directories.ts'
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { valueFlag } from '../flags.ts';
-import { DIRECTORY_SETTINGS } from './option-summary.ts';
+import { DEFAULT_PORT, DIRECTORY_SETTINGS } from './option-summary.ts';
+import { findPortOwner } from './port-owner.ts';
 
 const DEFAULT_DATA_DIRS = ['data', 'cluster'];
 
@@ -70,9 +71,15 @@ export function selectDataDirs({
   return { candidates: names.map((name) => [resolve(name)]), isNamed: false };
 }
 
-export function formatNothingRuns({ candidates, isNamed }: Selection): string {
+/** `ending` completes the first line. A second one helps a user who is in the wrong folder. */
+export async function formatNothingRuns(
+  { candidates, isNamed }: Selection,
+  ending = '',
+): Promise<string> {
   const advice = isNamed ? '' : '; --data-dir names another directory';
-  return `Nothing runs in ${candidates.flat().join(' or ')}${advice}`;
+  const note = isNamed ? undefined : await findPortOwner(DEFAULT_PORT);
+  const hint = note ? `\nThe ${note.kind} on port ${DEFAULT_PORT} runs in ${note.dataDirs[0]}` : '';
+  return `Nothing runs in ${candidates.flat().join(' or ')}${advice}${ending}${hint}`;
 }
 
 export const createAmbiguityError = ({ candidates }: Selection, predicate: string): Error =>

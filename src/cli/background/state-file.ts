@@ -6,8 +6,10 @@
 import { dirname } from 'node:path';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import { formatVersionLine } from '../../library/version.ts';
+import { createLogger } from '../../server/logger.ts';
 import { appendToExistingFile } from '../../world/node/node-append.ts';
 import { describeCurrentProcess } from '../../world/node/node-claimant.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { observeLocks } from '../../world/node/node-lock.ts';
 import { getTemporaryFilePath } from '../../world/node/node-temporary.ts';
@@ -16,11 +18,24 @@ import type { OptionSummary } from './option-summary.ts';
 
 export const getStatePath = (dataDir: string): string => `${dataDir}/blumfeld.state`;
 
-/** This file names the data directory of the Blumfeld that has opened the port last. */
+/** This file has the `PortNote` of the Blumfeld that has opened the port last. */
 export const getPortNotePath = (port: number | string): string =>
   getTemporaryFilePath(`blumfeld-port-${port}`);
 
-export interface ReadyState {
+export type PortNote = Pick<ProcessState, 'kind' | 'owner' | 'dataDirs' | 'logFile'>;
+
+export interface ClusterNode {
+  readonly id: number;
+  /** The name of its folder. */
+  readonly name: string;
+  readonly address: string;
+  /** The first process, as in the ready message. */
+  readonly pid: number | undefined;
+  /** The arguments of `blumfeld start`. */
+  readonly startArgs: readonly string[];
+}
+
+export interface ReadyState extends OptionSummary {
   readonly addresses: {
     readonly bootstrapServers: string;
     readonly containerBootstrapServers?: string | undefined;
@@ -30,7 +45,7 @@ export interface ReadyState {
   };
   /** What the command prints when it is ready. */
   readonly messages: { readonly forPrograms: string; readonly forTerminals: string };
-  readonly options: OptionSummary;
+  readonly nodes?: readonly ClusterNode[];
 }
 
 /** Other releases read it, too, so add fields but change none. */
@@ -44,6 +59,7 @@ export interface ProcessState {
   /** Undefined in the foreground. */
   readonly logFile?: string | undefined;
   readonly version?: string;
+  readonly startTimeMs?: number;
   readonly ready?: ReadyState;
 }
 
@@ -58,8 +74,13 @@ export class StateRecorder {
     const owner = describeCurrentProcess();
     this.#state = { kind, phase: 'starting', owner, dataDirs: [], logFile };
     process.once('exit', (exitCode) => {
-      // The file that remains tells `stop` and `status` that the shutdown was not clean.
-      if (exitCode === 0 || this.#state.ready === undefined) this.#removeFiles();
+      const wasReady = this.#state.ready !== undefined;
+      if (wasReady) {
+        this.#log(exitCode === 0 ? 'has stopped cleanly' : `has failed with exit code ${exitCode}`);
+      }
+
+      // The state file that remains tells `stop` and `status` that the shutdown was not clean.
+      this.#removeFiles(wasReady && exitCode !== 0 ? this.dataDirs.map(getStatePath) : []);
     });
   }
 
@@ -87,10 +108,24 @@ export class StateRecorder {
     if (this.#state.phase !== 'starting') return;
 
     const ports = hasFixedPorts ? ready.addresses.bootstrapServers.match(/\d+(?=,|$)/g) : null;
+    const { kind, owner, dataDirs, logFile } = this.#state;
+    const note: PortNote = { kind, owner, dataDirs, logFile };
     for (const port of ports ?? []) {
-      this.#tryAddLine(getPortNotePath(port), `${this.dataDirs[0]}\n`);
+      this.#tryAddLine(getPortNotePath(port), `${JSON.stringify(note)}\n`);
     }
-    this.#update({ phase: 'ready', version: formatVersionLine(), ready });
+
+    this.#log(`is ready on ${ready.addresses.bootstrapServers}`);
+    const clock = new NodeClock();
+    const startTimeMs = clock.now() - clock.getProcessUptimeMs();
+    this.#update({ phase: 'ready', version: formatVersionLine(), startTimeMs, ready });
+  }
+
+  /** In the foreground, the ready line and the exit code say the same. */
+  #log(predicate: string): void {
+    if (this.#state.logFile === undefined) return;
+
+    const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
+    log.info(`the ${this.#state.kind} ${predicate}`);
   }
 
   recordStopping(): void {
@@ -137,9 +172,11 @@ export class StateRecorder {
   }
 
   /** The locks are released by now, so the next broker may have written its own files. */
-  #removeFiles(): void {
+  #removeFiles(keptPaths: readonly string[]): void {
     for (const path of this.#firstLineByPath.keys()) {
-      if (this.#isOwn(path)) tryOrUndefined(() => this.#files.remove(path));
+      if (!keptPaths.includes(path) && this.#isOwn(path)) {
+        tryOrUndefined(() => this.#files.remove(path));
+      }
     }
   }
 }

@@ -1,7 +1,15 @@
 /** `blumfeld status`: says whether a broker or cluster runs in a data directory, and how to reach it. */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
+import { isController } from '../../library/cluster/cluster-settings.ts';
 import { defineCommand } from '../command.ts';
 import { booleanFlag } from '../flags.ts';
+import {
+  type DownNode,
+  findNodeStatuses,
+  formatDownNode,
+  listDownNodes,
+  type NodeStatus,
+} from './cluster-nodes.ts';
 import {
   describeOtherOccupant,
   findFirstOccupant,
@@ -24,7 +32,7 @@ const NOTHING_RUNS_EXIT_CODE = 3;
 
 /** The output of `--json`. */
 interface Status extends Partial<ReadyState['addresses']> {
-  readonly state: ProcessState['phase'] | 'stopped' | 'unknown';
+  readonly state: ProcessState['phase'] | 'degraded' | 'unavailable' | 'stopped' | 'unknown';
   /** For people. */
   readonly message: string;
   readonly kind?: ProcessState['kind'];
@@ -32,23 +40,24 @@ interface Status extends Partial<ReadyState['addresses']> {
   readonly version?: string | undefined;
   readonly pid?: number | undefined;
   readonly logFile?: string | undefined;
+  readonly downNodes?: readonly DownNode[];
 }
 
 export const STATUS_COMMAND = defineCommand({
   usage: '[server.properties] [options]',
   description: 'shows the addresses of the broker or cluster that runs in a data directory',
-  note: 'The exit code is 0 if it is ready, 3 if nothing runs, and otherwise 1.',
+  note: 'The exit code is 0 if clients can connect, 3 if nothing runs, and otherwise 1.',
   flags: { ...SELECTION_FLAGS, json: booleanFlag('prints one JSON object') },
   async run(args) {
     const selection = selectDataDirs(args);
     const statuses = await Promise.all(selection.candidates.map(findStatus));
-    const [status = describeStopped(selection), otherStatus] = statuses.filter(
+    const [status = await describeStopped(selection), otherStatus] = statuses.filter(
       (candidate) => candidate !== undefined,
     );
     if (otherStatus !== undefined) throw createAmbiguityError(selection, 'are in use');
 
     process.stdout.write(`${args.values.json ? JSON.stringify(status) : formatStatus(status)}\n`);
-    if (status.state === 'ready') return 0;
+    if (status.state === 'ready' || status.state === 'degraded') return 0;
     return status.state === 'stopped' ? NOTHING_RUNS_EXIT_CODE : 1;
   },
 });
@@ -62,7 +71,7 @@ async function findStatus(dataDirs: readonly string[]): Promise<Status | undefin
     : undefined;
 }
 
-function describeOccupant(occupant: Occupant, dataDirs: readonly string[]): Status {
+async function describeOccupant(occupant: Occupant, dataDirs: readonly string[]): Promise<Status> {
   const { dataDir, state, localPid: pid } = occupant;
   if (state === undefined) {
     return { state: 'unknown', message: describeOtherOccupant(occupant), dataDirs, pid };
@@ -74,27 +83,37 @@ function describeOccupant(occupant: Occupant, dataDirs: readonly string[]): Stat
   }
 
   const { kind, phase, logFile } = state;
+  const nodes = phase === 'ready' ? await findNodeStatuses(dataDir, state) : [];
+  const downNodes = listDownNodes(nodes);
+  const condition = downNodes.length === 0 ? phase : rateIncompleteCluster(nodes);
+
   const localPlace = logFile === undefined ? 'in the foreground' : 'in the background';
   const place = pid === undefined ? 'in another container or on another machine' : localPlace;
   return {
-    state: phase,
-    message: `The ${kind} is ${phase}, ${place}`,
+    state: condition,
+    message: `The ${kind} is ${condition}, ${place}`,
     kind,
     ...state.ready?.addresses,
     dataDirs: state.dataDirs,
     version: state.version?.replace(/^blumfeld /, ''),
     pid,
     logFile,
+    ...(nodes.length > 0 && { downNodes }),
   };
 }
 
-function describeStopped(selection: Selection): Status {
+const rateIncompleteCluster = (nodes: readonly NodeStatus[]): Status['state'] =>
+  nodes.some(({ id, state }) => !isController(id) && state === 'ready')
+    ? 'degraded'
+    : 'unavailable';
+
+async function describeStopped(selection: Selection): Promise<Status> {
   const dataDirs = selection.candidates.flat();
   const lastState = dataDirs.map(readState).find((state) => state !== undefined);
   const ending =
     lastState === undefined ? '' : `. The last ${lastState.kind} ended without a clean shutdown`;
 
-  const message = `${formatNothingRuns(selection)}${ending}`;
+  const message = await formatNothingRuns(selection, ending);
   return { state: 'stopped', message, dataDirs, logFile: lastState?.logFile };
 }
 
@@ -113,5 +132,6 @@ function formatStatus(status: Status): string {
   const lines = Object.entries(valueByLabel)
     .filter(([, value]) => value !== undefined)
     .map(([label, value]) => `${label}: ${value}`);
-  return escapeMultilineText([status.message, ...lines].join('\n'));
+  const nodeLines = (status.downNodes ?? []).map(formatDownNode);
+  return escapeMultilineText([status.message, ...nodeLines, ...lines].join('\n'));
 }

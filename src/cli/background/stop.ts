@@ -43,7 +43,7 @@ export const STOP_COMMAND = defineCommand({
     const dataDirs = await chooseCandidate(selection, args.values.delete);
 
     const stoppedStates = await stopOccupants(dataDirs);
-    if (stoppedStates.length === 0) print(formatNothingRuns(selection));
+    if (stoppedStates.length === 0) print(await formatNothingRuns(selection));
     if (!args.values.delete) return 0;
 
     for (const line of await deleteData(dataDirs)) print(line);

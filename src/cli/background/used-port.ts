@@ -1,9 +1,7 @@
 /** Completes the error about a port in use with what the command knows: who has it, and the flag. */
-import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
-import { findFirstOccupant } from './occupant.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { findOwnerWithoutData, findPortOwner } from './port-owner.ts';
 import { formatStopCommand } from './selection.ts';
-import { getPortNotePath } from './state-file.ts';
 
 const USED_PORT_PATTERN =
   /^(Port (\d+) \([^)]*\) is in use by another process); stop that one or (choose .*)/;
@@ -15,16 +13,18 @@ export async function explainUsedPort(failure: unknown, portOption = '--port'): 
   if (problem === undefined) return failure;
 
   const advice = `${choice.replace(/ with --port$/, '')} with ${portOption}`;
-  const dataDir = tryOrUndefined(() =>
-    new NodeFiles().readFile(getPortNotePath(port)).toString().slice(0, -1),
-  );
-  // The note may be that of a killed process.
-  const occupant = dataDir ? await findFirstOccupant([dataDir]).catch(() => undefined) : undefined;
-  const addresses = occupant?.state?.ready?.addresses.bootstrapServers.split(',') ?? [];
+  return new Error(`${problem}${await describeOwner(port, advice)}`, { cause: failure });
+}
 
-  const message =
-    occupant !== undefined && addresses.some((address) => address.endsWith(`:${port}`))
-      ? `${problem}, a Blumfeld ${occupant.state?.kind}; ${advice}, or stop it: ${formatStopCommand(occupant.dataDir)}`
-      : `${problem}; stop that one or ${advice}`;
-  return new Error(message, { cause: failure });
+async function describeOwner(port: string, advice: string): Promise<string> {
+  const note = await findPortOwner(port);
+  if (note !== undefined) {
+    const stopCommand = formatStopCommand(note.dataDirs[0] ?? '');
+    return `, a Blumfeld ${note.kind}; ${advice}, or stop it: ${stopCommand}`;
+  }
+
+  const abandoned = findOwnerWithoutData(port);
+  return abandoned === undefined
+    ? `; stop that one or ${advice}`
+    : `, a Blumfeld ${abandoned.kind} whose data directory ${abandoned.dataDirs[0]} is gone; ${advice}, or end process ${abandoned.owner.pid}`;
 }

@@ -117,7 +117,14 @@ export function defineClientCommand<F extends Flags>(
       line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`,
       exitCode: EXIT_CODE.usageError,
     }),
-    run(args, name) {
+    async run(args, name) {
+      // This comes first, or a script would take a start that fails for one that is ready.
+      const readyFile = (args.values as Readonly<Record<string, unknown>>)['ready-file'];
+      if (typeof readyFile === 'string') {
+        const { removeAbandonedReadyFile } = await import('../background/abandoned-ready-file.ts');
+        await removeAbandonedReadyFile(readyFile);
+      }
+
       checkSubcommand(name, declaration, args);
       const values = args.values as FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>;
       const action = declaration.createAction(values, args.positionals);

@@ -2,14 +2,15 @@
  * `blumfeld cluster`: starts controllers and brokers as processes, prints a ready line with their
  * addresses, and stops them.
  */
-import { isController } from '../../library/cluster/cluster-settings.ts';
+import { getNodeFolderName, isController } from '../../library/cluster/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import type { ClusterControl } from './control.ts';
 import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
 import { ClusterProcesses, type NodeProcess } from './processes.ts';
+import { waitForAbandonedPort } from '../background/abandoned-port.ts';
 import { DETACH_FLAGS } from '../background/detach-flag.ts';
-import { summarizeClusterOptions } from '../background/option-summary.ts';
+import { type OptionSummary, summarizeClusterOptions } from '../background/option-summary.ts';
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 import { defineCommand } from '../command.ts';
@@ -34,22 +35,25 @@ export const CLUSTER_COMMAND = defineCommand({
   flags: { ...DETACH_FLAGS, ...CLUSTER_FLAGS },
   async run(args) {
     const options = await parseClusterOptions(args);
-    if (!args.values.detach) return runCluster(options, undefined);
+    const summary = summarizeClusterOptions(options, args.values);
+    await waitForAbandonedPort(options.port);
+    if (!args.values.detach) return runCluster(options, summary, undefined);
 
     const { detach } = await import('../background/detach.ts');
     const outcome = await detach({
       kind: 'cluster',
       dataDirs: [options.dataDir],
-      options: summarizeClusterOptions(options),
+      ...summary,
       givenFlags: args.givenFlags,
     });
-    return typeof outcome === 'number' ? outcome : runCluster(options, outcome);
+    return typeof outcome === 'number' ? outcome : runCluster(options, summary, outcome);
   },
 });
 
 /** `logFile` is undefined in the foreground. */
 async function runCluster(
   options: ClusterCommandOptions,
+  summary: OptionSummary,
   logFile: string | undefined,
 ): Promise<number> {
   const recorder = new StateRecorder('cluster', logFile);
@@ -73,7 +77,8 @@ async function runCluster(
     );
     const startupOutcome = await Promise.race([processes.ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      recorder.recordReady(await reportReady(options, processes), options.port !== 0);
+      const ready = await reportReady(options, processes);
+      recorder.recordReady({ ...ready, ...summary }, options.port !== 0);
     }
 
     const outcome = await Promise.race([processes.allProcessesExited, stopRequested]);
@@ -91,7 +96,7 @@ async function runCluster(
 async function reportReady(
   options: ClusterCommandOptions,
   processes: ClusterProcesses,
-): Promise<ReadyState> {
+): Promise<Omit<ReadyState, 'options'>> {
   const { bootstrapServers, control } = processes;
   const containerAddresses = options.forContainers ? processes.containerAddresses : undefined;
   const containerRecipe = containerAddresses
@@ -113,7 +118,13 @@ async function reportReady(
       schemaRegistryUrl: control.registryUrl,
     },
     messages: { forPrograms: formatMessage(false), forTerminals: formatMessage(true) },
-    options: summarizeClusterOptions(options),
+    nodes: processes.nodes.map(({ id, address, child, file, flags }) => ({
+      id,
+      name: getNodeFolderName(id),
+      address,
+      pid: child.pid,
+      startArgs: [file, ...flags],
+    })),
   };
 }
 

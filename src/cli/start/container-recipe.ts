@@ -43,7 +43,7 @@ export function formatContainerRecipe({
   const lines = [
     `Containers connect to ${servers}. In a Compose file, add to the service:`,
     `    extra_hosts: ['${HOST_NAME_IN_CONTAINERS}:host-gateway']`,
-    '    environment:',
+    '    environment: # these names are examples; use those that your application reads',
     `      KAFKA_BOOTSTRAP_SERVERS: ${servers}`,
     schemaRegistryUrl && `      SCHEMA_REGISTRY_URL: ${toContainerUrl(schemaRegistryUrl)}`,
     caFile && `Containers need a copy of ${caFile}, which they must trust.`,

@@ -24,8 +24,9 @@ import { removeReadyFile, writeReadyFile } from '../ready-file.ts';
 import { warn } from '../warn.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import type { ParsedArguments } from '../arguments.ts';
+import { waitForAbandonedPort } from '../background/abandoned-port.ts';
 import { DETACH_FLAGS } from '../background/detach-flag.ts';
-import { summarizeStartOptions } from '../background/option-summary.ts';
+import { getFirstPort, summarizeStartOptions } from '../background/option-summary.ts';
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 
@@ -48,13 +49,14 @@ export const START_COMMAND = defineCommand({
   flags: { ...DETACH_FLAGS, ...START_FLAGS },
   async run(args) {
     const parsedOptions = await parseOptionsAndRemoveStaleReadyFile(args);
-    const summarizeOptions = () => summarizeStartOptions(parsedOptions, args.values.host);
+    const summarizeOptions = () => summarizeStartOptions(parsedOptions, args.values);
+    await waitForAbandonedPort(getFirstPort(parsedOptions));
 
     let logFile: string | undefined;
     if (args.values.detach) {
       const { detachBroker } = await import('../background/detach.ts');
       const outcome = await detachBroker(parsedOptions.sources, {
-        options: summarizeOptions(),
+        ...summarizeOptions(),
         givenFlags: args.givenFlags,
       });
       if (typeof outcome === 'number') return outcome;
@@ -121,7 +123,7 @@ export const START_COMMAND = defineCommand({
         const ready = await reportReady(broker, options);
         // A cluster notes the ports of its nodes itself.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
-        recorder.recordReady({ ...ready, options: summarizeOptions() }, hasFixedPorts);
+        recorder.recordReady({ ...ready, ...summarizeOptions() }, hasFixedPorts);
         returnFreedMemory();
       }
       return await Promise.race([fatalExit, stopRequested]);

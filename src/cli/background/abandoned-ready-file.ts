@@ -1,0 +1,23 @@
+/** Removes the ready file of a killed console or schema registry, which have no lock. */
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
+import { isPortInUse } from '../../world/port-failures.ts';
+import { isEarlierReadyFile, removeReadyFile } from '../ready-file.ts';
+
+/** If the file's port is in use, its server may still run, and a second start must leave it. */
+export async function removeAbandonedReadyFile(path: string): Promise<void> {
+  const files = new NodeFiles();
+  if (!isEarlierReadyFile(files, path)) return;
+
+  const [, host = 'localhost', port = 0] =
+    /^\[?(.*?)]?:(\d+)\n/.exec(files.readFile(path).toString()) ?? [];
+  try {
+    const socket = await new NodeNetwork().listen(host, Number(port), (connection) =>
+      connection.destroy(),
+    );
+    await socket.close();
+  } catch (error) {
+    if (isPortInUse(error)) return;
+  }
+  removeReadyFile(path);
+}

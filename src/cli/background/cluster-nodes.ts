@@ -1,0 +1,39 @@
+/** The process of a cluster outlives its nodes, so each node's own lock decides whether it runs. */
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import { findOccupant } from './occupant.ts';
+import type { ClusterNode, ProcessState } from './state-file.ts';
+
+export interface NodeStatus extends ClusterNode {
+  readonly state: ProcessState['phase'] | 'stopped';
+  /** Differs from `pid` after a restart. */
+  readonly currentPid: number | undefined;
+}
+
+export interface DownNode extends Pick<NodeStatus, 'name' | 'address' | 'state'> {
+  readonly startCommand: string;
+}
+
+/** Empty for a single broker. */
+export function findNodeStatuses(dataDir: string, { ready }: ProcessState): Promise<NodeStatus[]> {
+  return Promise.all(
+    (ready?.nodes ?? []).map(async (node) => {
+      const occupant = await findOccupant(`${dataDir}/${node.name}`);
+      // In a migration, Apache Kafka runs the node, and writes no state.
+      const state = occupant === undefined ? 'stopped' : (occupant.state?.phase ?? 'ready');
+      return { ...node, state, currentPid: occupant?.localPid };
+    }),
+  );
+}
+
+export const listDownNodes = (nodes: readonly NodeStatus[]): DownNode[] =>
+  nodes
+    .filter(({ state }) => state !== 'ready')
+    .map(({ name, address, state, startArgs }) => ({
+      name,
+      address,
+      state,
+      startCommand: formatShellCommand('blumfeld', 'start', '--detach', ...startArgs),
+    }));
+
+export const formatDownNode = ({ name, address, state, startCommand }: DownNode): string =>
+  `${name} (${address}) is ${state === 'stopped' ? `down; to start it: ${startCommand}` : state}`;

@@ -1,0 +1,53 @@
+/** Finds the Blumfeld that has a port, by the note that it keeps in the temporary folder. */
+import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
+import { tryOrUndefined } from '../../basics/thrown.ts';
+import { isProcessRunning } from '../../world/node/node-claimant.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { isLocalProcess } from '../../world/node/node-lock-probe.ts';
+import { warn } from '../warn.ts';
+import { findFirstOccupant, readState, waitForNextPoll } from './occupant.ts';
+import { getPortNotePath, type PortNote } from './state-file.ts';
+
+const MAX_END_WAIT_MS = 15_000;
+
+/** Returns undefined if the process of the note has ended. */
+function readPortNote(port: number | string): PortNote | undefined {
+  const text = tryOrUndefined(() => new NodeFiles().readFile(getPortNotePath(port)).toString());
+  const note: Partial<PortNote> | undefined = tryParseJsonObjectOrArray(text ?? '');
+  if (note?.owner === undefined || !Array.isArray(note.dataDirs)) return undefined;
+
+  const { owner } = note;
+  const isAlive = isLocalProcess(owner) && isProcessRunning(owner.pid, owner.startedAt);
+  return isAlive ? (note as PortNote) : undefined;
+}
+
+/** Returns the note of a process that still holds its data directory. */
+export async function findPortOwner(port: number | string): Promise<PortNote | undefined> {
+  const note = readPortNote(port);
+  const occupant = note && (await findFirstOccupant(note.dataDirs).catch(() => undefined));
+  return occupant?.localPid === note?.owner.pid ? note : undefined;
+}
+
+/** Returns the note of a process whose data directories were all removed or replaced. */
+export function findOwnerWithoutData(port: number | string): PortNote | undefined {
+  const note = readPortNote(port);
+  const hasData = note?.dataDirs.some((path) => readState(path)?.owner.pid === note.owner.pid);
+  return hasData === false ? note : undefined;
+}
+
+/** A detached process without its data ends by itself. Until then, it keeps all its ports. */
+export async function waitForOwnerWithoutData(port: number): Promise<void> {
+  const note = findOwnerWithoutData(port);
+  if (note?.logFile === undefined) return;
+
+  const { kind, owner } = note;
+  warn(
+    `waits for the end of the ${kind} on port ${port} (process ${owner.pid}), whose data directory is gone`,
+  );
+  const clock = new NodeClock();
+  const deadlineMs = clock.monotonic() + MAX_END_WAIT_MS;
+  while (readPortNote(port)?.owner.pid === owner.pid && clock.monotonic() < deadlineMs) {
+    await waitForNextPoll();
+  }
+}
