@@ -5,7 +5,9 @@ import { declareLibcFunction } from './libc.ts';
 import { imposePortRules } from './ports.ts';
 
 const O_NONBLOCK = 0x4;
+const O_SHLOCK = 0x10;
 const O_EXLOCK = 0x20;
+const LOCK_SH = 1;
 const LOCK_EX = 2;
 const LOCK_NB = 4;
 
@@ -27,11 +29,12 @@ Object.defineProperty(process, 'platform', { get: platform });
 const { openSync } = fs;
 const flock = declareLibcFunction('int flock(int file, int operation)');
 
-/** On macOS, O_EXLOCK takes the lock of flock(2). Linux ignores this flag. */
+/** On macOS, O_SHLOCK and O_EXLOCK take the locks of flock(2). Linux ignores these flags. */
 fs.openSync = (path, flags, mode) => {
-  if (typeof flags !== 'number' || (flags & O_EXLOCK) === 0) return openSync(path, flags, mode);
-  const file = openSync(path, flags & ~(O_EXLOCK | O_NONBLOCK), mode);
-  if (flock(file, (flags & O_NONBLOCK) === 0 ? LOCK_EX : LOCK_EX | LOCK_NB) === 0) return file;
+  if (typeof flags !== 'number' || (flags & (O_SHLOCK | O_EXLOCK)) === 0) return openSync(path, flags, mode);
+  const file = openSync(path, flags & ~(O_SHLOCK | O_EXLOCK | O_NONBLOCK), mode);
+  const operation = (flags & O_EXLOCK) === 0 ? LOCK_SH : LOCK_EX;
+  if (flock(file, (flags & O_NONBLOCK) === 0 ? operation : operation | LOCK_NB) === 0) return file;
   fs.closeSync(file);
   throw Object.assign(new Error(`EAGAIN: resource temporarily unavailable, open '${String(path)}'`), { code: 'EAGAIN' });
 };
