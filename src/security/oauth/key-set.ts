@@ -1,15 +1,15 @@
 /**
- * The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id
- * is unknown.
+ * The public keys of a token server (JWKS, RFC 7517), requested again at an interval, and when a
+ * key id is unknown.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { JWK } from 'jose';
-import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { DocumentFetcher } from '../../world/http.ts';
 import type { TlsTerms } from '../../world/network.ts';
+import { startDelay } from '../../world/pause.ts';
 
 export interface KeySetOptions {
   readonly url: string;
@@ -20,12 +20,13 @@ export interface KeySetOptions {
   readonly refreshMs: number;
   readonly retryBackoffMs: number;
   readonly retryBackoffMaxMs: number;
+  /** With it, the keys are also requested while no client logs in, until it is aborted. */
+  readonly stopSignal?: AbortSignal | undefined;
 }
 
-/**
- * Older keys may have been revoked long ago. They are used only if the token server is unavailable.
- */
-const MIN_STALE_MS = 60_000;
+/** For this long after a failed request, logins do not wait for the token server. */
+const FAILURE_GRACE_MS = 60_000;
+const MIN_BACKGROUND_REFRESH_MS = 100;
 /** Clients with invented key ids must not cause constant requests. */
 const MISSING_KEY_RETRY_MS = 60_000;
 const MAX_MISSING_KEYS = 16;
@@ -35,8 +36,10 @@ export class KeySet {
   readonly #options: KeySetOptions;
   #keys: readonly JWK[] = [];
   #lastAttemptMs = Number.NEGATIVE_INFINITY;
-  #lastSuccessMs = Number.NEGATIVE_INFINITY;
+  #isRefreshingInBackground = false;
   #pendingRefresh: Promise<void> | undefined;
+  /** The first request of the latest refresh. Logins do not wait for its retries. */
+  #firstRequest: Promise<boolean> | undefined;
   /** Why the last request failed; undefined if it succeeded. */
   lastFetchProblem: string | undefined;
   /** For each unknown key id, the time from which it may cause a request again. */
@@ -47,22 +50,39 @@ export class KeySet {
   }
 
   /**
-   * Waits for new keys only if there are none, or if they are stale and the last request was over a
-   * minute ago.
+   * Keys that are older than the interval may have been revoked, so they are used only while the
+   * token server is unavailable.
    */
   async getKeys(): Promise<readonly JWK[]> {
-    const { clock, refreshMs } = this.#options;
-    const nowMs = clock.monotonic();
-    const sinceLastAttemptMs = nowMs - this.#lastAttemptMs;
-    if (this.#keys.length > 0 && sinceLastAttemptMs <= refreshMs) return this.#keys;
-
-    const pendingRefresh = this.refresh();
-    const areStale = nowMs - this.#lastSuccessMs > Math.max(2 * refreshMs, MIN_STALE_MS);
-    if (this.#keys.length === 0 || (areStale && sinceLastAttemptMs > MIN_STALE_MS)) {
-      await pendingRefresh;
+    const { clock, refreshMs, url } = this.#options;
+    // As in Apache Kafka, a change of a file applies to the next login.
+    const isFile = /^file:/i.test(url);
+    if (!isFile && !this.#isRefreshingInBackground) {
+      this.#isRefreshingInBackground = true;
+      assertNeverRejects(this.#refreshInBackground());
     }
 
+    const sinceLastAttemptMs = clock.monotonic() - this.#lastAttemptMs;
+    if (!isFile && this.#keys.length > 0 && sinceLastAttemptMs <= refreshMs) return this.#keys;
+
+    const isUnavailable =
+      this.lastFetchProblem !== undefined && sinceLastAttemptMs <= FAILURE_GRACE_MS;
+    const pendingRefresh = this.refresh();
+    if (this.#keys.length === 0) await pendingRefresh;
+    else if (!isUnavailable) await this.#firstRequest;
     return this.#keys;
+  }
+
+  /** Otherwise, an outage of the token server could bring back keys that it revoked long ago. */
+  async #refreshInBackground(): Promise<void> {
+    const { clock, refreshMs, stopSignal } = this.#options;
+    if (stopSignal === undefined) return;
+
+    for (;;) {
+      await startDelay(clock, Math.max(refreshMs, MIN_BACKGROUND_REFRESH_MS), stopSignal).promise;
+      if (stopSignal.aborted) return;
+      await this.refresh();
+    }
   }
 
   /** Returns the keys. If a request is in progress, waits for it first. */
@@ -101,23 +121,31 @@ export class KeySet {
   }
 
   async #fetchKeysWithRetries(): Promise<void> {
-    const { url, documentFetcher, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#options;
+    const { clock, retryBackoffMs, retryBackoffMaxMs, stopSignal } = this.#options;
     const deadlineMs = clock.monotonic() + retryBackoffMaxMs;
 
-    for (let retry = 0; ; retry++) {
-      try {
-        this.#keys = parseKeys(await documentFetcher.read(url, tls));
-        this.#lastSuccessMs = clock.monotonic();
-        this.lastFetchProblem = undefined;
-        return;
-      } catch (error) {
-        const remainingMs = deadlineMs - clock.monotonic();
-        this.lastFetchProblem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
-        if (remainingMs <= 0) return;
+    this.#firstRequest = this.#fetchKeys();
+    let hasSucceeded = await this.#firstRequest;
+    for (let retry = 0; !hasSucceeded; retry++) {
+      const remainingMs = deadlineMs - clock.monotonic();
+      if (remainingMs <= 0) return;
 
-        const backoffMs = Math.max(computeBackoffMs(retryBackoffMs, retry), 1);
-        await sleep(clock, Math.min(backoffMs, remainingMs));
-      }
+      const backoffMs = Math.max(computeBackoffMs(retryBackoffMs, retry), 1);
+      await startDelay(clock, Math.min(backoffMs, remainingMs), stopSignal).promise;
+      if (stopSignal?.aborted) return;
+      hasSucceeded = await this.#fetchKeys();
+    }
+  }
+
+  async #fetchKeys(): Promise<boolean> {
+    const { url, documentFetcher, tls } = this.#options;
+    try {
+      this.#keys = parseKeys(await documentFetcher.read(url, tls));
+      this.lastFetchProblem = undefined;
+      return true;
+    } catch (error) {
+      this.lastFetchProblem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
+      return false;
     }
   }
 }

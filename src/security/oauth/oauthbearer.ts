@@ -82,7 +82,8 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
 /** All clients share one key set. The JWT library is loaded when the first client authenticates. */
 function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
   const tokenSettings = readSignedTokenSettings(settings);
-  const options = { ...readKeySetSettings(settings), documentFetcher: settings.documentFetcher };
+  const { documentFetcher, stopSignal } = settings;
+  const options = { ...readKeySetSettings(settings), documentFetcher, stopSignal };
   let keySet: KeySet | undefined;
 
   return (clock) => {

@@ -16,6 +16,8 @@ export interface SaslResources {
   readonly files: Files;
   /** Clients sign with this time, even if the broker has a virtual clock. */
   readonly machineClock: Pick<Clock, 'now'>;
+  /** Aborted when the node stops. Without it, nothing runs in the background. */
+  readonly stopSignal?: AbortSignal | undefined;
 }
 
 /** The settings of a mechanism, which are read when the broker starts. */

@@ -35,8 +35,8 @@ function createKeySet(keys: readonly JWK[] | undefined, options: Partial<KeySetO
 describe('The keys of a token server', () => {
   for (const [refreshMs, ageMs, requestCount, key] of [
     [60_000, 60_000, 1, KEY],
-    [60_000, 120_000, 2, KEY],
-    [60_000, 120_001, 2, OTHER_KEY],
+    [60_000, 60_001, 2, OTHER_KEY],
+    [1000, 4000, 2, OTHER_KEY],
   ] as const) {
     it(`are ${key === KEY ? 'still' : 'no longer'} used after ${ageMs} ms`, async () => {
       const { clock, server, keySet } = createKeySet([KEY], { refreshMs });
@@ -47,6 +47,35 @@ describe('The keys of a token server', () => {
       expect([await keySet.getKeys(), server.requestCount]).to.deep.equal([[key], requestCount]);
     });
   }
+
+  it('lose a revoked key while nobody logs in, until the node stops', async () => {
+    const stopController = new AbortController();
+    const { clock, server, keySet } = createKeySet([KEY], { stopSignal: stopController.signal });
+    const advance = async (ms: number): Promise<void> => {
+      await clock.advance(ms);
+      await new Promise(setImmediate);
+    };
+    await keySet.getKeys();
+
+    server.keys = [OTHER_KEY];
+    await advance(1000);
+    server.keys = undefined;
+    expect(server.requestCount).to.equal(2);
+    await advance(4000);
+    expect(await keySet.getKeys()).to.deep.equal([OTHER_KEY]);
+
+    stopController.abort();
+    server.requestCount = 0;
+    await advance(4000);
+    expect(server.requestCount).to.equal(0);
+  });
+
+  it('are read from a file for each login', async () => {
+    const { server, keySet } = createKeySet([KEY], { url: 'file:///keys.json' });
+    await keySet.getKeys();
+    server.keys = [OTHER_KEY];
+    expect(await keySet.getKeys()).to.deep.equal([OTHER_KEY]);
+  });
 
   it('are not awaited again for a minute after a failure', async () => {
     const { clock, server, keySet } = createKeySet([KEY]);
