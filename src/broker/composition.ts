@@ -38,7 +38,9 @@ import {
   type Listener,
   type ListenerAddress,
   type ListenerConfigs,
+  getInterBrokerListenerName,
   parseListenerConfigs,
+  resolveSecurityProtocol,
 } from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { createNodeServices } from './node-services.ts';
@@ -56,6 +58,7 @@ import type { ListenerSecurity } from '../server/connection.ts';
 import { createRefusedGroupProtocolLogger } from './refused-protocols.ts';
 import { createUnstoredAssignmentLogger } from './unstored-assignments.ts';
 import { createRequestDispatchFactories } from './request-layers.ts';
+import type { NodeSecurity } from './security/security.ts';
 import { LazyShareServices } from './share-groups.ts';
 import { watchSchemaValidationConfigs } from './registry/schema-validation.ts';
 import type { StorageOptions } from './cluster-node/cluster-node.ts';
@@ -140,7 +143,9 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
 
-    const securityByListener = await loadListenerSecurity(configuredListeners, options);
+    const security = await loadSecurity(configuredListeners, options, hasPeers);
+    if (security !== undefined) cleanups.push(() => security.stop());
+    const securityByListener: SecurityByListener = security?.securityByListener ?? new Map();
     if (isBrokerOnly(settings) || hasMultipleControllers(settings)) {
       await listeners.refuseConnections();
     }
@@ -181,6 +186,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     let onStopStep: StorageOptions['onStopStep'];
     const optionsWithCallbacks = {
       ...options,
+      security,
       onControllerWaitReason: onWaiting,
       onStopStep: (step: string) => onStopStep?.(step),
     };
@@ -203,7 +209,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       );
     }
 
-    watchListenerConfigs(services, options, listeners, securityByListener);
+    watchListenerConfigs(services, options, listeners);
     const denialLogModule = options.profile && (await import('./security/denial-log.ts'));
     const logDenial = denialLogModule?.createDenialLogger(services);
     services.authorizer?.onDenial?.((denial) => {
@@ -214,14 +220,13 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     const dependencies = {
       services,
       listeners,
-      securityByListener,
       interception,
       eventLoopMeter,
       hasPeers,
       cleanups,
     };
     const { createClientDispatch, getInternalDispatch } = await createRequestDispatchFactories(
-      options,
+      { ...options, security },
       dependencies,
     );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
@@ -303,22 +308,25 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
 
 type SecurityByListener = RunningBroker['securities'];
 
-async function loadListenerSecurity(
+async function loadSecurity(
   { clientListeners, controllerListeners }: ListenerConfigs,
-  { settings, configuredFiles }: ComposeBrokerOptions,
-): Promise<SecurityByListener> {
+  options: ComposeBrokerOptions,
+  hasPeers: boolean,
+): Promise<NodeSecurity | undefined> {
+  const { settings } = options;
   const securedListeners = [...clientListeners, ...controllerListeners].filter(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );
-  if (securedListeners.length === 0) return new Map();
+  const isSecured = (name: string): boolean =>
+    resolveSecurityProtocol(name.toUpperCase(), settings) !== SecurityProtocol.PLAINTEXT;
+  const calledNames = [
+    getInterBrokerListenerName(settings),
+    ...settings.list('controller.listener.names'),
+  ];
+  if (securedListeners.length === 0 && !(hasPeers && calledNames.some(isSecured))) return undefined;
 
-  const { createListenerSecurity } = await import('./security/security.ts');
-  return new Map(
-    securedListeners.map((listener) => [
-      listener.name,
-      createListenerSecurity(listener, settings, configuredFiles),
-    ]),
-  );
+  const securityModule = await import('./security/security.ts');
+  return new securityModule.NodeSecurity(securedListeners, options);
 }
 
 /**
@@ -358,7 +366,6 @@ function watchListenerConfigs(
   { controller, image, configs }: BrokerServices,
   { loggers }: ComposeBrokerOptions,
   listeners: Listeners,
-  securityByListener: SecurityByListener,
 ): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
 
@@ -374,11 +381,7 @@ function watchListenerConfigs(
       .catch((error: unknown) => log.error('connection rates are not limited', { error }));
   };
 
-  const applyTlsConfigs = (): void =>
-    securityByListener.forEach(({ tls }) => tls?.configure(configs));
-
   applyConnectionLimits();
-  applyTlsConfigs();
   if (image.clientQuotas.size > 0) limitRates();
 
   controller.onChange((changes) => {
@@ -386,7 +389,6 @@ function watchListenerConfigs(
       (change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig),
     );
     if (haveLimitsChanged) applyConnectionLimits();
-    if (changes.some(({ kind }) => kind === 'configsChanged')) applyTlsConfigs();
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) limitRates();
   });
 }

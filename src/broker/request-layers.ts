@@ -6,7 +6,6 @@ import type { Authorizer } from '../api/authorizer.ts';
 import type { HandlerTable, BrokerServices } from '../api/context.ts';
 import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import { HANDLERS } from '../api/table.ts';
-import type { ListenerSecurity } from '../server/connection.ts';
 import { createDispatch, type ForwardToController } from '../server/dispatch.ts';
 import type { Interceptor } from '../server/interceptor.ts';
 import type { Listeners } from '../server/listeners.ts';
@@ -36,7 +35,6 @@ type RequestLayers = readonly (RequestLayer | undefined)[];
 interface RequestLayerDependencies {
   readonly services: BrokerServices;
   readonly listeners: Listeners;
-  readonly securityByListener: ReadonlyMap<string, ListenerSecurity>;
   readonly interception: Interceptor;
   readonly eventLoopMeter: EventLoopMeter | undefined;
   /** Whether the cluster has other nodes, or may get some. */
@@ -68,7 +66,7 @@ export async function createRequestDispatchFactories(
     olderRelease !== undefined && hasPeers
       ? await import('./cluster-node/older-cluster.ts')
       : undefined;
-  const keyStoreLayer = await createKeyStoreLayer(dependencies);
+  const keyStoreLayer = await createKeyStoreLayer(options, services);
 
   // A request passes the layers from top to bottom, and its response from bottom to top.
   const layers: RequestLayers = [
@@ -154,19 +152,12 @@ function startStallMonitor(
 }
 
 /** Reads a changed key store before the new config is stored. Undefined without TLS listeners. */
-async function createKeyStoreLayer({
-  services,
-  securityByListener,
-}: RequestLayerDependencies): Promise<
-  (RequestLayer & { validator: KeyStoreValidator }) | undefined
-> {
-  const { nodeId, settings, configs } = services;
-  const listeners = new Map(
-    [...securityByListener].flatMap(([name, { tls }]) =>
-      tls === undefined ? [] : [[name, tls] as const],
-    ),
-  );
-  if (listeners.size === 0) return undefined;
+async function createKeyStoreLayer(
+  { security }: StorageOptions,
+  { nodeId, settings, configs }: BrokerServices,
+): Promise<(RequestLayer & { validator: KeyStoreValidator }) | undefined> {
+  const listeners = security?.tlsByListener;
+  if (listeners === undefined || listeners.size === 0) return undefined;
 
   const { withKeyStoreValidation, createKeyStoreValidator } = await import(
     './security/tls-changes.ts'

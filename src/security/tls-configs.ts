@@ -5,6 +5,7 @@
 import type { ListenerConfigReader } from '../config/listener-configs.ts';
 import type { BrokerConfigName } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
+import { getListenerConfigBaseName } from '../config/sources.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { TlsServerTerms, TlsTerms } from '../world/network.ts';
@@ -17,28 +18,44 @@ import {
 } from './stores/entries.ts';
 import { readKeyOrTrustStore } from './stores/store.ts';
 
-const TLS_CONFIG_NAMES = [
+/** The only TLS configs that change while a node runs, as in Apache Kafka's SslConfigs. */
+const STORE_CONFIG_NAMES = [
+  'ssl.keystore.type',
   'ssl.keystore.location',
   'ssl.keystore.password',
   'ssl.keystore.certificate.chain',
   'ssl.keystore.key',
   'ssl.key.password',
+  'ssl.truststore.type',
   'ssl.truststore.location',
   'ssl.truststore.password',
   'ssl.truststore.certificates',
-  'ssl.client.auth',
-  'ssl.cipher.suites',
-  'ssl.enabled.protocols',
 ] as const satisfies readonly BrokerConfigName[];
+
+/** The name may have the prefix of a listener. */
+export const isStoreConfig = (name: string): boolean =>
+  STORE_CONFIG_NAMES.some((storeName) => storeName === (getListenerConfigBaseName(name) ?? name));
+
+/** Text that changes whenever a TLS config changes. */
+export function serializeTlsConfigs(configs: ListenerConfigReader): string {
+  const storeValues = STORE_CONFIG_NAMES.map((name) => configs.optional(name));
+  return JSON.stringify([
+    storeValues,
+    configs.optional('ssl.client.auth'),
+    configs.optional('ssl.cipher.suites'),
+    configs.optional('ssl.enabled.protocols'),
+    configs.optional('ssl.endpoint.identification.algorithm'),
+  ]);
+}
 
 /** Text that changes whenever a config or the modification time of a store changes. */
 export function computeTlsFingerprint(configs: ListenerConfigReader, files: Files): string {
-  const values = TLS_CONFIG_NAMES.map((name) => {
-    const value = configs.optional(name) ?? '';
-    const isStorePath = name.endsWith('.location') && value !== '';
-    return isStorePath ? [value, readModifiedMs(value, files)] : value;
-  });
-  return JSON.stringify(values);
+  const paths = [
+    configs.optional('ssl.keystore.location'),
+    configs.optional('ssl.truststore.location'),
+  ];
+  const modifiedTimesMs = paths.map((path) => path && readModifiedMs(path, files));
+  return serializeTlsConfigs(configs) + modifiedTimesMs.join();
 }
 
 function readModifiedMs(path: string, files: Files): number | undefined {

@@ -1,6 +1,6 @@
 /**
  * The TLS configuration of a listener: its own certificates, and its requirements for clients'
- * certificates.
+ * certificates. Connections to the same listener of other nodes use it, too.
  */
 import { X509Certificate } from 'node:crypto';
 import type { BrokerConfigs } from '../config/reader.ts';
@@ -18,23 +18,43 @@ import { type AllowedKeyStoreChanges, findKeyStoreChangeProblem } from './key-st
 import { createPrincipalMapper } from './principal-mapping.ts';
 import {
   computeTlsFingerprint,
+  isStoreConfig,
   type ListenerTlsOptions,
   loadServerTlsOptions,
+  loadTlsOptions,
+  serializeTlsConfigs,
 } from './tls-configs.ts';
 
+const CONFIG_EXCEPTION = 'org.apache.kafka.common.config.ConfigException';
 const RESTART_HINT =
   'restart the broker to apply it, or allow such changes with ssl.allow.dn.changes and ssl.allow.san.changes';
+
+type ExplicitConfigs = Pick<BrokerConfigs, 'explicit'>;
+
+interface ListenerRole {
+  readonly hasSasl?: boolean;
+  /** Set for the inter-broker listener. */
+  readonly findHandshakeProblem?:
+    | ((current: TlsTerms, next: TlsTerms) => string | undefined)
+    | undefined;
+  /** This node only calls the listener of other nodes, so it needs no certificate. */
+  readonly isOutgoingOnly?: boolean;
+}
 
 export class ListenerTls {
   /** Called with an error message if changed configs cannot be applied. */
   onProblem: (message: string) => void = () => undefined;
   readonly #listenerName: string;
   readonly #files: Files;
-  readonly #hasSasl: boolean;
+  readonly #role: ListenerRole;
   readonly #mapPrincipal: (distinguishedName: string) => string;
   readonly #allowedChanges: AllowedKeyStoreChanges;
   #tlsOptions: ListenerTlsOptions;
+  /** The configs of `#tlsOptions`. */
+  #configs: ListenerConfigReader;
+  #startupConfigs: ReadonlyMap<string, string>;
   #fingerprint: string;
+  #reportedFingerprint: string | undefined;
   /** The certificates and the time of the last expiry check. */
   #lastExpiryCheck: {
     readonly tlsOptions: TlsServerTerms | undefined;
@@ -45,27 +65,50 @@ export class ListenerTls {
   };
 
   /** Throws SettingsError. */
-  constructor(listenerName: string, settings: BrokerConfigs, files: Files, hasSasl = false) {
+  constructor(
+    listenerName: string,
+    settings: BrokerConfigs,
+    files: Files,
+    role: ListenerRole = {},
+  ) {
     this.#listenerName = listenerName;
     this.#files = files;
-    this.#hasSasl = hasSasl;
+    this.#role = role;
+    this.#startupConfigs = settings.explicit();
 
-    const configs = this.#readConfigs(settings);
-    this.#mapPrincipal = createPrincipalMapper(configs.string('ssl.principal.mapping.rules'));
+    const configs = this.#readConfigs(settings.explicit());
+    this.#mapPrincipal = createPrincipalMapper(
+      role.isOutgoingOnly ? 'DEFAULT' : configs.string('ssl.principal.mapping.rules'),
+    );
     this.#allowedChanges = {
       allowsSubjectChanges: configs.boolean('ssl.allow.dn.changes'),
       allowsHostChanges: configs.boolean('ssl.allow.san.changes'),
     };
 
     this.#fingerprint = computeTlsFingerprint(configs, files);
-    this.#tlsOptions = loadServerTlsOptions(configs, files, listenerName);
+    this.#tlsOptions = this.#load(configs);
+    this.#configs = configs;
   }
 
   /** KIP-684: with SASL, only the listener's own `ssl.client.auth` counts. */
-  #readConfigs(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): ListenerConfigReader {
-    const explicitConfigs = new Map(brokerConfigs.explicit());
-    if (this.#hasSasl) explicitConfigs.delete('ssl.client.auth');
+  #readConfigs(entries: Iterable<readonly [string, string]>): ListenerConfigReader {
+    const explicitConfigs = new Map(entries);
+    if (this.#role.hasSasl) explicitConfigs.delete('ssl.client.auth');
     return createListenerConfigReader({ explicit: () => explicitConfigs }, this.#listenerName);
+  }
+
+  /** The stores of `brokerConfigs`, and all else as at the start. */
+  #readStoreConfigs(brokerConfigs: ExplicitConfigs): ListenerConfigReader {
+    return this.#readConfigs([
+      ...[...this.#startupConfigs].filter(([name]) => !isStoreConfig(name)),
+      ...[...brokerConfigs.explicit()].filter(([name]) => isStoreConfig(name)),
+    ]);
+  }
+
+  #load(configs: ListenerConfigReader): ListenerTlsOptions {
+    return this.#role.isOutgoingOnly
+      ? { ...loadTlsOptions(configs, this.#files), clientAuth: 'none' }
+      : loadServerTlsOptions(configs, this.#files, this.#listenerName);
   }
 
   /** The certificates, protocols and ciphers for new connections. */
@@ -73,47 +116,88 @@ export class ListenerTls {
     return this.#tlsOptions;
   }
 
-  /**
-   * Applies the current configs. Must be called after each config change. Reads stores again if
-   * their files have changed.
-   */
-  configure(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): void {
-    const configs = this.#readConfigs(brokerConfigs);
-    const fingerprint = computeTlsFingerprint(configs, this.#files);
-    if (fingerprint === this.#fingerprint) return;
-    this.#fingerprint = fingerprint;
+  /** Whether this node verifies the host name in the certificate of a node that it calls. */
+  get checksHost(): boolean {
+    return (this.#configs.optional('ssl.endpoint.identification.algorithm') ?? '').trim() !== '';
+  }
 
-    // If the new stores cannot be used, the old ones stay, so that clients can still connect.
+  /** Applies all TLS configs, while the node starts. */
+  restore(brokerConfigs: ExplicitConfigs): void {
+    const explicitConfigs = brokerConfigs.explicit();
+    const isApplied = this.#apply(this.#readConfigs(explicitConfigs), false);
+    if (isApplied) this.#startupConfigs = explicitConfigs;
+  }
+
+  /** Applies the configs of the stores. Reads stores again if their files have changed. */
+  configure(brokerConfigs: ExplicitConfigs): void {
+    const configs = this.#readStoreConfigs(brokerConfigs);
+    // New values have been validated before they were stored, but new files have not.
+    const hasSameValues = serializeTlsConfigs(configs) === serializeTlsConfigs(this.#configs);
+    this.#apply(configs, hasSameValues);
+  }
+
+  /** If the new stores cannot be used, the old ones stay, so that clients can still connect. */
+  #apply(configs: ListenerConfigReader, checksHandshake: boolean): boolean {
+    let fingerprint = '';
     try {
-      const tlsOptions = loadServerTlsOptions(configs, this.#files, this.#listenerName);
-      const problem = this.#findChangeProblem(tlsOptions);
-      if (problem === undefined) this.#tlsOptions = tlsOptions;
-      else this.#reportUnchanged(`${problem}; ${RESTART_HINT}`);
+      fingerprint = computeTlsFingerprint(configs, this.#files);
+      if (fingerprint === this.#fingerprint) return true;
+
+      const tlsOptions = this.#load(configs);
+      const changeProblem = this.#findChangeProblem(tlsOptions);
+      if (changeProblem !== undefined) throw new Error(`${changeProblem}; ${RESTART_HINT}`);
+      const handshakeProblem = checksHandshake ? this.#findHandshakeProblem(tlsOptions) : undefined;
+      if (handshakeProblem !== undefined) throw new Error(handshakeProblem);
+
+      this.#tlsOptions = tlsOptions;
+      this.#configs = configs;
+      this.#fingerprint = fingerprint;
+      return true;
     } catch (error) {
-      this.#reportUnchanged(getErrorMessage(error));
+      if (fingerprint === this.#reportedFingerprint) return false;
+
+      this.#reportedFingerprint = fingerprint;
+      this.onProblem(
+        `TLS of listener ${this.#listenerName} is unchanged: ${getErrorMessage(error)}`,
+      );
+      return false;
     }
   }
 
   /**
-   * Returns Kafka's error message if these configs cannot replace the current ones. Throws
-   * SettingsError.
+   * Returns Kafka's exception if the stores of these configs cannot replace the current ones.
+   * Throws SettingsError.
    */
-  findConfigProblem(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): string | undefined {
-    const configs = this.#readConfigs(brokerConfigs);
+  findConfigProblem(brokerConfigs: ExplicitConfigs): string | undefined {
+    const configs = this.#readStoreConfigs(brokerConfigs);
     const hasKeys =
       configs.optional('ssl.keystore.location') !== null ||
       configs.optional('ssl.keystore.key') !== null;
-    if (!hasKeys) {
-      return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
+    if (!hasKeys && this.#tlsOptions.identities.length > 0) {
+      return `${CONFIG_EXCEPTION}: Cannot remove the SSL keystore from an existing listener for which a keystore was configured.`;
     }
 
-    return this.#findChangeProblem(loadServerTlsOptions(configs, this.#files, this.#listenerName));
+    const tlsOptions = this.#load(configs);
+    const changeProblem = this.#findChangeProblem(tlsOptions);
+    if (changeProblem !== undefined) return `${CONFIG_EXCEPTION}: ${changeProblem}`;
+
+    const handshakeProblem = this.#findHandshakeProblem(tlsOptions);
+    return handshakeProblem && `javax.net.ssl.SSLHandshakeException: ${handshakeProblem}`;
+  }
+
+  #findHandshakeProblem(tlsOptions: TlsTerms): string | undefined {
+    return this.#role.findHandshakeProblem?.(this.#tlsOptions, tlsOptions);
   }
 
   #findChangeProblem({
     entries,
+    identities,
     trusted: trustedCertificates,
   }: ListenerTlsOptions): string | undefined {
+    if (identities.length > 0 && this.#tlsOptions.identities.length === 0) {
+      return 'Cannot add SSL keystore to an existing listener for which no keystore was configured.';
+    }
+
     const problem = findKeyStoreChangeProblem(
       this.#tlsOptions.entries,
       entries,
@@ -125,10 +209,6 @@ export class ListenerTls {
       trustedCertificates !== undefined && this.#tlsOptions.trusted === undefined;
     if (!addsTrustStore) return undefined;
     return 'Cannot add SSL truststore to an existing listener for which no truststore was configured.';
-  }
-
-  #reportUnchanged(reason: string): void {
-    this.onProblem(`TLS of listener ${this.#listenerName} is unchanged: ${reason}`);
   }
 
   /** Returns a warning if certificates have expired or will expire soon, at most once a day. */
@@ -173,5 +253,5 @@ export function buildCertificateExpiryWarning(
 
   const verb = earliestExpiryMs <= nowMs ? 'expired' : 'expires';
   const expiryDate = new Date(earliestExpiryMs).toISOString().slice(0, 10);
-  return `The certificate of listener ${listenerName} ${verb} on ${expiryDate}: renew it in its key store, which is read again when it changes`;
+  return `The certificate of listener ${listenerName} ${verb} on ${expiryDate}: renew it in its key store, then set listener.name.${listenerName.toLowerCase()}.ssl.keystore.location of this broker again with kafka-configs, or restart the broker`;
 }

@@ -267,3 +267,14 @@ function parseAdvertisedListeners(
 
   return advertisedByListener;
 }
+
+/**
+ * Returns the name of the inter-broker listener. All brokers have to register a listener with this
+ * name.
+ */
+export function getInterBrokerListenerName(settings: BrokerConfigs): string {
+  return (
+    settings.optional('inter.broker.listener.name') ??
+    settings.string('security.inter.broker.protocol')
+  ).toUpperCase();
+}

@@ -67,7 +67,7 @@ describe('The TLS configs of a listener', () => {
 
   it('demand a certificate beside SASL only by a setting of the listener', () => {
     const clientAuthOf = (name: string, hasSasl: boolean) =>
-      new ListenerTls('CLIENT', createBrokerConfigs({ ...inlineKey(), [name]: 'required' }), new NodeFiles(), hasSasl).terms
+      new ListenerTls('CLIENT', createBrokerConfigs({ ...inlineKey(), [name]: 'required' }), new NodeFiles(), { hasSasl }).terms
         .clientAuth;
     expect(clientAuthOf('ssl.client.auth', false)).to.equal('required');
     expect(clientAuthOf('ssl.client.auth', true)).to.equal('none');
@@ -145,29 +145,36 @@ describe('The names in a new key store', () => {
 });
 
 describe('TLS between nodes', () => {
-  const createCaller = (configs: Record<string, string>, files = new FilesInMemory()) =>
-    createInterNodeTls('CLIENT', createBrokerConfigs(configs), files, () => undefined);
+  const createOutgoingTls = (configs: Record<string, string>, files = new FilesInMemory()) =>
+    new ListenerTls('CLIENT', createBrokerConfigs(configs), files, { isOutgoingOnly: true });
+  const createCaller = (configs: Record<string, string>) => createInterNodeTls(createOutgoingTls(configs), () => undefined);
 
   it('checks the host, unless ssl.endpoint.identification.algorithm is empty', () => {
     expect(createCaller({}).checksHost).to.equal(true);
     expect(createCaller({ 'ssl.endpoint.identification.algorithm': '' }).checksHost).to.equal(false);
   });
 
-  it('reads a changed store once, and keeps the old one if it is damaged', () => {
+  it('reads a changed store once when it is configured, and keeps the old one if it is damaged', () => {
     const files = new FilesInMemory();
     const writeStore = (text: string, modifiedMs: number): void => {
       files.writeFile('/ca.pem', text);
       files.stat = () => ({ size: text.length, directory: false, modifiedMs, inode: 1 });
     };
     writeStore(broker.certificate, 1);
-    const caller = createCaller({ 'ssl.truststore.location': '/ca.pem' }, files);
+    const configs = { 'ssl.truststore.location': '/ca.pem' };
+    const tls = createOutgoingTls(configs, files);
+    const caller = createInterNodeTls(tls, () => undefined);
 
     writeStore(renewed.certificate, 2);
+    expect(caller.terms.trusted).to.deep.equal([broker.certificate]);
+    tls.configure(createBrokerConfigs(configs));
     const { terms } = caller;
     expect(terms.trusted).to.deep.equal([renewed.certificate]);
+    tls.configure(createBrokerConfigs(configs));
     expect(caller.terms).to.equal(terms);
 
     writeStore('damaged', 3);
+    tls.configure(createBrokerConfigs(configs));
     expect(caller.terms).to.equal(terms);
   });
 });

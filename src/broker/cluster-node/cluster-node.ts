@@ -8,6 +8,7 @@ import type { World } from '../../world/world.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { StorageFormatOptions } from '../storage/formatting.ts';
 import type { Loggers } from '../loggers.ts';
+import type { NodeSecurity } from '../security/security.ts';
 import type { Settings } from '../settings/settings.ts';
 
 export interface StorageOptions {
@@ -16,6 +17,8 @@ export interface StorageOptions {
   readonly loggers: Loggers;
   /** Has the files that settings name, such as key stores. Default: those of this machine. */
   readonly configuredFiles?: World['files'] | undefined;
+  /** Undefined if the node has and calls only PLAINTEXT listeners. */
+  readonly security?: NodeSecurity | undefined;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
   /** Lets the simulation treat its data directories as temporary ones. */

@@ -22,8 +22,11 @@ import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
-import { resolveSecurityProtocol } from '../../server/listener-config.ts';
-import type { PeerSecurity } from '../security/peer-security.ts';
+import {
+  getInterBrokerListenerName,
+  resolveSecurityProtocol,
+} from '../../server/listener-config.ts';
+import type { PeerSecurity, PeerSecurityState } from '../security/peer-security.ts';
 import { formatBlockedWritesWarning, startLoggingReplicaHealth } from './replica-watch.ts';
 import { RACK_AWARE_SELECTOR_CLASS } from '../settings/requirements.ts';
 import { getControllerAddresses } from '../roles.ts';
@@ -49,7 +52,7 @@ export async function createPeerServices(
     listenerName,
     'sasl.mechanism.inter.broker.protocol',
     options,
-    isAlone,
+    { isAlone, image },
   );
 
   const brokerConnections = new BrokerConnectionPool({
@@ -225,13 +228,15 @@ async function loadPeerSecurity(
   listenerName: string,
   mechanism: NodeMechanismSetting,
   options: StorageOptions,
-  isAlone = false,
+  state: PeerSecurityState = {},
 ): Promise<PeerSecurity> {
   const protocol = resolveSecurityProtocol(listenerName, options.settings);
+  const { security } = options;
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
+  if (security === undefined) throw new Error(`the security of ${listenerName} is not loaded`);
 
   const { createPeerSecurity } = await import('../security/peer-security.ts');
-  return createPeerSecurity(listenerName, protocol, mechanism, options, isAlone);
+  return createPeerSecurity(listenerName, protocol, mechanism, { ...options, security }, state);
 }
 
 export async function buildControllerConnectionOptions(options: StorageOptions) {
@@ -250,14 +255,3 @@ export async function buildControllerConnectionOptions(options: StorageOptions) 
 }
 
 const RECONNECT_BACKOFF_MS = 50;
-
-/**
- * Returns the name of the inter-broker listener. All brokers have to register a listener with this
- * name.
- */
-function getInterBrokerListenerName(settings: Settings): string {
-  return (
-    settings.optional('inter.broker.listener.name') ??
-    settings.string('security.inter.broker.protocol')
-  ).toUpperCase();
-}

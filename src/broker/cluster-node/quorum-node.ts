@@ -57,11 +57,17 @@ export async function openQuorumNode(
 
   try {
     await nodeListeners.refuseClientsUntilReady();
+    const connectionOptions = await buildControllerConnectionOptions(options);
+    // The controllers may accept only the stores that this node had when it stopped.
+    if (connectionOptions.tls !== undefined && logEndOffset > 0) {
+      options.security?.restoreTls(loadStoredImage(options, directories, metadata));
+    }
+
     const brokerLocalHost = isBrokerOnly(settings)
       ? await discoverBrokerLocalHost(options)
       : undefined;
 
-    const channel = joinQuorum(metadata, await buildControllerConnectionOptions(options));
+    const channel = joinQuorum(metadata, connectionOptions);
     if (!isBrokerOnly(settings)) {
       cleanups.push(await joinAsController(options, nodeListeners, directories, metadata, channel));
     }

@@ -5,25 +5,35 @@
 import { LogLineLimit } from '../../basics/log-line-limit.ts';
 import type { PeerOptions } from '../../client/connections/peer.ts';
 import type { SaslLogin } from '../../client/connections/login.ts';
+import type { BrokerConfigs } from '../../config/reader.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { type NodeMechanismSetting, createNodeLogin } from '../../security/node-login.ts';
+import type { ConfigsByResource } from '../../config/sources.ts';
+import {
+  type NodeLogin,
+  type NodeMechanismSetting,
+  createNodeLogin,
+} from '../../security/node-login.ts';
 import { createInterNodeTls } from '../../security/tls-caller.ts';
 import { type SecurityProtocol, usesSasl, usesTls } from '../../wire/security-protocol.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
 import type { StorageOptions } from '../cluster-node/cluster-node.ts';
+import type { NodeSecurity } from './security.ts';
 
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;
 
-/**
- * Returns the security settings for connections to other nodes. Throws SettingsError. A node that
- * `isAlone` calls nobody, so a missing login is reported only if it has to call a broker later.
- */
+export interface PeerSecurityState {
+  /** The node calls nobody, so a missing login is reported only if it has to call a broker later. */
+  readonly isAlone?: boolean;
+  /** Has dynamic configs for the login. As in Apache Kafka, the login to controllers has none. */
+  readonly image?: ConfigsByResource;
+}
+
+/** Returns the security settings for connections to other nodes. Throws SettingsError. */
 export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,
   mechanism: NodeMechanismSetting,
-  { settings, world, loggers, configuredFiles = new NodeFiles() }: StorageOptions,
-  isAlone: boolean,
+  { settings, world, loggers, security }: StorageOptions & { readonly security: NodeSecurity },
+  { isAlone = false, image }: PeerSecurityState,
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   // Nodes reconnect several times a second.
@@ -33,10 +43,25 @@ export function createPeerSecurity(
     if (logLimit.claim(message)) log.error(message);
   };
 
+  // The node must start, so that an operator can correct its dynamic configs.
+  const createEffectiveLogin = (): NodeLogin => {
+    const createFrom = (configs: BrokerConfigs): NodeLogin =>
+      createNodeLogin(listenerName, mechanism, configs, world.random);
+
+    try {
+      return createFrom(image === undefined ? settings : security.readConfigs(image));
+    } catch (error) {
+      if (!(error instanceof SettingsError)) throw error;
+
+      const staticLogin = createFrom(settings);
+      log.error(`The login to other brokers ignores its dynamic configs: ${error.message}`);
+      return staticLogin;
+    }
+  };
+
   const createLogin = (): SaslLogin => {
     try {
-      const login = createNodeLogin(listenerName, mechanism, settings, world.random);
-      return { ...login, onRejected: logThrottled };
+      return { ...createEffectiveLogin(), onRejected: logThrottled };
     } catch (error) {
       if (!isAlone || !(error instanceof SettingsError)) throw error;
 
@@ -55,7 +80,7 @@ export function createPeerSecurity(
   return {
     login: usesSasl(securityProtocol) ? createLogin() : undefined,
     tls: usesTls(securityProtocol)
-      ? createInterNodeTls(listenerName, settings, configuredFiles, logThrottled)
+      ? createInterNodeTls(security.getOutgoingTls(listenerName), logThrottled)
       : undefined,
   };
 }

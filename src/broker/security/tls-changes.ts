@@ -10,7 +10,7 @@ import type { ListenerTls } from '../../security/tls.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
-import { TlsConfigError } from '../../security/tls-configs.ts';
+import { isStoreConfig, TlsConfigError } from '../../security/tls-configs.ts';
 
 type AlterConfigsResult = Awaited<ReturnType<Handler<'alterConfigs'>>>;
 type ConfigChange = ApiTypes['alterConfigs']['request']['resources'][number]['configs'][number];
@@ -64,18 +64,14 @@ export function createKeyStoreValidator(context: KeyStoreValidationContext): Key
         else nextConfigs.set(name, newValue);
       }
 
-      return findKeyStoreProblem(changes, nextConfigs, context);
+      return findKeyStoreProblem(nextConfigs, context);
     },
 
     validateReplacement: (configs) => {
       const requestedEntries = configs.flatMap(({ name, value }) =>
         value === null ? [] : [[name, value] as const],
       );
-      return findKeyStoreProblem(
-        configs,
-        new Map([...settings.explicit(), ...requestedEntries]),
-        context,
-      );
+      return findKeyStoreProblem(new Map([...settings.explicit(), ...requestedEntries]), context);
     },
   };
 }
@@ -156,25 +152,23 @@ function wrapAlterHandler<R extends ConfigResource>(
 }
 
 function findKeyStoreProblem(
-  changes: readonly ConfigChange[],
   proposedConfigs: ReadonlyMap<string, string>,
   context: KeyStoreValidationContext,
 ): string | undefined {
+  const currentConfigs = context.configs.explicit();
+  // As in Apache Kafka, a file is not validated here if its configs keep their values.
+  const changedNames = [...currentConfigs.keys(), ...proposedConfigs.keys()].filter(
+    (name) => isStoreConfig(name) && currentConfigs.get(name) !== proposedConfigs.get(name),
+  );
+
   for (const [listenerName, tls] of context.listeners) {
     const prefix = `listener.name.${listenerName.toLowerCase()}.ssl.`;
-    const isChanged = ([name, value]: readonly [string, string]): boolean =>
-      name.startsWith(prefix) && proposedConfigs.get(name) !== value;
-    const isAffected =
-      changes.some(({ name }) => name.startsWith(prefix)) ||
-      [...context.configs.explicit()].some(isChanged);
-    if (!isAffected) continue;
+    if (!changedNames.some((name) => name.startsWith(prefix))) continue;
 
     const nextConfigs = { explicit: () => proposedConfigs };
     try {
       const problem = tls.findConfigProblem(nextConfigs);
-      if (problem !== undefined) {
-        return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
-      }
+      if (problem !== undefined) return formatValidationError(problem);
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;
 

@@ -140,6 +140,8 @@ export async function openStorage(
     warnOfConfiguredVoterMismatch(options, node.metadata);
   }
 
+  options.security?.followDynamicConfigs(node.metadata);
+
   const { image, nodeId } = controller;
   const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
   const assignments = new ReplicaAssignments(world.clock, controller, (message) =>
