@@ -4,7 +4,7 @@
  */
 import type { BrokerServices } from '../api/context.ts';
 import { EffectiveBrokerConfigs } from '../config/effective-values.ts';
-import { buildConfigLayers } from '../config/sources.ts';
+import { buildConfigLayers } from '../config/valid-layers.ts';
 import {
   listSupportedFinalizedFeatures,
   SUPPORTED_FEATURES,

@@ -1,6 +1,7 @@
 /** Which broker configs can be updated dynamically, and their effective values (KIP-226). */
 import { ConfigSource } from '../wire/config-resource.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../wire/generated/configs.ts';
+import { splitCommaList } from './list.ts';
 import { withLegacyMinSegmentBytes } from './small-segments.ts';
 import { parseConfigValue, toConfigDisplayValue } from './value.ts';
 import {
@@ -62,6 +63,22 @@ export function validateDynamicBrokerConfigs(
   const perBrokerOnlyNames = isPerBroker ? [] : names.filter(isPerBrokerConfig);
   if (perBrokerOnlyNames.length === 0) return null;
   return `Cannot update these configs at default cluster level, broker id must be specified: [${perBrokerOnlyNames.join(', ')}]`;
+}
+
+/**
+ * Apache Kafka resolves references to config providers in dynamic values. Here, the reference would
+ * stay as text, and could become a password.
+ */
+export function findProviderReferenceProblem(
+  layers: ConfigLayers,
+  name: string,
+  text: string,
+): string | null {
+  const providers = splitCommaList(getExplicitBrokerConfig(layers, 'config.providers') ?? '');
+  const provider = providers.find((providerName) => text.includes(`\${${providerName}:`));
+  return provider === undefined
+    ? null
+    : `${name} refers to the config provider ${provider}, but providers resolve only the settings of the start`;
 }
 
 function isPerBrokerConfig(name: string): boolean {

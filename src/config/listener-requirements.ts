@@ -53,6 +53,9 @@ export function findListenersProblem(layers: ConfigLayers): string | null {
     return `Error creating broker listeners from '${formattedEndpoints}': ${problem}`;
   }
 
+  const roles = splitCommaList(getEffectiveBrokerConfigValue(layers, 'process.roles'));
+  if (!roles.includes('controller')) return null;
+
   const controllerListenerNames = splitCommaList(
     getEffectiveBrokerConfigValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG),
   );

@@ -67,7 +67,7 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
 }
 
 /** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
-function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
+export function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
   const invalidConfigName = ['max.connections', 'max.connection.creation.rate'].find(
     (name) =>
       (newLayers.perBroker.has(name) || newLayers.clusterDefault.has(name)) &&

@@ -60,7 +60,8 @@ export const BROKER_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
   BROKER_CONFIGS.map((definition) => [definition.name, definition]),
 );
 
-export function buildConfigLayers(
+/** The layers may have invalid values, so a node reads its own with `buildConfigLayers`. */
+export function readStoredLayers(
   metadata: ConfigsByResource,
   nodeId: number,
   brokerConfigs: Pick<BrokerConfigs, 'explicit' | 'isBeforeKafka4' | 'allowsSmallSegments'>,

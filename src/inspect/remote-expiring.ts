@@ -13,7 +13,7 @@ import {
 } from '../client/partition-offsets.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
-import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../config/sources.ts';
+import { type ConfigLayers, readStoredLayers, type ConfigsByResource } from '../config/sources.ts';
 import { resolveTopicConfigValue } from '../config/topic-configs.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { groupBy } from '../basics/grouped-by.ts';
@@ -222,7 +222,7 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
     configsOf: (type, name) => configsByOwner.get(`${type} ${name}`) ?? NO_CONFIGS,
   };
   const getConfigLayers = (configsByResource: ConfigsByResource, nodeId: number): ConfigLayers =>
-    buildConfigLayers(configsByResource, nodeId, {
+    readStoredLayers(configsByResource, nodeId, {
       explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS,
     });
   return { configs, getConfigLayers };

@@ -178,6 +178,20 @@ describe("A broker's scheduled work", () => {
     await broker.stop();
   });
 
+  it('keeps producer ids across a restart if producer.id.expiration.ms was raised dynamically', async () => {
+    const settings = { ...rarely, 'producer.id.expiration.ms': HOUR_MS };
+    const broker = await start({}, settings);
+    await configure(broker, 4, '', 'producer.id.expiration.ms', String(DAY_MS));
+    const records = [{ key: null, value: Buffer.from('v'), timestamp: broker.time.now() - 2 * HOUR_MS }];
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+    const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records, ...producer });
+    expect(partitionOf(broker).log.append(batch, { leaderEpoch: 0, origin: 'client' }).ok).to.equal(true);
+    await broker.stop();
+
+    const { log } = partitionOf(await start({}, settings));
+    expect([...log.producerState.entries()].map(({ producerId }) => producerId)).to.deep.equal([7]);
+  });
+
   it('removes the directory of a deleted topic after log.segment.delete.delay.ms, even across a restart', async () => {
     const settings = { ...rarely, 'log.segment.delete.delay.ms': 10_000 };
     const directories = (): string[] => readdirSync(dataDir).filter((name) => name.startsWith('orders'));

@@ -121,6 +121,24 @@ describe('Validation of broker configs', () => {
     expect(map('PLAINTEXT:TLS')).to.equal('Invalid security protocol `TLS` defined in listener.security.protocol.map');
   });
 
+  it('needs no controller listener on a node that is only a broker', () => {
+    const properties = { listeners: 'PLAINTEXT://:9092', 'controller.listener.names': 'CONTROLLER', 'process.roles': 'broker' };
+    const change = ['listener.security.protocol.map', 0, 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,MORE:SSL'] as const;
+    expect(new Cluster({ properties }).alter(ConfigResourceType.BROKER, '1', [change])).to.deep.equal([0, null]);
+  });
+
+  it('refuses a reference to a config provider, which would stay as text', () => {
+    const set = (value: string) =>
+      new Cluster({ properties: { 'config.providers': 'file' } }).alter(ConfigResourceType.BROKER, '1', [
+        ['listener.name.tls.ssl.key.password', 0, value],
+      ]);
+    expect(set('${other:secrets:key}')).to.deep.equal([0, null]);
+    expect(set('${file:secrets:key}')).to.deep.equal([
+      INVALID_REQUEST,
+      'listener.name.tls.ssl.key.password refers to the config provider file, but providers resolve only the settings of the start; set the value itself',
+    ]);
+  });
+
   const problemOf = (properties: Readonly<Record<string, string>>): string | null =>
     findBrokerRequirementProblem({
       perBroker: new Map(),

@@ -1,6 +1,6 @@
 /** Under `blumfeld check`, a test may create a topic of the profile, although that exists. */
 import type { TopicCreationRules } from '../../config/reader.ts';
-import { buildConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

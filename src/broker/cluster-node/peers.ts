@@ -4,7 +4,7 @@
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
-import { buildConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { BrokerConnectionPool } from '../../host/broker-connection-pool.ts';

@@ -9,7 +9,8 @@
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { buildConfigLayers, type ConfigsByResource } from '../../config/sources.ts';
+import type { ConfigsByResource } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { findHandshakeProblem } from '../../security/certificate-trust.ts';
 import { createListenerSasl, type ListenerSasl } from '../../security/sasl.ts';

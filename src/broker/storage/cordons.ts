@@ -8,7 +8,7 @@
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/directories/log-directory.ts';
-import { buildConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import {
   CORDONED_LOG_DIRS_CONFIG,
   computeLogDirCordonStates,

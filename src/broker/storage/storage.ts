@@ -8,7 +8,7 @@
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
-import { buildConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers, describeIgnoredConfigs } from '../../config/valid-layers.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
@@ -192,6 +192,8 @@ export async function openStorage(
       warnOfMissingDirectories(options, directories, controller.image);
     }
 
+    // A log drops its expired producers when it is opened.
+    configureDirectories(configs, directories);
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
@@ -344,11 +346,15 @@ async function subscribeToMetadata(
   { controller, partitions, directories, configs }: StorageComponents,
 ): Promise<void> {
   const { settings } = options;
-  configureDirectories(configs, directories);
+  const warnOfIgnoredConfigs = createIgnoredConfigLogger(options, controller);
+  warnOfIgnoredConfigs();
   controller.beforeChange((changes, upcomingImage) => partitions.prepare(changes, upcomingImage));
   controller.onChange((changes) => {
     const hasConfigChange = changes.some(({ kind }) => kind === 'configsChanged');
-    if (hasConfigChange) configureDirectories(configs, directories);
+    if (hasConfigChange) {
+      warnOfIgnoredConfigs();
+      configureDirectories(configs, directories);
+    }
     return partitions.apply(changes);
   });
 
@@ -470,6 +476,22 @@ async function stopDirectories(
   }
 
   if (failures.length > 0) throw failures[0];
+}
+
+/** The returned function logs the warnings that are new since its last call. */
+function createIgnoredConfigLogger(
+  { settings, loggers }: StorageOptions,
+  controller: Controller & Metadata,
+): () => void {
+  let loggedWarnings: readonly string[] = [];
+  return () => {
+    const warnings = describeIgnoredConfigs(controller.image, controller.nodeId, settings);
+    for (const warning of warnings) {
+      if (!loggedWarnings.includes(warning))
+        loggers.getLogger('kafka.server.BrokerServer').warn(warning);
+    }
+    loggedWarnings = warnings;
+  };
 }
 
 /** Applies dynamic broker configs that concern directories, not partitions. */

@@ -6,11 +6,8 @@ import type {
   LogConfig,
   MessageTimestampType,
 } from '../../log/log-config.ts';
-import {
-  type ConfigLayers,
-  buildConfigLayers,
-  type ConfigsByResource,
-} from '../../config/sources.ts';
+import type { ConfigLayers, ConfigsByResource } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { resolveTopicConfigValue } from '../../config/topic-configs.ts';

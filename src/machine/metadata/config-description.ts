@@ -9,7 +9,8 @@ import {
   resolveEffectiveBrokerConfigs,
 } from '../../config/broker-configs.ts';
 import { resolveEffectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
-import { type EffectiveConfig, buildConfigLayers } from '../../config/sources.ts';
+import type { EffectiveConfig } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { resolveEffectiveGroupConfigs } from '../../config/group-configs.ts';

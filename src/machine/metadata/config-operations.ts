@@ -14,10 +14,14 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { validateDynamicBrokerConfigs } from '../../config/broker-configs.ts';
+import {
+  findProviderReferenceProblem,
+  validateDynamicBrokerConfigs,
+} from '../../config/broker-configs.ts';
 import { validateClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
 import { rewriteSmallSegmentBytesConfigs } from '../../config/small-segments.ts';
-import { BROKER_CONFIGS_BY_NAME, buildConfigLayers } from '../../config/sources.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import {
   type ApiError,
   createInvalidConfigError,
@@ -441,6 +445,11 @@ function validateResourceConfigs(
       const updatedLayers = isPerBroker
         ? { ...layers, perBroker: configs }
         : { ...layers, clusterDefault: configs };
+      for (const [name, text] of configs) {
+        const problem = findProviderReferenceProblem(updatedLayers, name, text);
+        if (problem !== null) return createInvalidRequestError(`${problem}; set the value itself`);
+      }
+
       const message =
         validateDynamicBrokerConfigs(configs, isPerBroker, layers.isBeforeKafka4) ??
         validateReconfiguration(layers, updatedLayers);

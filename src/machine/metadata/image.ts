@@ -140,7 +140,7 @@ export class MetadataImage {
       copy.#topicsByNormalizedName.set(key, new Set(names));
     }
 
-    for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
+    for (const [key, configs] of this.#configs) copy.#configs.set(key, configs);
     for (const [key, { entity, values }] of this.#quotas) {
       copy.#quotas.set(key, { entity, values: new Map(values) });
     }
@@ -332,7 +332,8 @@ export class MetadataImage {
 
   #putConfig(record: RecordValue<'ConfigRecord'>, changes: MetadataChanges): void {
     const key = `${record.resourceType}:${record.resourceName}`;
-    const configs = this.#configs.get(key) ?? new Map<string, string>();
+    // A new map lets readers detect the change by its identity.
+    const configs = new Map(this.#configs.get(key));
     if (record.value === null) configs.delete(record.name);
     else configs.set(record.name, record.value);
 

@@ -7,7 +7,8 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isBrokerActive } from './broker-image.ts';
-import { type ConfigLayers, buildConfigLayers } from '../../config/sources.ts';
+import type { ConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { ControllerContext } from './decision.ts';
 import {
   hasOnlineDirectory,

@@ -6,7 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { validateNewTopicConfigs } from './config-operations.ts';
-import { buildConfigLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/valid-layers.ts';
 import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import {

@@ -1,0 +1,120 @@
+/**
+ * The configs that a node applies. A controller stores dynamic broker configs without checking
+ * them, so each node ignores the invalid ones. Otherwise one typo would stop the whole cluster.
+ *
+ * Source: DynamicBrokerConfig in Apache Kafka 4.4. If values break a rule together, Apache Kafka
+ * ignores the whole update.
+ */
+import { findProviderReferenceProblem } from './broker-configs.ts';
+import { findBrokerRequirementProblem } from './broker-requirements.ts';
+import { findConnectionLimitProblem } from './reconfiguration.ts';
+import { withLegacyMinSegmentBytes } from './small-segments.ts';
+import {
+  BROKER_CONFIGS_BY_NAME,
+  type ConfigLayers,
+  getListenerConfigBaseName,
+  readStoredLayers,
+} from './sources.ts';
+import { parseConfigValue } from './value.ts';
+
+type DynamicLayer = 'perBroker' | 'clusterDefault';
+
+interface IgnoredConfig {
+  readonly layer: DynamicLayer;
+  readonly name: string;
+  readonly problem: string;
+}
+
+interface CheckedLayers {
+  readonly stored: ConfigLayers;
+  readonly valid: ConfigLayers;
+  readonly ignored: readonly IgnoredConfig[];
+}
+
+type LayerSources = Parameters<typeof readStoredLayers>;
+
+const DYNAMIC_LAYERS: readonly DynamicLayer[] = ['perBroker', 'clusterDefault'];
+
+/** By static configs. Handlers read configs on every request, and the image replaces changed maps. */
+const latestChecks = new WeakMap<ConfigLayers['properties'], CheckedLayers>();
+
+export function buildConfigLayers(...sources: LayerSources): ConfigLayers {
+  const stored = readStoredLayers(...sources);
+  const { valid, ignored } = getCheckedLayers(stored);
+  return ignored.length === 0 ? stored : valid;
+}
+
+/** Returns a warning for each dynamic config that this node ignores. */
+export function describeIgnoredConfigs(...sources: LayerSources): string[] {
+  return getCheckedLayers(readStoredLayers(...sources)).ignored.map(({ layer, name, problem }) => {
+    const owner = layer === 'perBroker' ? 'this broker' : 'the cluster';
+    return `the dynamic config ${name} of ${owner} is ignored: ${problem}; change or delete it`;
+  });
+}
+
+function getCheckedLayers(stored: ConfigLayers): CheckedLayers {
+  const latest = latestChecks.get(stored.properties);
+  if (
+    latest?.stored.perBroker === stored.perBroker &&
+    latest.stored.clusterDefault === stored.clusterDefault
+  ) {
+    return latest;
+  }
+
+  const ignored = listInvalidValues(stored);
+  let valid = omitConfigs(stored, ignored);
+  for (let causes = findCauses(valid); causes.length > 0; causes = findCauses(valid)) {
+    ignored.push(...causes);
+    valid = omitConfigs(valid, causes);
+  }
+
+  const checked = { stored, valid, ignored };
+  latestChecks.set(stored.properties, checked);
+  return checked;
+}
+
+function listInvalidValues(layers: ConfigLayers): IgnoredConfig[] {
+  return DYNAMIC_LAYERS.flatMap((layer) =>
+    [...layers[layer]].flatMap(([name, text]) => {
+      const problem = findProviderReferenceProblem(layers, name, text);
+      if (problem !== null) return [{ layer, name, problem }];
+
+      const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
+      if (definition === undefined) return [];
+
+      // The data may come from a broker that imitated an older release.
+      const result = parseConfigValue(withLegacyMinSegmentBytes(definition), text);
+      return result.ok ? [] : [{ layer, name, problem: result.message }];
+    }),
+  );
+}
+
+const findProblem = (layers: ConfigLayers): string | null =>
+  findBrokerRequirementProblem(layers) ?? findConnectionLimitProblem(layers);
+
+/** Returns the dynamic configs without which the first broken rule would hold. */
+function findCauses(layers: ConfigLayers): IgnoredConfig[] {
+  const names = new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()]);
+  const problem = names.size === 0 ? null : findProblem(layers);
+  if (problem === null) return [];
+
+  // Both layers may have the same invalid value, so that neither is the cause alone.
+  const candidates = [...names].flatMap((name) => {
+    const configs = DYNAMIC_LAYERS.filter((layer) => layers[layer].has(name)).map((layer) => ({
+      layer,
+      name,
+      problem,
+    }));
+    return [configs.slice(0, 1), configs];
+  });
+  return candidates.find((configs) => findProblem(omitConfigs(layers, configs)) !== problem) ?? [];
+}
+
+function omitConfigs(layers: ConfigLayers, configs: readonly IgnoredConfig[]): ConfigLayers {
+  const remaining = {
+    perBroker: new Map(layers.perBroker),
+    clusterDefault: new Map(layers.clusterDefault),
+  };
+  for (const { layer, name } of configs) remaining[layer].delete(name);
+  return { ...layers, ...remaining };
+}
