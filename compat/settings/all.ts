@@ -1,9 +1,10 @@
 /** The cases of each suite. */
 import { joinSuites } from './case.ts';
 import { BROKER_CHANGES } from './cases/changes/all.ts';
+import { SECURITY_CHANGES } from './cases/changes/security.ts';
 
 export const SUITES = {
   limits: joinSuites(),
 
-  changes: joinSuites(BROKER_CHANGES),
+  changes: joinSuites(BROKER_CHANGES, SECURITY_CHANGES),
 };

@@ -11,11 +11,6 @@ describe('The suites of compat/settings', () => {
   it('change each dynamic setting', () => {
     const names = SETTINGS_WITH_EFFECT.filter(({ update }) => update !== 'read-only').map(({ name }) => name);
     expect(names).to.include('log.retention.ms');
-    expect(
-      listUncovered(
-        names.filter((name) => !/^(?:ssl|sasl)\./.test(name)),
-        SUITES.changes,
-      ),
-    ).to.deep.equal([]);
+    expect(listUncovered(names, SUITES.changes)).to.deep.equal([]);
   });
 });

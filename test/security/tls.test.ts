@@ -154,6 +154,15 @@ describe('TLS between nodes', () => {
     expect(createCaller({ 'ssl.endpoint.identification.algorithm': '' }).checksHost).to.equal(false);
   });
 
+  it('stops checking the host by a dynamic config only at the next start', () => {
+    const tls = createOutgoingTls({});
+    const configs = createBrokerConfigs({ 'ssl.endpoint.identification.algorithm': '' });
+    tls.configure(configs);
+    expect(tls.checksHost).to.equal(true);
+    tls.restore(configs);
+    expect(tls.checksHost).to.equal(false);
+  });
+
   it('reads a changed store once when it is configured, and keeps the old one if it is damaged', () => {
     const files = new FilesInMemory();
     const writeStore = (text: string, modifiedMs: number): void => {
