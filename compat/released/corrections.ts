@@ -10,6 +10,16 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'renew a certificate by overwriting its store',
+    wrongResult: 'Any change of any config read the file. Apache Kafka reads it only when a config of that broker is set.',
+    tests: [],
+  },
+  {
+    ifYou: 'have stored a dynamic `sasl.enabled.mechanisms`, or a dynamic login between brokers',
+    wrongResult: 'The value was stored and described, but never applied. Apache Kafka applies it at its next start.',
+    tests: [],
+  },
+  {
     ifYou: 'compare the whole error for a port in use',
     wrongResult: 'The error did not say how to choose another port.',
     tests: ['test/cli/start.test.ts: blumfeld start reports a port in use, and leaves the data unchanged'],

@@ -18,8 +18,11 @@ import {
 } from './stores/entries.ts';
 import { readKeyOrTrustStore } from './stores/store.ts';
 
-/** The only TLS configs that change while a node runs, as in Apache Kafka's SslConfigs. */
-const STORE_CONFIG_NAMES = [
+/**
+ * The TLS configs that change while a node runs. Apache Kafka changes only the stores, but released
+ * programs may rely on the last three to keep clients out.
+ */
+const RECONFIGURABLE_NAMES = [
   'ssl.keystore.type',
   'ssl.keystore.location',
   'ssl.keystore.password',
@@ -30,22 +33,19 @@ const STORE_CONFIG_NAMES = [
   'ssl.truststore.location',
   'ssl.truststore.password',
   'ssl.truststore.certificates',
+  'ssl.client.auth',
+  'ssl.cipher.suites',
+  'ssl.enabled.protocols',
 ] as const satisfies readonly BrokerConfigName[];
 
 /** The name may have the prefix of a listener. */
-export const isStoreConfig = (name: string): boolean =>
-  STORE_CONFIG_NAMES.some((storeName) => storeName === (getListenerConfigBaseName(name) ?? name));
+export const isReconfigurable = (name: string): boolean =>
+  RECONFIGURABLE_NAMES.some((baseName) => baseName === (getListenerConfigBaseName(name) ?? name));
 
 /** Text that changes whenever a TLS config changes. */
 export function serializeTlsConfigs(configs: ListenerConfigReader): string {
-  const storeValues = STORE_CONFIG_NAMES.map((name) => configs.optional(name));
-  return JSON.stringify([
-    storeValues,
-    configs.optional('ssl.client.auth'),
-    configs.optional('ssl.cipher.suites'),
-    configs.optional('ssl.enabled.protocols'),
-    configs.optional('ssl.endpoint.identification.algorithm'),
-  ]);
+  const names = [...RECONFIGURABLE_NAMES, 'ssl.endpoint.identification.algorithm'] as const;
+  return JSON.stringify(names.map((name) => configs.optional(name)));
 }
 
 /** Text that changes whenever a config or the modification time of a store changes. */

@@ -18,7 +18,7 @@ import { type AllowedKeyStoreChanges, findKeyStoreChangeProblem } from './key-st
 import { createPrincipalMapper } from './principal-mapping.ts';
 import {
   computeTlsFingerprint,
-  isStoreConfig,
+  isReconfigurable,
   type ListenerTlsOptions,
   loadServerTlsOptions,
   loadTlsOptions,
@@ -97,11 +97,11 @@ export class ListenerTls {
     return createListenerConfigReader({ explicit: () => explicitConfigs }, this.#listenerName);
   }
 
-  /** The stores of `brokerConfigs`, and all else as at the start. */
-  #readStoreConfigs(brokerConfigs: ExplicitConfigs): ListenerConfigReader {
+  /** The reconfigurable values of `brokerConfigs`, and all else as at the start. */
+  #readReconfigured(brokerConfigs: ExplicitConfigs): ListenerConfigReader {
     return this.#readConfigs([
-      ...[...this.#startupConfigs].filter(([name]) => !isStoreConfig(name)),
-      ...[...brokerConfigs.explicit()].filter(([name]) => isStoreConfig(name)),
+      ...[...this.#startupConfigs].filter(([name]) => !isReconfigurable(name)),
+      ...[...brokerConfigs.explicit()].filter(([name]) => isReconfigurable(name)),
     ]);
   }
 
@@ -128,9 +128,9 @@ export class ListenerTls {
     if (isApplied) this.#startupConfigs = explicitConfigs;
   }
 
-  /** Applies the configs of the stores. Reads stores again if their files have changed. */
+  /** Applies the reconfigurable configs. Reads stores again if their files have changed. */
   configure(brokerConfigs: ExplicitConfigs): void {
-    const configs = this.#readStoreConfigs(brokerConfigs);
+    const configs = this.#readReconfigured(brokerConfigs);
     // New values have been validated before they were stored, but new files have not.
     const hasSameValues = serializeTlsConfigs(configs) === serializeTlsConfigs(this.#configs);
     this.#apply(configs, hasSameValues);
@@ -169,7 +169,7 @@ export class ListenerTls {
    * Throws SettingsError.
    */
   findConfigProblem(brokerConfigs: ExplicitConfigs): string | undefined {
-    const configs = this.#readStoreConfigs(brokerConfigs);
+    const configs = this.#readReconfigured(brokerConfigs);
     const hasKeys =
       configs.optional('ssl.keystore.location') !== null ||
       configs.optional('ssl.keystore.key') !== null;

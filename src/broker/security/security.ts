@@ -3,8 +3,8 @@
  * PLAINTEXT.
  *
  * TLS is prepared before ports are bound, so that an invalid certificate prevents startup. SASL
- * sessions need the users in the metadata, which is loaded later. So are the dynamic configs: as in
- * Apache Kafka, those of stores apply at once, and the others when the node starts.
+ * sessions need the users in the metadata, which is loaded later. So are the dynamic configs: most
+ * of those for TLS apply at once, and the others when the node starts.
  */
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -14,7 +14,7 @@ import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { findHandshakeProblem } from '../../security/certificate-trust.ts';
 import { createListenerSasl, type ListenerSasl } from '../../security/sasl.ts';
-import { isStoreConfig } from '../../security/tls-configs.ts';
+import { isReconfigurable } from '../../security/tls-configs.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
@@ -142,7 +142,7 @@ export class NodeSecurity {
 
       const values = configs.explicit();
       for (const name of names) {
-        const isUnapplied = SECURITY_CONFIG_PATTERN.test(name) && !isStoreConfig(name);
+        const isUnapplied = SECURITY_CONFIG_PATTERN.test(name) && !isReconfigurable(name);
         if (!isUnapplied || values.get(name) === startupValues.get(name)) continue;
         this.#log.warn(
           `the new value of ${name} has no effect on a running node; see docs/reference/security.md#dynamic-configs`,

@@ -10,7 +10,7 @@ import type { ListenerTls } from '../../security/tls.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
-import { isStoreConfig, TlsConfigError } from '../../security/tls-configs.ts';
+import { isReconfigurable, TlsConfigError } from '../../security/tls-configs.ts';
 
 type AlterConfigsResult = Awaited<ReturnType<Handler<'alterConfigs'>>>;
 type ConfigChange = ApiTypes['alterConfigs']['request']['resources'][number]['configs'][number];
@@ -158,7 +158,7 @@ function findKeyStoreProblem(
   const currentConfigs = context.configs.explicit();
   // As in Apache Kafka, a file is not validated here if its configs keep their values.
   const changedNames = [...currentConfigs.keys(), ...proposedConfigs.keys()].filter(
-    (name) => isStoreConfig(name) && currentConfigs.get(name) !== proposedConfigs.get(name),
+    (name) => isReconfigurable(name) && currentConfigs.get(name) !== proposedConfigs.get(name),
   );
 
   for (const [listenerName, tls] of context.listeners) {

@@ -176,13 +176,16 @@ describe('Dynamic security configs', function () {
     expect(log.join('\n')).to.match(/TLS of listener BETWEEN is unchanged: .*add its CA CN=new CA/);
   });
 
-  it('change the other TLS configs at the next start, and say so', async () => {
+  it('change the versions of TLS at once and after a restart, and say which config needs the restart', async () => {
     const log: string[] = [];
     {
       await using broker = await startBroker(log);
       expect(await alter(broker, '1', { 'ssl.enabled.protocols': 'TLSv1.2' })).to.equal(null);
-      expect((await shakeHands(broker)).protocol).to.equal('TLSv1.3');
-      expect(log.join('\n')).to.include('the new value of ssl.enabled.protocols has no effect on a running node');
+      expect((await shakeHands(broker)).protocol).to.equal('TLSv1.2');
+      expect(log.join('\n')).not.to.include('has no effect');
+
+      expect(await alter(broker, '1', { 'ssl.endpoint.identification.algorithm': '' })).to.equal(null);
+      expect(log.join('\n')).to.include('the new value of ssl.endpoint.identification.algorithm has no effect on a running node');
     }
 
     await using broker = await startBroker();

@@ -171,10 +171,15 @@ const LISTENER_CHANGES: Case = {
     'sasl.jaas.config',
   ],
   differences: [
-    {
-      question: 'a client without a certificate, after a restart',
-      reason: 'Blumfeld applies all of the `ssl.*` configs above at every start.',
-    },
+    ...[
+      'the protocol, after the change',
+      'the cipher is ChaCha20, after the change',
+      'a client without a certificate, after the change',
+      'a client without a certificate, after a restart',
+    ].map((question) => ({
+      question,
+      reason: 'Blumfeld applies `ssl.client.auth`, `ssl.cipher.suites` and `ssl.enabled.protocols` at once, and at every start.',
+    })),
   ],
   run: underLoad(async (context) => {
     const { nodes, folder, answer } = context;
