@@ -41,6 +41,8 @@ export interface ConfigLayers {
 
 /** Dynamic configs by resource, as the metadata image holds them. */
 export interface ConfigsByResource {
+  /** Grows when a map of `configsOf` changes. Undefined if the maps never change. */
+  readonly configChangeCount?: number;
   configsOf(type: number, name: string): ReadonlyMap<string, string>;
 }
 

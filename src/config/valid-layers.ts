@@ -26,6 +26,7 @@ interface IgnoredConfig {
 }
 
 interface CheckedLayers {
+  readonly changeCount: number | undefined;
   readonly stored: ConfigLayers;
   readonly valid: ConfigLayers;
   readonly ignored: readonly IgnoredConfig[];
@@ -35,28 +36,30 @@ type LayerSources = Parameters<typeof readStoredLayers>;
 
 const DYNAMIC_LAYERS: readonly DynamicLayer[] = ['perBroker', 'clusterDefault'];
 
-/** By static configs. Handlers read configs on every request, and the image replaces changed maps. */
+/** By static configs. Cached because handlers read configs on every request. */
 const latestChecks = new WeakMap<ConfigLayers['properties'], CheckedLayers>();
 
 export function buildConfigLayers(...sources: LayerSources): ConfigLayers {
   const stored = readStoredLayers(...sources);
-  const { valid, ignored } = getCheckedLayers(stored);
+  const { valid, ignored } = getCheckedLayers(stored, sources[0].configChangeCount);
   return ignored.length === 0 ? stored : valid;
 }
 
 /** Returns a warning for each dynamic config that this node ignores. */
 export function describeIgnoredConfigs(...sources: LayerSources): string[] {
-  return getCheckedLayers(readStoredLayers(...sources)).ignored.map(({ layer, name, problem }) => {
+  const { ignored } = getCheckedLayers(readStoredLayers(...sources), sources[0].configChangeCount);
+  return ignored.map(({ layer, name, problem }) => {
     const owner = layer === 'perBroker' ? 'this broker' : 'the cluster';
     return `the dynamic config ${name} of ${owner} is ignored: ${problem}; change or delete it`;
   });
 }
 
-function getCheckedLayers(stored: ConfigLayers): CheckedLayers {
+function getCheckedLayers(stored: ConfigLayers, changeCount: number | undefined): CheckedLayers {
   const latest = latestChecks.get(stored.properties);
   if (
     latest?.stored.perBroker === stored.perBroker &&
-    latest.stored.clusterDefault === stored.clusterDefault
+    latest.stored.clusterDefault === stored.clusterDefault &&
+    latest.changeCount === changeCount
   ) {
     return latest;
   }
@@ -68,7 +71,7 @@ function getCheckedLayers(stored: ConfigLayers): CheckedLayers {
     valid = omitConfigs(valid, causes);
   }
 
-  const checked = { stored, valid, ignored };
+  const checked = { changeCount, stored, valid, ignored };
   latestChecks.set(stored.properties, checked);
   return checked;
 }
@@ -94,12 +97,14 @@ const findProblem = (layers: ConfigLayers): string | null =>
 
 /** Returns the dynamic configs without which the first broken rule would hold. */
 function findCauses(layers: ConfigLayers): IgnoredConfig[] {
-  const names = new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()]);
-  const problem = names.size === 0 ? null : findProblem(layers);
+  const names = [...new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()])].filter(
+    (name) => BROKER_CONFIGS_BY_NAME.has(name),
+  );
+  const problem = names.length === 0 ? null : findProblem(layers);
   if (problem === null) return [];
 
   // Both layers may have the same invalid value, so that neither is the cause alone.
-  const candidates = [...names].flatMap((name) => {
+  const candidates = names.flatMap((name) => {
     const configs = DYNAMIC_LAYERS.filter((layer) => layers[layer].has(name)).map((layer) => ({
       layer,
       name,

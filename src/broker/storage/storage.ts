@@ -487,8 +487,8 @@ function createIgnoredConfigLogger(
   return () => {
     const warnings = describeIgnoredConfigs(controller.image, controller.nodeId, settings);
     for (const warning of warnings) {
-      if (!loggedWarnings.includes(warning))
-        loggers.getLogger('kafka.server.BrokerServer').warn(warning);
+      if (loggedWarnings.includes(warning)) continue;
+      loggers.getLogger('kafka.server.BrokerServer').warn(warning);
     }
     loggedWarnings = warnings;
   };

@@ -60,6 +60,7 @@ export class MetadataImage {
   >();
   readonly #scramCredentials = new Map<string, UserScramCredentialRecord>();
   readonly #tokens = new Map<string, DelegationTokenRecord>();
+  #configChangeCount = 0;
   #nextProducerId = 0;
   #partitionCount = 0;
 
@@ -105,6 +106,10 @@ export class MetadataImage {
     return this.#configs.get(`${type}:${name}`) ?? NO_CONFIGS;
   }
 
+  get configChangeCount(): number {
+    return this.#configChangeCount;
+  }
+
   *listConfiguredResources(): Iterable<{
     readonly resource: ConfigResource;
     readonly configs: ReadonlyMap<string, string>;
@@ -140,7 +145,7 @@ export class MetadataImage {
       copy.#topicsByNormalizedName.set(key, new Set(names));
     }
 
-    for (const [key, configs] of this.#configs) copy.#configs.set(key, configs);
+    for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
     for (const [key, { entity, values }] of this.#quotas) {
       copy.#quotas.set(key, { entity, values: new Map(values) });
     }
@@ -332,8 +337,8 @@ export class MetadataImage {
 
   #putConfig(record: RecordValue<'ConfigRecord'>, changes: MetadataChanges): void {
     const key = `${record.resourceType}:${record.resourceName}`;
-    // A new map lets readers detect the change by its identity.
-    const configs = new Map(this.#configs.get(key));
+    const configs = this.#configs.get(key) ?? new Map<string, string>();
+    this.#configChangeCount++;
     if (record.value === null) configs.delete(record.name);
     else configs.set(record.name, record.value);
 
