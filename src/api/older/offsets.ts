@@ -39,7 +39,8 @@ export function createOlderOffsetHandlers({
       partitions: partitions.map(({ partitionIndex, committedOffset, committedMetadata }) => {
         const keyOrError = buildOffsetKey(groupId, name, partitionIndex, context);
         if (typeof keyOrError === 'number') return { partitionIndex, errorCode: keyOrError };
-        if ((committedMetadata?.length ?? 0) > context.configs.int('offset.metadata.max.bytes')) {
+        const maxBytes = context.configs.int('offset.metadata.max.bytes');
+        if (committedMetadata !== null && committedMetadata.length > maxBytes) {
           return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
         }
 

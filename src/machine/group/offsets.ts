@@ -73,7 +73,7 @@ export function validateCommitPartitions(
 ): ErrorCode {
   for (const { name, topicId, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
-      if ((committedMetadata ?? '').length > context.config.offsetMetadataMaxBytes) continue;
+      if (isMetadataTooLarge(context, committedMetadata)) continue;
 
       const error =
         group.checkPartition?.(request, topicId, partitionIndex, name) ?? ErrorCode.NONE;
@@ -95,7 +95,7 @@ export function commitTopicOffsets(
     partitions: partitions.map((partition) => {
       const { partitionIndex, committedOffset, committedLeaderEpoch: leaderEpoch } = partition;
       const metadata = partition.committedMetadata ?? '';
-      if (metadata.length > context.config.offsetMetadataMaxBytes) {
+      if (isMetadataTooLarge(context, partition.committedMetadata)) {
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
 
@@ -227,4 +227,8 @@ function hasOffset(
 ): boolean {
   const offsetStores = [durable.offsets, ...durable.openTransactions.values()];
   return offsetStores.some((offsets) => offsets.get(groupId, topic, partition) !== undefined);
+}
+
+function isMetadataTooLarge({ config }: GroupStepContext, metadata: string | null): boolean {
+  return metadata !== null && metadata.length > config.offsetMetadataMaxBytes;
 }

@@ -74,6 +74,12 @@ describe('OffsetCommit', () => {
     expect(groups.offset({ metadata: 'm'.repeat(4097) })).to.equal(ErrorCode.OFFSET_METADATA_TOO_LARGE);
     expect(groups.offset({ metadata: 'm'.repeat(4096) })).to.equal(ErrorCode.NONE);
   });
+
+  it('accepts an offset without metadata even if offset.metadata.max.bytes is negative', () => {
+    const groups = new Groups({ offsetMetadataMaxBytes: -1 });
+    expect(groups.offset({ metadata: '' })).to.equal(ErrorCode.OFFSET_METADATA_TOO_LARGE);
+    expect(groups.offset()).to.equal(ErrorCode.NONE);
+  });
 });
 
 describe('OffsetFetch', () => {
