@@ -52,3 +52,13 @@ describe('controlled.shutdown.enable', () => {
         await world.until(() => !isLeader());
       }));
 });
+
+describe('metadata.max.idle.interval.ms', () => {
+  it('adds at most one batch in 25 ms to the metadata log, as in Apache Kafka', () =>
+    runWith('combined nodes', { 'metadata.max.idle.interval.ms': '1' }, async (world) => {
+      const readEndOffset = (): number => Math.max(...world.controllers.map(({ promises }) => promises?.endOffset ?? 0));
+      const offsetBefore = readEndOffset();
+      await world.scheduler.sleep(500);
+      expect(readEndOffset() - offsetBefore).to.be.within(15, 21);
+    }));
+});

@@ -60,6 +60,12 @@ const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
   version: 0,
 };
 
+/**
+ * Apache Kafka collects the records of this time in one batch (controller.quorum.append.linger.ms).
+ * With a batch every millisecond, a follower with small fetches would never catch up.
+ */
+const MIN_NO_OP_INTERVAL_MS = 25;
+
 const NO_OP_RECORD: MetadataRecordDraft = { kind: 'NoOpRecord', value: {}, version: 0 };
 
 const ignoreResult: CommitResultCallback = () => undefined;
@@ -183,7 +189,7 @@ export class ActiveController {
     const intervalMs = brokerConfigs.int('metadata.max.idle.interval.ms');
     if (intervalMs <= 0 || this.#endReason !== undefined) return;
 
-    this.#idleTimer = quorum.steadyClock.after(intervalMs, () => {
+    this.#idleTimer = quorum.steadyClock.after(Math.max(intervalMs, MIN_NO_OP_INTERVAL_MS), () => {
       // This fails only at the end of the epoch.
       this.perform(() => ({ records: [NO_OP_RECORD], reply: null })).catch(() => undefined);
       this.#scheduleNoOpRecord();
