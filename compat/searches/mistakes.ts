@@ -7,6 +7,8 @@ export interface Mistake {
   readonly onlyFault?: string;
   /** The search starts at a seed that has found the mistake. Its plan stays, even if a change gives it another course. */
   readonly firstSeed?: number;
+  /** The number of seeds within which it has to be found. Default: 1,000. */
+  readonly maxSeeds?: number;
   /** Files below `src/`, each with a text that it contains once, and the replacement. */
   readonly changes: readonly (readonly [file: string, text: string, replacement: string])[];
 }
@@ -92,6 +94,11 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
           this.#machine.queueResponse(responseChunks);`,
       ],
     ],
+  },
+  'waiting-requests-keep-followers-out': {
+    workload: 'calm',
+    maxSeeds: 100,
+    changes: [['server/request-memory.js', 'this.#arrivingBytes >= this.#limitBytes', 'this.#heldBytes >= this.#limitBytes']],
   },
   'successor-inherits-cleaner-offset': {
     workload: 'topics',

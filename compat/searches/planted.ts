@@ -29,8 +29,9 @@ async function planted({ changes }: Mistake, folder: string): Promise<typeof sim
 async function search(name: string, folder: string): Promise<void> {
   const mistake = MISTAKES[name];
   if (mistake === undefined) throw new Error(`unknown mistake ${name}; choose from ${Object.keys(MISTAKES).join()}`);
+  const { maxSeeds = MOST_SEEDS } = mistake;
   const simulateMistake = await planted(mistake, folder);
-  for (let seed = Number(process.env['SEED'] ?? mistake.firstSeed ?? 1), count = 0; count < MOST_SEEDS; seed++) {
+  for (let seed = Number(process.env['SEED'] ?? mistake.firstSeed ?? 1), count = 0; count < maxSeeds; seed++) {
     if (workloadOf(seed) !== mistake.workload) continue;
     count++;
     const finding = await simulateMistake(seed, mistake.onlyFault).then(() => undefined, getErrorMessage);
@@ -39,7 +40,7 @@ async function search(name: string, folder: string): Promise<void> {
     await simulate(seed, mistake.onlyFault);
     return checks.check(`${name} is found after ${count} seeds: ${finding.split('\n')[0]?.slice(0, 200)}`, undefined);
   }
-  checks.check(name, `not found in ${MOST_SEEDS} seeds`);
+  checks.check(name, `not found in ${maxSeeds} seeds`);
 }
 
 const checks = new Checks();

@@ -165,10 +165,16 @@ export async function setConfig(client: Client, topic: TopicModel, name: string,
 
 /** Tries once to limit the rate at which the broker copies between its log directories. */
 export async function throttleMoves(client: Client, node: SimulatedNode, bytesPerSecond: number): Promise<void> {
-  const configs = [{ name: 'replica.alter.log.dirs.io.max.bytes.per.second', configOperation: SET, value: `${bytesPerSecond}` }];
+  const name = 'replica.alter.log.dirs.io.max.bytes.per.second';
+  if (await setBrokerConfig(client, node, name, `${bytesPerSecond}`)) client.world.count('moves throttled');
+}
+
+/** Returns false if it is unknown whether the change is made. */
+export async function setBrokerConfig(client: Client, node: SimulatedNode, name: string, value: string): Promise<boolean> {
+  const configs = [{ name, configOperation: SET, value }];
   const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: `${node.id}`, configs }];
   const answer = await client.askNode(node, 'incrementalAlterConfigs', 1, { resources, validateOnly: false });
-  if (isMade(client, `throttling node ${node.id}`, answer?.responses[0])) client.world.count('moves throttled');
+  return isMade(client, `setting ${name} of node ${node.id}`, answer?.responses[0]);
 }
 
 /** Changes the cleaner's settings a few times. Each change aborts the running compactions. */

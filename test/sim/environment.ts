@@ -29,6 +29,8 @@ export interface Plan {
   /** The internal sizes that differ from their defaults. */
   readonly sizes?: Partial<InternalSizes>;
   readonly disk?: DiskTraits;
+  /** No packet takes longer than two milliseconds. */
+  readonly hasQuickNetwork?: boolean;
   /** The log directories of each broker besides `/data`. All lose power together. A disk error or a new disk hits one. */
   readonly moreLogDirectories?: readonly string[];
   readonly limits?: ClientLimits | undefined;
@@ -121,7 +123,8 @@ export class Environment {
     this.scheduler = new Scheduler(this.random.fork(), this.trace);
     const net = this.random.fork();
     this.network = new FakeNetwork({
-      later: (deliver) => this.scheduler.at(net.oneIn(10) ? net.below(40) : net.below(3), 'network', deliver),
+      later: (deliver) =>
+        this.scheduler.at(plan.hasQuickNetwork !== true && net.oneIn(10) ? net.below(40) : net.below(3), 'network', deliver),
       cut: (size) => (net.oneIn(5) ? 1 + net.below(size) : size),
       ...(plan.areClientsImpatient === true && { whenQuiet: (run) => this.scheduler.at(net.below(MAX_QUIET_MS), 'quiet', run) }),
     });

@@ -33,6 +33,8 @@ export class PartitionModel {
   acknowledgedTo = 0;
   /** Records before this offset may have been deleted. */
   deletedTo = 0;
+  /** True if the broker replaces the timestamps. */
+  hasLogAppendTime = false;
   private readonly sent = new Map<string, SentRecord>();
   private readonly offsets = new Map<string, number>();
   private readonly values = new Map<number, string>();
@@ -72,7 +74,8 @@ export class PartitionModel {
     if (sent === undefined) throw new Violation(`${where}: no client sent the record ${value.slice(0, 40)}`);
     demand(!this.refused.has(value), () => `${where}: ${shown(value)} was refused`);
     demand((record.key?.toString('latin1') ?? null) === sent.key, () => `${where}: the key of ${shown(value)} has changed`);
-    demand(record.timestamp === sent.timestamp, () => `${where}: the timestamp of ${shown(value)} has changed`);
+    const isTimeRight = this.hasLogAppendTime ? record.timestamp >= sent.timestamp : record.timestamp === sent.timestamp;
+    demand(isTimeRight, () => `${where}: the timestamp of ${shown(value)} has changed`);
     demand(record.headers.length === sent.headers, () => `${where}: the headers of ${shown(value)} have changed`);
     this.place(value, record.offset, 'read');
   }

@@ -14,7 +14,7 @@ import { demand } from './violation.ts';
 
 const ALL = -1;
 /** The number of batches that a broker remembers for each producer. */
-const MAX_IN_FLIGHT = 5;
+export const MAX_IN_FLIGHT = 5;
 const TIMEOUT_MS = 3000;
 const GZIP = 1;
 const ZSTD = 4;
@@ -72,7 +72,7 @@ export function draftBatch(
   return { topic, index, records, codec: isLarge ? GZIP : smallCodec, isLarge, sequence };
 }
 
-function bytesOf({ records, codec, isLarge, sequence }: Batch): Buffer {
+export function bytesOf({ records, codec, isLarge, sequence }: Batch): Buffer {
   return buildBatch({
     baseOffset: 0,
     partitionLeaderEpoch: -1,
@@ -241,7 +241,7 @@ function failAtEnd({ world }: Client, node: SimulatedNode, { records }: Batch): 
   world.checkers.push({ atEnd: () => demand(false, () => problem) });
 }
 
-async function newIdentity(client: Client): Promise<Omit<Sequence, 'baseSequence'>> {
+export async function newIdentity(client: Client): Promise<Omit<Sequence, 'baseSequence'>> {
   const { producerIds } = client.world.model;
   for (; ; await client.pause(100)) {
     const request = { transactionalId: null, transactionTimeoutMs: 0 };

@@ -6,11 +6,12 @@ import { expect } from 'chai';
 import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { someOf, THOROUGH } from '../support/property.ts';
 import { SeedSearch } from './seed-search.ts';
-import { WORKLOADS, workloadOf } from './simulation.ts';
+import { CALM_EVERY, WORKLOADS, workloadOf } from './simulation.ts';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
 const USUAL_SEEDS = THOROUGH ? 90 : 12;
 const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
+const CALM_SEEDS = THOROUGH ? 30 : 8;
 const TIMEOUT_PER_SEED_MS = 120_000;
 const FAULT = process.env['FAULT'];
 
@@ -30,6 +31,13 @@ describe('a simulated world', function () {
       const hash = await runOnce(seed, FAULT);
       expect(hash, `SEED=${seed}`).to.not.equal(previousHash);
       previousHash = hash;
+    }
+  });
+
+  it('stays calm without faults, whatever its settings are', async () => {
+    for (let seed = CALM_EVERY - 1; seed < CALM_SEEDS * CALM_EVERY; seed += CALM_EVERY) {
+      expect(workloadOf(seed)).to.equal('calm');
+      await runOnce(seed);
     }
   });
 

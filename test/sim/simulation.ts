@@ -2,6 +2,7 @@
 import { formatDelaySelection, OPTIONAL_DELAYS, USUAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
 import { resolveWorstCaseOption } from '../../src/library/laboratory/worst-case-option.ts';
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
+import { CALM } from './calm.ts';
 import { withClientLimits } from './client-limits.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
@@ -26,6 +27,7 @@ export const WORKLOADS = {
   laboratory: LABORATORY,
   shares: SHARES,
   groups: GROUPS,
+  calm: CALM,
 };
 
 /** Consecutive seeds take these in turn. */
@@ -43,6 +45,8 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
   'shares',
 ];
 
+/** A calm seed replaces the workload whose turn it is. It has no common divisor with the other numbers. */
+export const CALM_EVERY = 13;
 /** It has no common divisor with the number of turns, so every workload gets the mode. */
 const WORST_CASE_EVERY = 4;
 /** It has no common divisor with either number. */
@@ -52,7 +56,8 @@ const EARLY_PRODUCER_CHECK_EVERY = 11;
 
 export const RECENT_RELEASES = ['kafka:4.0', 'kafka:4.1', 'kafka:4.2', 'kafka:4.3'];
 
-export const workloadOf = (seed: number): keyof typeof WORKLOADS => TURNS[seed % TURNS.length] ?? 'records';
+export const workloadOf = (seed: number): keyof typeof WORKLOADS =>
+  (seed + 1) % CALM_EVERY === 0 ? 'calm' : (TURNS[seed % TURNS.length] ?? 'records');
 
 function releaseOf(random: SeededRandom, isSingle: boolean): string | undefined {
   if (random.oneIn(6)) return random.pick(isSingle ? ['kafka:2.8', 'kafka:3.9'] : ['kafka:3.9']);
