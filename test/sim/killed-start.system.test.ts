@@ -57,14 +57,14 @@ describe('An ordinary start of a single broker', () => {
     const world = new SimulatedWorld({
       seed: 1,
       layout: 'single broker',
-      settings: { 'log.dirs': '/home/app/kafka' },
+      settings: { 'log.dirs': '/project/kafka' },
       faults: [],
     });
     const node = world.brokers[0] as SimulatedNode;
-    for (const path of ['/home/app/src', ...node.logDirectories]) node.files.makeDirectory(path);
+    for (const path of ['/project/src', ...node.logDirectories]) node.files.makeDirectory(path);
     const syncedParents: string[] = [];
     node.beforeOperation = (operation, path) => {
-      if (operation === 'sync' && !path.startsWith('/home/app/kafka')) syncedParents.push(path);
+      if (operation === 'sync' && !path.startsWith('/project/kafka')) syncedParents.push(path);
     };
 
     await world.run(async () => {
@@ -73,6 +73,6 @@ describe('An ordinary start of a single broker', () => {
       node.start();
       await world.until(() => node.state === 'up');
     });
-    expect(syncedParents).to.deep.equal(['/home/app']);
+    expect(syncedParents).to.deep.equal(['/project']);
   });
 });
