@@ -10,6 +10,11 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'set a dynamic broker config to a placeholder such as `${file:…}`',
+    wrongResult: "The placeholder's text became the value. Apache Kafka resolves it.",
+    tests: [],
+  },
+  {
     ifYou: 'renew a certificate by overwriting its store',
     wrongResult: 'Any change of any config read the file. Apache Kafka reads it only when a config of that broker is set.',
     tests: [],
