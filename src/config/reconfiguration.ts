@@ -8,7 +8,11 @@
  */
 import { findBrokerRequirementProblem } from './broker-requirements.ts';
 import { getEffectiveBrokerConfigValue, getEffectiveTopicDefault } from './effective-values.ts';
-import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
+import {
+  type ConfigLayers,
+  getExplicitBrokerConfig,
+  getListenerConfigBaseName,
+} from './sources.ts';
 import { splitCommaList } from './list.ts';
 import { findListenersProblem, findListenerChangeProblem } from './listener-requirements.ts';
 
@@ -68,14 +72,14 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
 
 /** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
 export function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
-  const invalidConfigName = ['max.connections', 'max.connection.creation.rate'].find(
-    (name) =>
-      (newLayers.perBroker.has(name) || newLayers.clusterDefault.has(name)) &&
-      Number(getEffectiveBrokerConfigValue(newLayers, name)) <= 0,
-  );
-  return invalidConfigName === undefined
-    ? null
-    : `Invalid ${invalidConfigName} ${getEffectiveBrokerConfigValue(newLayers, invalidConfigName)}`;
+  for (const name of [...newLayers.perBroker.keys(), ...newLayers.clusterDefault.keys()]) {
+    const baseName = getListenerConfigBaseName(name) ?? name;
+    if (baseName !== 'max.connections' && baseName !== 'max.connection.creation.rate') continue;
+
+    const limit = getExplicitBrokerConfig(newLayers, name);
+    if (Number(limit) <= 0) return `Invalid ${baseName} ${limit}`;
+  }
+  return null;
 }
 
 function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {

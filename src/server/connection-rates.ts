@@ -1,9 +1,10 @@
 /**
  * Limits on the rate of new connections (KIP-612): `connection_creation_rate` quotas limit each
- * address, and `max.connection.creation.rate` limits the total.
+ * address, and `max.connection.creation.rate` limits the total and each listener. The protected
+ * listener does not count in the total.
  *
  * A connection above its address's quota does not count, and is closed once the quota would allow
- * the connection. Above the total rate, the next connection and all connections behind it wait
+ * the connection. Above another rate, the next connection and those behind it on its listener wait
  * before they are accepted. Neither delay exceeds `quota.window.size.seconds`.
  */
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
@@ -15,11 +16,17 @@ import type { Network } from '../world/network.ts';
 
 const QUOTA_KEY = 'connection_creation_rate';
 
+export interface RatedListener {
+  readonly name: string;
+  readonly isProtected: boolean;
+}
+
 export class ConnectionRates {
   maxPerSecond = Number.POSITIVE_INFINITY;
   readonly #network: Network;
   readonly #windows: QuotaWindows;
   readonly #totalRate: WindowedRate;
+  readonly #ratesByListener = new Map<string, WindowedRate>();
   readonly #addressQuota: RateQuota;
   #configGeneration = 0;
 
@@ -64,30 +71,48 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts one connection in the total rate. Returns the delay before the connection may be
-   * accepted; 0 for no delay.
+   * Counts one connection in the rate of its listener, and in the total rate. Returns the delay
+   * before the connection may be accepted; 0 for no delay.
    */
-  recordAndGetAcceptDelayMs(nowMs: number): number {
-    this.#totalRate.record(1, nowMs);
-    return Math.min(
-      this.#totalRate.computeThrottleTimeMs(this.maxPerSecond, nowMs),
-      this.#windows.sizeMs,
-    );
+  recordAndGetAcceptDelayMs(
+    listener: RatedListener,
+    listenerMaxPerSecond: number,
+    nowMs: number,
+  ): number {
+    this.#record(listener, 1, nowMs);
+
+    const listenerRate = this.#rateOf(listener);
+    const listenerDelayMs = listenerRate.computeThrottleTimeMs(listenerMaxPerSecond, nowMs);
+    const totalDelayMs = listener.isProtected
+      ? 0
+      : this.#totalRate.computeThrottleTimeMs(this.maxPerSecond, nowMs);
+    return Math.min(Math.max(listenerDelayMs, totalDelayMs), this.#windows.sizeMs);
   }
 
   /**
    * Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if
    * it may be accepted now.
    */
-  recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
+  recordAndGetThrottleTimeMs(address: string, listener: RatedListener, nowMs: number): number {
     const client = { user: '', clientId: toNormalizedAddressKey(address) };
     const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
       // This connection will be closed. If it counted, a client that keeps reconnecting would stay
       // above its quota, and would delay other addresses.
       this.#addressQuota.adjust(client, -1, nowMs);
-      this.#totalRate.record(-1, nowMs);
+      this.#record(listener, -1, nowMs);
     }
     return throttleTimeMs;
+  }
+
+  #record(listener: RatedListener, count: number, nowMs: number): void {
+    this.#rateOf(listener).record(count, nowMs);
+    if (!listener.isProtected) this.#totalRate.record(count, nowMs);
+  }
+
+  #rateOf({ name }: RatedListener): WindowedRate {
+    const rate = this.#ratesByListener.get(name) ?? new WindowedRate(this.#windows);
+    this.#ratesByListener.set(name, rate);
+    return rate;
   }
 }

@@ -8,7 +8,7 @@
  * mismatch of TLS or SASL, and fail their sends. Before `serve`, a connection either waits unread,
  * or the operating system refuses it.
  */
-import type { BrokerConfigs, ConfigReader } from '../config/reader.ts';
+import type { BrokerConfigs } from '../config/reader.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
 import type { ServedApis } from '../wire/header.ts';
 import type { Clock, Timer } from '../world/clock.ts';
@@ -25,7 +25,11 @@ import { ConnectionRates } from './connection-rates.ts';
 import type { Dispatch } from './dispatch.ts';
 import { ClosedConnectionLogger } from './closed-clients.ts';
 import { createHandshakeFailureLogger } from './failed-handshakes.ts';
-import { CONTAINER_LISTENER_NAME, type Listener } from './listener-config.ts';
+import {
+  CONTAINER_LISTENER_NAME,
+  getInterBrokerListenerName,
+  type Listener,
+} from './listener-config.ts';
 import type { Logger } from './logger.ts';
 import { readQuotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
@@ -58,8 +62,23 @@ interface PendingConnection {
   readonly listener: Listener;
   readonly security: ListenerSecurity | undefined;
   readonly connection: Connection;
-  /** Whether the connection already counts in the total connection rate. */
+  /** Whether the connection already counts in the connection rates. */
   isCountedInRate: boolean;
+}
+
+/** Each listener has its own queue, so that brokers do not wait behind clients. */
+interface AdmissionQueue {
+  /** The name of the listener. */
+  readonly name: string;
+  /** True for the inter-broker listener, if clients have another one. */
+  isProtected: boolean;
+  /**
+   * Accepted but not read yet, because the broker is not ready, or has reached a limit of
+   * connections.
+   */
+  readonly pendingConnections: PendingConnection[];
+  /** While this timer runs, no connection of this queue is admitted. */
+  delayTimer?: Timer | undefined;
 }
 
 interface ListenerPort {
@@ -67,6 +86,7 @@ interface ListenerPort {
   listener: Listener;
   readonly security: ListenerSecurity | undefined;
   readonly tls: TlsListener | undefined;
+  readonly queue: AdmissionQueue;
   /**
    * False for port 0. No client knows such a port yet, and the system could give it away, so it
    * stays open, as in Kafka.
@@ -119,11 +139,8 @@ export class Listeners {
   readonly #closedConnectionLogger: ClosedConnectionLogger;
   readonly #ports: ListenerPort[] = [];
   readonly #connections = new Set<ClientConnection>();
-  /**
-   * Accepted but not read yet, because the broker is not ready, or has reached a limit of
-   * connections.
-   */
-  readonly #pendingConnections: PendingConnection[] = [];
+  /** The queue that has admitted a connection last is at the end. */
+  readonly #queues = new Set<AdmissionQueue>();
   readonly #maxRequestBytes: number;
   readonly #maxIdleMs: number;
   #keepOpenUntilMs = 0;
@@ -142,8 +159,7 @@ export class Listeners {
   readonly #onSlowClient = (): void => {
     if (!this.#isCheckingSlowReaders) this.#scheduleIdleCheck();
   };
-  /** While this timer runs, no waiting connection is admitted. */
-  #admissionDelayTimer: Timer | undefined;
+  #isClosingExcess = false;
   #isStopping = false;
   #configGeneration = 0;
 
@@ -166,7 +182,7 @@ export class Listeners {
    * Applies the effective limits. If they are invalid, rejects with SettingsError and keeps the old
    * limits.
    */
-  async configure(effectiveConfigs: ConfigReader): Promise<void> {
+  async configure(effectiveConfigs: BrokerConfigs): Promise<void> {
     const generation = ++this.#configGeneration;
     const limits = await loadConnectionLimits(effectiveConfigs, this.#options.network);
     // A later call began while host names were resolved, and has newer limits.
@@ -180,7 +196,8 @@ export class Listeners {
   /** Binds a listener and returns it with its actual port. Throws SettingsError with the remedy. */
   async bind(listener: Listener, security?: ListenerSecurity): Promise<Listener> {
     const tls = security?.tls && this.#createTlsListener(listener, security.tls);
-    const port: ListenerPort = { listener, security, tls, isFixed: listener.port !== 0 };
+    const queue = this.#addQueue(listener.name);
+    const port: ListenerPort = { listener, security, tls, queue, isFixed: listener.port !== 0 };
     this.#ports.push(port);
 
     await this.#listen(port);
@@ -188,10 +205,23 @@ export class Listeners {
     return port.listener;
   }
 
+  #addQueue(name: string): AdmissionQueue {
+    const addedQueue: AdmissionQueue = { name, isProtected: false, pendingConnections: [] };
+    this.#queues.add(addedQueue);
+
+    // The listener for containers is Blumfeld's own, and must not change what the limits mean.
+    const queues = [...this.#queues].filter((queue) => queue.name !== CONTAINER_LISTENER_NAME);
+    const interBrokerName = getInterBrokerListenerName(this.#options.settings);
+    for (const queue of queues) {
+      queue.isProtected = queues.length > 1 && queue.name === interBrokerName;
+    }
+    return addedQueue;
+  }
+
   async #listen(port: ListenerPort): Promise<void> {
-    const { listener, security, tls } = port;
+    const { listener, security, tls, queue } = port;
     const accept = (connection: Connection): void =>
-      this.#accept({ listener, security, connection, isCountedInRate: false });
+      this.#accept({ listener, security, connection, isCountedInRate: false }, queue);
 
     const { network } = this.#options;
     try {
@@ -304,7 +334,7 @@ export class Listeners {
    */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#admissionDelayTimer?.cancel();
+    for (const { delayTimer } of this.#queues) delayTimer?.cancel();
 
     // The ports close first, so that a client whose connection ends is refused when it reconnects.
     const sockets = this.#ports
@@ -312,7 +342,9 @@ export class Listeners {
       .flatMap(({ socket, startupNoticeSocket }) => [socket, startupNoticeSocket]);
     await Promise.all(sockets.flatMap((socket) => socket?.close() ?? []));
 
-    for (const { connection } of this.#pendingConnections.splice(0)) connection.destroy();
+    for (const { pendingConnections } of this.#queues) {
+      for (const { connection } of pendingConnections.splice(0)) connection.destroy();
+    }
     for (const close of this.#throttledCloseCallbacks) close();
 
     // Read what clients have sent so far, before any client counts as silent.
@@ -346,7 +378,7 @@ export class Listeners {
     for (const connection of undrainedConnections) connection.timeOutShutdown();
   }
 
-  #accept(pendingConnection: PendingConnection): void {
+  #accept(pendingConnection: PendingConnection, queue: AdmissionQueue): void {
     const { connection, listener } = pendingConnection;
     if (this.#isStopping) {
       connection.destroy();
@@ -354,12 +386,12 @@ export class Listeners {
     }
 
     const isServing = this.#dispatch !== undefined;
-    if (isServing && this.#pendingConnections.length > this.#backlog) {
-      this.#queueBeyondBacklog(pendingConnection);
+    if (isServing && queue.pendingConnections.length > this.#backlog) {
+      this.#queueBeyondBacklog(pendingConnection, queue);
       return;
     }
 
-    if (isServing && this.#limits.isFull) {
+    if (isServing && this.#limits.isFull(queue.name, queue.isProtected)) {
       this.#options.log.warn(
         'max.connections reached: a connection waits until another one closes',
         {
@@ -369,7 +401,7 @@ export class Listeners {
       );
     }
 
-    this.#pendingConnections.push(pendingConnection);
+    queue.pendingConnections.push(pendingConnection);
     this.#admitPendingConnections();
   }
 
@@ -380,16 +412,18 @@ export class Listeners {
    * The newest goes first, because an unread connection does not show that its client has given up.
    * In the order of arrival, a long queue would admit only such connections.
    */
-  #queueBeyondBacklog(pendingConnection: PendingConnection): void {
+  #queueBeyondBacklog(pendingConnection: PendingConnection, queue: AdmissionQueue): void {
     const { network, log } = this.#options;
-    this.#pendingConnections.splice(this.#backlog + 1, 0, pendingConnection);
+    queue.pendingConnections.splice(this.#backlog + 1, 0, pendingConnection);
 
     // The other half of the descriptors is left to served connections, and to other nodes.
     const maxSockets = network.maxSockets ?? Number.POSITIVE_INFINITY;
     const maxWaiting = Math.min(MAX_WAITING_CONNECTIONS, Math.floor(maxSockets / 2));
-    if (this.#pendingConnections.length <= maxWaiting) return;
+    let waitingCount = 0;
+    for (const { pendingConnections } of this.#queues) waitingCount += pendingConnections.length;
+    if (waitingCount <= maxWaiting) return;
 
-    this.#pendingConnections.pop()?.connection.destroy();
+    queue.pendingConnections.pop()?.connection.destroy();
     if (this.#hasWarnedOfFullQueue) return;
 
     this.#hasWarnedOfFullQueue = true;
@@ -400,14 +434,19 @@ export class Listeners {
 
   #admitConnection(
     { connection, listener, security }: PendingConnection,
+    queue: AdmissionQueue,
     dispatch: Dispatch,
   ): void {
     const { clock, log } = this.#options;
     const address = connection.remoteHost;
-    const throttleTimeMs = this.#rates.recordAndGetThrottleTimeMs(address, clock.monotonic());
+    const throttleTimeMs = this.#rates.recordAndGetThrottleTimeMs(
+      address,
+      queue,
+      clock.monotonic(),
+    );
     if (throttleTimeMs > 0) return this.#closeAfterDelay(connection, throttleTimeMs);
 
-    if (!this.#limits.tryAcquire(address)) {
+    if (!this.#limits.tryAcquire(address, listener.name)) {
       const limit = this.#limits.getAddressLimit(address);
       const reason = `${address} has all ${limit} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
@@ -462,34 +501,67 @@ export class Listeners {
 
   #handleConnectionClosed(client: ClientConnection): void {
     this.#connections.delete(client);
-    this.#limits.release(client.remoteHost);
+    this.#limits.release(client.remoteHost, client.listenerName);
     this.#admitPendingConnections();
   }
 
   #admitPendingConnections(): void {
-    while (
-      this.#dispatch !== undefined &&
-      this.#admissionDelayTimer === undefined &&
-      !this.#limits.isFull
-    ) {
-      const [nextConnection] = this.#pendingConnections;
-      if (nextConnection === undefined || this.#delayIfOverRate(nextConnection)) return;
+    const dispatch = this.#dispatch;
+    if (dispatch === undefined) return;
 
-      this.#pendingConnections.shift();
-      this.#admitConnection(nextConnection, this.#dispatch);
+    // A queue that has admitted a connection moves to the end, where this loop visits it again.
+    for (const queue of this.#queues) {
+      const [nextConnection] = queue.pendingConnections;
+      if (nextConnection === undefined || queue.delayTimer !== undefined) continue;
+      if (this.#limits.isFull(queue.name, queue.isProtected)) continue;
+      if (this.#delayIfOverRate(nextConnection, queue)) continue;
+
+      queue.pendingConnections.shift();
+      this.#queues.delete(queue);
+      this.#queues.add(queue);
+      this.#admitConnection(nextConnection, queue, dispatch);
     }
+
+    if (this.#limits.excessCount > 0) this.#closeExcessConnections();
   }
 
-  #delayIfOverRate(pendingConnection: PendingConnection): boolean {
+  /** The total exceeds its limit after a broker has connected, or after the limit was lowered. */
+  #closeExcessConnections(): void {
+    // Each closed connection would otherwise start another pass, inside this one.
+    if (this.#isClosingExcess) return;
+    this.#isClosingExcess = true;
+
+    const protectedName = [...this.#queues].find(({ isProtected }) => isProtected)?.name;
+    const leastRecentlyUsedFirst = [...this.#connections]
+      .filter(({ listenerName }) => listenerName !== protectedName)
+      .sort((a, b) => a.lastActiveMs - b.lastActiveMs);
+    for (const connection of leastRecentlyUsedFirst) {
+      if (this.#limits.excessCount === 0) break;
+
+      this.#options.log.warn(
+        'max.connections exceeded: closing the least recently used connection',
+        {
+          client: connection.remoteHost,
+          listener: connection.listenerName,
+        },
+      );
+      connection.destroy();
+    }
+
+    this.#isClosingExcess = false;
+  }
+
+  #delayIfOverRate(pendingConnection: PendingConnection, queue: AdmissionQueue): boolean {
     if (pendingConnection.isCountedInRate) return false;
     pendingConnection.isCountedInRate = true;
 
     const { clock } = this.#options;
-    const delayMs = this.#rates.recordAndGetAcceptDelayMs(clock.monotonic());
+    const { maxPerSecond } = this.#limits.getListenerLimits(queue.name);
+    const delayMs = this.#rates.recordAndGetAcceptDelayMs(queue, maxPerSecond, clock.monotonic());
     if (delayMs === 0) return false;
 
-    this.#admissionDelayTimer = clock.after(delayMs, () => {
-      this.#admissionDelayTimer = undefined;
+    queue.delayTimer = clock.after(delayMs, () => {
+      queue.delayTimer = undefined;
       this.#admitPendingConnections();
     });
     return true;

@@ -16,12 +16,12 @@ describe('Connection limits', () => {
     limits.configure(
       await loadConnectionLimits(new Settings([{ origin: 'test', values: new Map(Object.entries(configs)) }]), new FakeNetwork()),
     );
-    const come = (...addresses: string[]) => addresses.map((address) => limits.tryAcquire(address));
+    const come = (...addresses: string[]) => addresses.map((address) => limits.tryAcquire(address, 'PLAINTEXT'));
     expect(come('10.0.0.1', '::ffff:10.0.0.1')).to.deep.equal([true, false]);
     expect(come('fe80::1%eth0', 'fe80::1', 'fe80:0:0:0:0:0:0:1%2')).to.deep.equal([true, true, false]);
     expect(come('::1', '0:0:0:0:0:0:0:1', '::1', '0::1')).to.deep.equal([true, true, true, false]);
     expect(come('127.0.0.1', '::ffff:7f00:1')).to.deep.equal([false, false]);
-    limits.release('::ffff:10.0.0.1');
+    limits.release('::ffff:10.0.0.1', 'PLAINTEXT');
     expect(come('10.0.0.1')).to.deep.equal([true]);
   });
 });

@@ -940,7 +940,7 @@ describe('Connections', () => {
     expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([...requests.keys()].map((i) => i + 1));
   });
 
-  it('follow dynamic limits, but existing connections stay open', async () => {
+  it('follow dynamic limits', async () => {
     const { network, port, requests, serve, listeners } = await started({ 'max.connections': '1' });
     serve();
     const limits = (values: Record<string, string>) =>
@@ -959,6 +959,101 @@ describe('Connections', () => {
     network.connect(port, { from: '10.0.0.1' }).connection.write([heartbeat(4)]);
     await turns();
     expect(requests, 'what was in force stays').to.have.length(3);
+  });
+
+  describe('of two listeners', () => {
+    /** PLAINTEXT is the inter-broker listener. Each connection sends one request, so `served` shows who was admitted. */
+    async function startTwoListeners(settings: Record<string, string>, clientListenerName = 'CLIENTS') {
+      const { network, port, requests, serve, listeners, clock } = await started(settings);
+      const clientListener = await listeners.bind({ name: clientListenerName, host: '', port: 0, securityProtocol: 0 });
+      serve();
+      const connectTo = (toPort: number) => async (count: number) => {
+        const sides = Array.from({ length: count }, () => network.connect(toPort));
+        for (const { connection } of sides) connection.write([heartbeat(toPort)]);
+        await turns();
+        return sides;
+      };
+      const countServed = (toPort: number) => requests.filter(({ correlationId }) => correlationId === toPort).length;
+      return {
+        clock,
+        requests,
+        connectBrokers: connectTo(port),
+        connectClients: connectTo(clientListener.port),
+        served: () => ({ brokers: countServed(port), clients: countServed(clientListener.port) }),
+        configure: (values: Record<string, string>) =>
+          listeners.configure(new Settings([{ origin: 'test', values: new Map(Object.entries(values)) }])),
+      };
+    }
+
+    it('admit a broker above max.connections, and close the least recently used client for it', async () => {
+      const { connectBrokers, connectClients, served, requests, clock } = await startTwoListeners({ 'max.connections': '3' });
+      const brokers = await connectBrokers(1);
+      const clients = await connectClients(3);
+      await clock.advance(10);
+      requests[1]?.answer();
+      await turns();
+
+      brokers.push(...(await connectBrokers(1)));
+      expect(served()).to.deep.equal({ brokers: 2, clients: 2 });
+      expect(clients.map(({ closed }) => closed)).to.deep.equal([false, true, false]);
+      expect(brokers.map(({ closed }) => closed)).to.deep.equal([false, false]);
+    });
+
+    it('admit no more brokers than max.connections, unless their listener has a limit of its own', async () => {
+      const { connectBrokers, served, configure } = await startTwoListeners({ 'max.connections': '2' });
+      const brokers = await connectBrokers(5);
+      expect(served().brokers).to.equal(2);
+      await configure({ 'max.connections': '2', 'listener.name.plaintext.max.connections': '4' });
+      await turns();
+      expect(served().brokers).to.equal(4);
+      expect(brokers.filter(({ closed }) => closed)).to.have.length(0);
+    });
+
+    it('protect no listener if the second one is only for containers', async () => {
+      const { connectBrokers, connectClients, served } = await startTwoListeners({ 'max.connections': '1' }, 'FOR_CONTAINERS');
+      await connectClients(1);
+      await connectBrokers(1);
+      expect(served()).to.deep.equal({ brokers: 0, clients: 1 });
+    });
+
+    it('take turns when a connection closes', async () => {
+      const { connectBrokers, connectClients, served } = await startTwoListeners({
+        'max.connections': '1',
+        'security.inter.broker.protocol': 'SSL',
+      });
+      const [first] = await connectBrokers(3);
+      await connectClients(1);
+      first?.connection.destroy();
+      await turns();
+      expect(served()).to.deep.equal({ brokers: 1, clients: 1 });
+    });
+
+    it('close the clients above a lowered max.connections', async () => {
+      const { connectBrokers, connectClients, configure } = await startTwoListeners({});
+      const sides = [...(await connectBrokers(1)), ...(await connectClients(4))];
+      await configure({ 'max.connections': '3' });
+      await turns();
+      expect(sides.map(({ closed }) => closed)).to.deep.equal([false, true, true, false, false]);
+    });
+
+    for (const { name, value, admitted } of [
+      { name: 'listener.name.clients.max.connections', value: '2', admitted: 2 },
+      { name: 'listener.name.clients.max.connection.creation.rate', value: '1', admitted: 10 },
+      { name: 'max.connection.creation.rate', value: '1', admitted: 10 },
+    ])
+      it(`admit brokers while clients wait for ${name}`, async () => {
+        const { connectBrokers, connectClients, served } = await startTwoListeners({ [name]: value });
+        await connectClients(100);
+        await connectBrokers(3);
+        expect(served()).to.deep.equal({ brokers: 3, clients: admitted });
+      });
+
+    it('apply max.connection.creation.rate to the brokers separately', async () => {
+      const { connectBrokers, connectClients, served } = await startTwoListeners({ 'max.connection.creation.rate': '1' });
+      await connectBrokers(12);
+      await connectClients(12);
+      expect(served()).to.deep.equal({ brokers: 10, clients: 10 });
+    });
   });
 
   it('get their pending responses before shutdown ends, unless the requests wait for records', async () => {

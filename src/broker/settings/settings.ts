@@ -67,7 +67,8 @@ export const withoutListenerPrefix = (name: string): string =>
   LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name;
 
 /** Only these configs can differ between listeners in this broker. */
-const PER_LISTENER_SETTING_PATTERN = /^(?:ssl|sasl)\.|^connections\.max\.reauth\.ms$/;
+const PER_LISTENER_SETTING_PATTERN =
+  /^(?:ssl|sasl)\.|^(?:connections\.max\.reauth\.ms|max\.connections|max\.connection\.creation\.rate)$/;
 
 /** Properties of the authorizer and of config providers, which are not broker configs. */
 const PLUGIN_SETTING_PATTERN =

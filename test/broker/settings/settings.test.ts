@@ -156,10 +156,11 @@ describe('Settings', () => {
       'sasl.oauthbearer.assertion.private.key.passphrase': 'secret',
       'zookeeper.connect': 'zk:2181',
       'listener.name.external.max.connections': '5',
+      'listener.name.external.max.connections.per.ip': '5',
       'num.partitions': '3',
     });
     expect(warnings).to.deep.equal([
-      'num.io.threads=8, sasl.oauthbearer.assertion.private.key.passphrase=[hidden], listener.name.external.max.connections=5 (server.properties) have no effect yet',
+      'num.io.threads=8, sasl.oauthbearer.assertion.private.key.passphrase=[hidden], listener.name.external.max.connections.per.ip=5 (server.properties) have no effect yet',
       'zookeeper.connect (server.properties) has no effect: there is no ZooKeeper since Apache Kafka 4',
     ]);
   });
