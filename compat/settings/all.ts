@@ -2,9 +2,10 @@
 import { joinSuites } from './case.ts';
 import { BROKER_CHANGES } from './cases/changes/all.ts';
 import { SECURITY_CHANGES } from './cases/changes/security.ts';
+import { LIMITS } from './cases/limits/suite.ts';
 
 export const SUITES = {
-  limits: joinSuites(),
+  limits: LIMITS,
 
   changes: joinSuites(BROKER_CHANGES, SECURITY_CHANGES),
 };

@@ -28,7 +28,6 @@ const REFUSED: readonly (readonly [Readonly<Record<string, string>>, string])[] 
     'max.connections.per.ip.overrides contains invalid addresses : [::1],a b',
   ],
   [{ 'max.connections': '0' }, dynamic('Invalid max.connections 0')],
-  [{ 'listener.name.plaintext.max.connections': '0' }, dynamic('Invalid max.connections 0')],
   [{ 'max.connection.creation.rate': '0' }, dynamic('Invalid max.connection.creation.rate 0')],
   [
     { 'log.retention.ms': '10', 'log.local.retention.ms': '11' },
@@ -89,6 +88,15 @@ describe('Validation of broker configs', () => {
       });
     }
   }
+
+  it('rejects a limit of zero for one listener', () => {
+    for (const name of ['max.connections', 'max.connection.creation.rate']) {
+      const set = (value: string) =>
+        new Cluster().alter(ConfigResourceType.BROKER, '1', [[`listener.name.plaintext.${name}`, 0, value]]);
+      expect(set('0')).to.deep.equal([INVALID_REQUEST, dynamic(`Invalid ${name} 0`)]);
+      expect(set('1')).to.deep.equal([0, null]);
+    }
+  });
 
   it('checks local retention only when a log config changes', () => {
     const cluster = new Cluster({ properties: { 'log.retention.ms': '10', 'log.local.retention.ms': '11' } });

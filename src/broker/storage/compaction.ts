@@ -79,6 +79,6 @@ export function checkCompactionSettings(settings: BrokerConfigs): void {
   const bytes = settings.long('log.cleaner.dedupe.buffer.size');
   if (Math.floor(bytes / threads) > MEBIBYTE) return;
   throw new SettingsError(
-    `log.cleaner.dedupe.buffer.size is ${bytes}, for ${threads} threads; it must be at least 1MB per cleaner thread (log.cleaner.threads)`,
+    `log.cleaner.dedupe.buffer.size is ${bytes}, for ${threads} threads; it must be more than 1 MiB per cleaner thread (log.cleaner.threads)`,
   );
 }

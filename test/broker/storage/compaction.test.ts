@@ -10,7 +10,7 @@ describe("A broker's log cleaner", () => {
     ],
     [
       { 'log.cleaner.threads': 2, 'log.cleaner.dedupe.buffer.size': 2_097_153 },
-      'log.cleaner.dedupe.buffer.size is 2097153, for 2 threads; it must be at least 1MB per cleaner thread (log.cleaner.threads)',
+      'log.cleaner.dedupe.buffer.size is 2097153, for 2 threads; it must be more than 1 MiB per cleaner thread (log.cleaner.threads)',
     ],
   ] as const) {
     it(`prevents startup with ${JSON.stringify(settings)}, as in Apache Kafka`, async () => {
