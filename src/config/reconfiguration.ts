@@ -45,7 +45,7 @@ export function validateReconfiguration(
 
   const updateProblem =
     findReportersProblem(newLayers) ??
-    findConnectionLimitProblem(newLayers) ??
+    findConnectionLimitsProblem(newLayers) ??
     findThreadCountProblem(oldLayers, newLayers) ??
     findLocalRetentionProblem(oldLayers, newLayers) ??
     findListenerChangeProblem(oldLayers, newLayers);
@@ -71,13 +71,16 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
 }
 
 /** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
-export function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
-  for (const name of [...newLayers.perBroker.keys(), ...newLayers.clusterDefault.keys()]) {
-    const baseName = getListenerConfigBaseName(name) ?? name;
-    if (baseName !== 'max.connections' && baseName !== 'max.connection.creation.rate') continue;
+export function findConnectionLimitProblem(name: string, text: string | undefined): string | null {
+  const baseName = getListenerConfigBaseName(name) ?? name;
+  const isLimit = baseName === 'max.connections' || baseName === 'max.connection.creation.rate';
+  return isLimit && Number(text) <= 0 ? `Invalid ${baseName} ${text}` : null;
+}
 
-    const limit = getExplicitBrokerConfig(newLayers, name);
-    if (Number(limit) <= 0) return `Invalid ${baseName} ${limit}`;
+function findConnectionLimitsProblem(newLayers: ConfigLayers): string | null {
+  for (const name of [...newLayers.perBroker.keys(), ...newLayers.clusterDefault.keys()]) {
+    const problem = findConnectionLimitProblem(name, getExplicitBrokerConfig(newLayers, name));
+    if (problem !== null) return problem;
   }
   return null;
 }

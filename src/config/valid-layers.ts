@@ -79,7 +79,8 @@ function getCheckedLayers(stored: ConfigLayers, changeCount: number | undefined)
 function listInvalidValues(layers: ConfigLayers): IgnoredConfig[] {
   return DYNAMIC_LAYERS.flatMap((layer) =>
     [...layers[layer]].flatMap(([name, text]) => {
-      const problem = findProviderReferenceProblem(layers, name, text);
+      const problem =
+        findProviderReferenceProblem(layers, name, text) ?? findConnectionLimitProblem(name, text);
       if (problem !== null) return [{ layer, name, problem }];
 
       const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
@@ -92,15 +93,12 @@ function listInvalidValues(layers: ConfigLayers): IgnoredConfig[] {
   );
 }
 
-const findProblem = (layers: ConfigLayers): string | null =>
-  findBrokerRequirementProblem(layers) ?? findConnectionLimitProblem(layers);
-
 /** Returns the dynamic configs without which the first broken rule would hold. */
 function findCauses(layers: ConfigLayers): IgnoredConfig[] {
   const names = [...new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()])].filter(
     (name) => BROKER_CONFIGS_BY_NAME.has(name),
   );
-  const problem = names.length === 0 ? null : findProblem(layers);
+  const problem = names.length === 0 ? null : findBrokerRequirementProblem(layers);
   if (problem === null) return [];
 
   // Both layers may have the same invalid value, so that neither is the cause alone.
@@ -112,7 +110,11 @@ function findCauses(layers: ConfigLayers): IgnoredConfig[] {
     }));
     return [configs.slice(0, 1), configs];
   });
-  return candidates.find((configs) => findProblem(omitConfigs(layers, configs)) !== problem) ?? [];
+  return (
+    candidates.find(
+      (configs) => findBrokerRequirementProblem(omitConfigs(layers, configs)) !== problem,
+    ) ?? []
+  );
 }
 
 function omitConfigs(layers: ConfigLayers, configs: readonly IgnoredConfig[]): ConfigLayers {

@@ -42,11 +42,12 @@ describe('Invalid dynamic configs of a broker', () => {
   it('are ignored if they break a rule that a broker would have checked', async () => {
     const refused = { 'log.retention.ms': '0', 'log.cleaner.threads': '0', 'max.connections': '0' };
     await store('', { ...refused, 'max.connections.per.ip': '0', 'max.connections.per.ip.overrides': '127.0.0.1:5' });
-    await store('1', refused);
+    await store('1', { ...refused, 'listener.name.plaintext.max.connections': '0' });
 
     const { configs, partitions } = broker.services;
     expect(partitions.find('orders', 0)?.log.config.retentionMs).to.equal(604_800_000);
     const names = ['log.cleaner.threads', 'max.connections', 'max.connections.per.ip'] as const;
     expect(names.map((name) => configs.int(name))).to.deep.equal([1, 2_147_483_647, 0]);
+    expect([...configs.explicit().keys()]).not.to.include('listener.name.plaintext.max.connections');
   });
 });
