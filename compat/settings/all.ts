@@ -2,7 +2,7 @@
 import { joinSuites } from './case.ts';
 import { BROKER_CHANGES } from './cases/changes/all.ts';
 import { SECURITY_CHANGES } from './cases/changes/security.ts';
-import { LIMITS } from './cases/limits/suite.ts';
+import { LIMITS } from './cases/limits/all.ts';
 
 export const SUITES = {
   limits: LIMITS,

@@ -6,7 +6,7 @@ import { lastAnswer } from '../../../until.ts';
 import type { Case, ClusterPlan } from '../../case.ts';
 import { createPatientClient, Crowd } from './crowd.ts';
 import {
-  alterConfigs,
+  alterConfigsAt,
   createReplicatedTopic,
   doesFollowerRejoin,
   FOLLOWER,
@@ -22,7 +22,7 @@ const ports = { brokers: 0, sasl: 0 };
 
 /** Uses the listener of the brokers, because the clients' one may be full. */
 const alterLeader = (changes: Record<string, string | null>): Promise<void> =>
-  alterConfigs({ host: '127.0.0.1', port: ports.brokers }, ConfigResourceType.BROKER, '1', changes);
+  alterConfigsAt({ host: '127.0.0.1', port: ports.brokers }, ConfigResourceType.BROKER, '1', changes);
 
 type OpenCrowd = (size: number, options?: { readonly from?: string; readonly port?: number | undefined }) => Crowd;
 

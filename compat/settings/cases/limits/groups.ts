@@ -7,16 +7,16 @@ import { ask, create, partitionOf } from '../../../cluster/calls.ts';
 import type { Nodes } from '../../../nodes.ts';
 import { lastAnswer, pause, until } from '../../../until.ts';
 import type { Case, ClusterPlan } from '../../case.ts';
+import { nameError } from '../changes/change.ts';
 import { Crowd } from './crowd.ts';
 import { type Job, type JobOptions, produceBatches, startJob } from './librdkafka.ts';
 import {
-  alterConfigs,
+  alterConfigsAt,
   alterTopic,
   createReplicatedTopic,
   doesFollowerRejoin,
   FOLLOWER,
   isFollowerInSync,
-  nameOfError,
   PATIENCE_MS,
   settle,
   stopFollower,
@@ -86,9 +86,9 @@ async function joinStreamsGroup(nodes: Nodes, memberId: string): Promise<string>
   const { errorCode } = await until(
     'the coordinator is ready',
     async () => ask(nodes, await findCoordinator(nodes, 'streams'), 'streamsGroupHeartbeat', request, 0),
-    (response) => !nameOfError(response.errorCode).includes('COORDINATOR'),
+    (response) => !nameError(response.errorCode).includes('COORDINATOR'),
   );
-  return nameOfError(errorCode);
+  return nameError(errorCode);
 }
 
 const groupSizes: Case = {
@@ -127,7 +127,7 @@ const groupSizes: Case = {
 
 /** Starts share consumers at the beginning of a topic, in a group of their own. */
 async function startSharing(nodes: Nodes, groupId: string, options: JobOptions): Promise<Job> {
-  await alterConfigs(nodes.addressOf(1), ConfigResourceType.GROUP, groupId, { 'share.auto.offset.reset': 'earliest' });
+  await alterConfigsAt(nodes.addressOf(1), ConfigResourceType.GROUP, groupId, { 'share.auto.offset.reset': 'earliest' });
   const mode = options.afterwards === undefined ? 'implicit' : 'explicit';
   return startJob(nodes, 'share', { ...options, config: { 'group.id': groupId, 'share.acknowledgement.mode': mode } });
 }

@@ -33,10 +33,21 @@ def produce():
     producer.flush()
 
 
+def wait_for_coordinator(consumer):
+    """A commit does not wait while a new cluster creates and loads its offsets."""
+    while True:
+        try:
+            consumer.committed([TopicPartition(topic, 0)])
+            return
+        except KafkaException as exception:
+            if 'COORDINATOR' not in exception.args[0].name():
+                raise
+            time.sleep(0.2)
+
+
 def commit():
     consumer = Consumer(config)
-    # Unlike a commit, this waits until the coordinator has loaded the group.
-    consumer.committed([TopicPartition(topic, 0)])
+    wait_for_coordinator(consumer)
     try:
         consumer.commit(offsets=[TopicPartition(topic, 0, options['offset'], 'm' * options['bytes'])], asynchronous=False)
         report('committed')

@@ -21,9 +21,6 @@ const DYNAMIC_SOURCES = new Set<number>([
   ConfigSource.GROUP_CONFIG,
 ]);
 
-export const nameOfError = (code: number | undefined): string =>
-  Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? String(code);
-
 /** The topic has one record, which shows that both followers fetch. */
 export async function createReplicatedTopic(nodes: Nodes, topic: string, configs: Record<string, string> = {}): Promise<void> {
   await create(nodes, topic, [1, FOLLOWER, WITNESS], configs);
@@ -59,7 +56,7 @@ export async function settle(count: () => number, expected: number): Promise<num
 type Changes = Readonly<Record<string, string | null>>;
 
 /** Sets configs, or deletes those that are null. Resolves when the broker at `to` shows them. */
-export async function alterConfigs(to: Address, resourceType: number, resourceName: string, changes: Changes): Promise<void> {
+export async function alterConfigsAt(to: Address, resourceType: number, resourceName: string, changes: Changes): Promise<void> {
   const client = new PlainClient(to, PATIENCE_MS);
   try {
     const configs = Object.entries(changes).map(([name, value]) => ({
@@ -83,11 +80,11 @@ export async function alterConfigs(to: Address, resourceType: number, resourceNa
 }
 
 export const alterBroker = (nodes: Nodes, id: number, changes: Changes): Promise<void> =>
-  alterConfigs(nodes.addressOf(id), ConfigResourceType.BROKER, String(id), changes);
+  alterConfigsAt(nodes.addressOf(id), ConfigResourceType.BROKER, String(id), changes);
 
 /** Resolves when all of these brokers show the change. */
 export async function alterTopic(nodes: Nodes, ids: readonly number[], topic: string, changes: Changes): Promise<void> {
-  for (const id of ids) await alterConfigs(nodes.addressOf(id), ConfigResourceType.TOPIC, topic, changes);
+  for (const id of ids) await alterConfigsAt(nodes.addressOf(id), ConfigResourceType.TOPIC, topic, changes);
 }
 
 /** `clientId` is null for all clients. Deletes the quotas that are null. */

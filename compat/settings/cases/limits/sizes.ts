@@ -6,6 +6,7 @@ import { ask, connect } from '../../../cluster/calls.ts';
 import type { Nodes } from '../../../nodes.ts';
 import { lastAnswer, until } from '../../../until.ts';
 import type { Case, ClusterPlan } from '../../case.ts';
+import { nameError } from '../changes/change.ts';
 import { createPatientClient, Crowd } from './crowd.ts';
 import { produceBatches, startJob } from './librdkafka.ts';
 import {
@@ -17,7 +18,6 @@ import {
   doesFollowerRejoin,
   FOLLOWER,
   isFollowerInSync,
-  nameOfError,
   PATIENCE_MS,
   settle,
   stopFollower,
@@ -45,7 +45,7 @@ const fetchSessions: Case = {
     const sessionIds = await takeAllSessions(nodes);
     answer('sessions for 40 consumers, beside two followers', sessionIds.length);
     const { errorCode, responses } = await fetchInSession(nodes, 0, 0);
-    answer('a consumer without a session', `${nameOfError(errorCode)}, ${responses[0]?.partitions[0]?.records?.length} bytes`);
+    answer('a consumer without a session', `${nameError(errorCode)}, ${responses[0]?.partitions[0]?.records?.length} bytes`);
 
     await stopFollower(nodes, 'sessions');
     sessionIds.push(...(await takeAllSessions(nodes)));
@@ -175,7 +175,7 @@ async function createTopicAs(nodes: Nodes, clientId: string, name: string, numPa
   try {
     const topics = [{ name, numPartitions, replicationFactor: 1, assignments: [], configs: [] }];
     const response = await connection.call('createTopics', { topics, timeoutMs: PATIENCE_MS }, 7, clientId);
-    return nameOfError(response.topics[0]?.errorCode);
+    return nameError(response.topics[0]?.errorCode);
   } finally {
     connection.close();
   }
@@ -198,7 +198,7 @@ const pages: Case = {
     const { clientInstanceId, subscriptionId, telemetryMaxBytes } = subscription;
     const push = { clientInstanceId, subscriptionId, terminating: false, compressionType: 0, metrics: Buffer.alloc(1001) };
     answer('the limit that clients are told', telemetryMaxBytes);
-    answer('a push of 1001 bytes', nameOfError((await ask(nodes, 1, 'pushTelemetry', push, 0)).errorCode));
+    answer('a push of 1001 bytes', nameError((await ask(nodes, 1, 'pushTelemetry', push, 0)).errorCode));
   },
 };
 
