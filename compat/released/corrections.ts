@@ -10,6 +10,12 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou:
+      'set `max.connections` or `max.connection.creation.rate` for one listener, or lower `max.connections` on a running broker',
+    wrongResult: "A listener's limit had no effect, and a lowered total closed nothing. Apache Kafka applies both.",
+    tests: [],
+  },
+  {
     ifYou: 'set a dynamic broker config to a placeholder such as `${file:…}`',
     wrongResult: "The placeholder's text became the value. Apache Kafka resolves it.",
     tests: [],
