@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
+import { readStorageFormatOptionsFromEnv } from '../../src/cli/start/format-variables.ts';
 import { Broker } from '../../src/library/broker.ts';
+import { createLogger } from '../../src/server/logger.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 
 const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512'] as const;
 
@@ -77,5 +80,36 @@ describe('The options tls and users of a broker', () => {
     } finally {
       rmSync(dataDir, { recursive: true, force: true });
     }
+  });
+
+  it('admit no client without a certificate if ssl.client.auth demands one', async () => {
+    const settings = { 'ssl.client.auth': 'required' };
+    await using broker = await Broker.start({ port: 0, tls: 'auto', users: { alice: 'a' }, settings, logLevel: 'error' });
+    const sasl = { mechanism: 'plain', username: 'alice', password: 'a' } as const;
+    const ca = broker.ca ?? '';
+    const identity = readFileSync(join(broker.dataDirs[0] ?? '', 'tls-server.pem'), 'utf8');
+
+    expect(await topicsOf({ sasl, ssl: { ca, cert: identity, key: identity } }, broker)).to.deep.equal([]);
+    expect(await topicsOf({ sasl, ssl: { ca } }, broker).catch(() => 'refused')).to.equal('refused');
+  });
+
+  it('name each user whose stored SCRAM password is another one', async () => {
+    const lines: string[] = [];
+    const storedLogins = ['256=[name=alice,password=former]', '512=[name=alice,password=former]', '256=[name=bob,password=same]'];
+    await using _broker = await Broker.startFrom({
+      port: 0,
+      sources: [],
+      topics: [],
+      users: { alice: 'newer', bob: 'same', carol: 'c' },
+      formatting: readStorageFormatOptionsFromEnv({
+        STORAGE_FORMAT_ARGS: storedLogins.map((login) => `--add-scram SCRAM-SHA-${login}`).join(' '),
+      }),
+      log: createLogger(new NodeClock(), (line) => lines.push(line)),
+      logLevel: 'warn',
+    });
+
+    expect(lines).to.have.length(1);
+    expect(lines[0]).to.include('--entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512');
+    expect(lines[0]).to.not.match(/former|newer/);
   });
 });

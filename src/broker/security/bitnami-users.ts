@@ -44,18 +44,20 @@ const DEFAULT_CONTROLLER_USER = 'controller_user';
 const DEFAULT_PASSWORD = 'bitnami';
 
 /**
- * Beside the names of other images, no login has the image's defaults, and a node without a login
- * of its own uses the first one. Undefined if there is no login at all. Throws SettingsError.
+ * Unless Bitnami's variables set the listeners, no login has the image's password, and a node
+ * without a login of its own uses the first one.
+ *
+ * Undefined if there is no login at all. Throws SettingsError.
  */
 export function readBitnamiUsers(variables: ImageVariables): BitnamiUsers | undefined {
-  const { hasBitnamiDefaults } = variables;
+  const { hasBitnamiDefaults, rules } = variables;
   const clients = readClientLogins(variables);
 
   const readNodeLogin = (role: NodeRole, defaultName: string): Login | undefined => {
-    const [name, password] = NODE_VARIABLES_BY_ROLE[role].map((variable) =>
-      variables.get(variable),
-    );
-    if (hasBitnamiDefaults) return [name ?? defaultName, password ?? DEFAULT_PASSWORD];
+    const [nameVariable, passwordVariable] = NODE_VARIABLES_BY_ROLE[role];
+    const name = variables.get(nameVariable) ?? (hasBitnamiDefaults ? defaultName : undefined);
+    const password =
+      variables.get(passwordVariable) ?? (rules.hasDefaultPasswords ? DEFAULT_PASSWORD : undefined);
     return name === undefined || password === undefined ? undefined : [name, password];
   };
 
@@ -73,11 +75,10 @@ function readClientLogins(variables: ImageVariables): readonly Login[] {
   const passwordList =
     variables.get('KAFKA_BROKER_PASSWORD') ?? variables.get('KAFKA_CLIENT_PASSWORDS');
 
-  const hasDefaultName = variables.hasBitnamiDefaults || passwordList !== undefined;
+  const { hasDefaultPasswords } = variables.rules;
+  const hasDefaultName = hasDefaultPasswords || passwordList !== undefined;
   const names = splitList(nameList ?? (hasDefaultName ? DEFAULT_USER : ''));
-  const passwords = splitList(
-    passwordList ?? (variables.hasBitnamiDefaults ? DEFAULT_PASSWORD : ''),
-  );
+  const passwords = splitList(passwordList ?? (hasDefaultPasswords ? DEFAULT_PASSWORD : ''));
   if (names.length !== passwords.length) {
     throw new SettingsError(
       `KAFKA_CLIENT_USERS has ${splitList(nameList).length} names and KAFKA_CLIENT_PASSWORDS ${splitList(passwordList).length} passwords; write one for each`,

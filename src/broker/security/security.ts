@@ -14,6 +14,7 @@ import { buildConfigLayers } from '../../config/valid-layers.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { findHandshakeProblem } from '../../security/certificate-trust.ts';
 import { createListenerSasl, type ListenerSasl } from '../../security/sasl.ts';
+import { describeReplacedPasswords } from '../../security/sasl/replaced-passwords.ts';
 import { isReconfigurable } from '../../security/tls-configs.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -125,6 +126,7 @@ export class NodeSecurity {
   followDynamicConfigs(metadata: Pick<MetadataLog, 'image' | 'nodeId' | 'onChange'>): void {
     this.restoreTls(metadata.image);
     this.#restoreSasl(metadata.image);
+    this.#warnOfReplacedPasswords(metadata.image);
 
     const configs = this.readConfigs(metadata.image);
     const startupValues = configs.explicit();
@@ -149,6 +151,12 @@ export class NodeSecurity {
         );
       }
     });
+  }
+
+  #warnOfReplacedPasswords(image: MetadataLog['image']): void {
+    const listenerNames = [...this.#saslByListener.keys()];
+    const warnings = describeReplacedPasswords(this.#options.settings, listenerNames, image);
+    for (const warning of warnings) this.#log.warn(warning);
   }
 
   /** Apache Kafka gives its brokers' listeners only the dynamic configs without a prefix. */

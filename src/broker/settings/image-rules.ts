@@ -12,18 +12,20 @@ export interface ImageRules {
   readonly isBitnami: boolean;
   /** False for Bitnami's scripts if a properties file is mounted. */
   readonly readsVariables: boolean;
+  /** Whether a login without a password gets that of Bitnami's image. */
+  readonly hasDefaultPasswords: boolean;
   /** True if the image is only a guess. */
   readonly allowsExtensions: boolean;
 }
 
-/** Other variables with this prefix also occur in files for the other images, by mistake. */
-const BITNAMI_VARIABLES = [
-  'KAFKA_CFG_ADVERTISED_LISTENERS',
-  'KAFKA_CFG_CONTROLLER_LISTENER_NAMES',
-  'KAFKA_CFG_LISTENERS',
-  'KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP',
-  'KAFKA_CFG_PROCESS_ROLES',
-  'KAFKA_CFG_ZOOKEEPER_CONNECT',
+/** Other variables with `CFG_` also occur in files for the other images, by mistake. */
+const NODE_VARIABLE_SUFFIXES = [
+  'ADVERTISED_LISTENERS',
+  'CONTROLLER_LISTENER_NAMES',
+  'LISTENERS',
+  'LISTENER_SECURITY_PROTOCOL_MAP',
+  'PROCESS_ROLES',
+  'ZOOKEEPER_CONNECT',
 ];
 
 const BITNAMI_PATH_PATTERN = /^(?:\/opt)?\/bitnami\//;
@@ -36,14 +38,38 @@ export function selectImageRules(
   const hasBitnamiFile = BITNAMI_PATH_PATTERN.test(propertiesFile ?? '');
   const isBitnami =
     knownImage === undefined
-      ? hasBitnamiFile || BITNAMI_VARIABLES.some((name) => environment[name])
+      ? hasBitnamiFile || hasBitnamiNodeVariables(environment)
       : knownImage === 'bitnami';
 
   return {
     isBitnami,
     readsVariables: !(isBitnami && hasBitnamiFile),
+    hasDefaultPasswords:
+      isBitnami &&
+      propertiesFile === undefined &&
+      (knownImage !== undefined || hasBitnamiListeners(environment)),
     allowsExtensions: knownImage === undefined,
   };
+}
+
+/** Beside a set-up that is complete without `CFG_`, fewer variables with it are leftovers. */
+function hasBitnamiNodeVariables(environment: Environment): boolean {
+  const countVariables = (prefix: string): number =>
+    NODE_VARIABLE_SUFFIXES.filter((suffix) => environment[prefix + suffix]).length;
+
+  const hasOwnMode = environment['KAFKA_PROCESS_ROLES'] || environment['KAFKA_ZOOKEEPER_CONNECT'];
+  return countVariables('KAFKA_CFG_') >= (hasOwnMode ? countVariables('KAFKA_') : 1);
+}
+
+/** Without `listeners`, the listeners follow from `advertised.listeners`. */
+function hasBitnamiListeners(environment: Environment): boolean {
+  const decidingVariable = [
+    'KAFKA_LISTENERS',
+    'KAFKA_CFG_LISTENERS',
+    'KAFKA_ADVERTISED_LISTENERS',
+    'KAFKA_CFG_ADVERTISED_LISTENERS',
+  ].find((name) => environment[name]?.trim());
+  return decidingVariable?.startsWith('KAFKA_CFG_') === true;
 }
 
 /** The warning about variables and files that apply although the image ignores them, if any. */

@@ -55,7 +55,7 @@ import {
 import { findDataDirectory, buildVolumeWarnings } from '../../broker/settings/data-volumes.ts';
 import { readNodeControlFile } from '../cluster/node-control.ts';
 import { readStorageFormatOptionsFromEnv } from './format-variables.ts';
-import { SECURITY_FLAGS, parseSecurityOptions } from './security-options.ts';
+import { SECURITY_FLAGS, parseSecurityOptions, withAuthorizerOfUsers } from './security-options.ts';
 
 const DEFAULT_DATA_DIR = './data';
 
@@ -241,7 +241,7 @@ export function parseStartOptions(
   const rules = selectImageRules(environment, positionals[0], knownImage);
   const environmentSource = readEnvironmentSettings(environment, rules);
   const rawSources = collectSettingsSources(
-    environmentSource,
+    withAuthorizerOfUsers(environmentSource, values),
     positionals,
     values,
     isInContainer,

@@ -1,5 +1,6 @@
 /** Parses `--tls auto` and `--user` for the commands that start brokers. */
 import type { Environment } from '../../basics/environment.ts';
+import type { SettingsSource } from '../../broker/settings/settings.ts';
 import type { BrokerSources } from '../../library/broker.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -46,6 +47,26 @@ export function parseSecurityOptions(
   return {
     ...(tls === undefined ? {} : { tls }),
     ...(users.size === 0 ? {} : { users: Object.fromEntries(users) }),
+  };
+}
+
+const AUTHORIZER_SETTING = 'authorizer.class.name';
+
+/** An empty variable is often one that Compose could not fill in, so the ACLs of `--user` stay. */
+export function withAuthorizerOfUsers(
+  environmentSource: SettingsSource,
+  { user }: FlagValues<typeof SECURITY_FLAGS>,
+): SettingsSource {
+  const { values, written, warnings = [] } = environmentSource;
+  if (user.length === 0 || values.get(AUTHORIZER_SETTING)?.trim() !== '') return environmentSource;
+
+  return {
+    ...environmentSource,
+    values: new Map([...values].filter(([name]) => name !== AUTHORIZER_SETTING)),
+    warnings: [
+      ...warnings,
+      `${written?.get(AUTHORIZER_SETTING)} is empty, but ACLs apply because of --user; remove it, or turn them off with --override ${AUTHORIZER_SETTING}=`,
+    ],
   };
 }
 

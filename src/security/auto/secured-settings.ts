@@ -24,6 +24,7 @@ export interface AutoSecurityOptions {
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 const ENABLED_MECHANISMS_CONFIG = 'sasl.enabled.mechanisms';
+const CLIENT_AUTH_CONFIG = 'ssl.client.auth';
 const PROTOCOL_MAP_CONFIG = 'listener.security.protocol.map';
 const PROTOCOLS: ReadonlySet<string> = new Set(['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']);
 
@@ -65,6 +66,14 @@ export function buildSecurityOverrides(
     const usesIam = isIamEnabled(settings, [name, newName]);
     const listenerSettings = buildListenerSettings(newName, { certificates, users }, usesIam);
     for (const [setting, value] of listenerSettings) overrides.set(setting, value);
+
+    // KIP-684: with SASL_SSL, only the listener's own setting demands a certificate.
+    if (securedProtocol === 'SASL_SSL') {
+      const clientAuth = findClientAuth(settings, name, protocol);
+      if (clientAuth?.trim().toLowerCase().startsWith('requ') === true) {
+        overrides.set(toClientAuthConfig(newName), clientAuth);
+      }
+    }
   }
 
   // A renamed listener would otherwise lose the settings that have its old name as their prefix.
@@ -123,6 +132,23 @@ function upgradeProtocol(
 
   const transport = addsTls || hadTls ? 'SSL' : 'PLAINTEXT';
   return addsUsers || hadUsers ? `SASL_${transport}` : transport;
+}
+
+const toClientAuthConfig = (listenerName: string): string =>
+  `listener.name.${listenerName.toLowerCase()}.${CLIENT_AUTH_CONFIG}`;
+
+/** A listener that gets its TLS from the flag may have the setting under a name that it gets. */
+function findClientAuth(
+  settings: ReadonlyMap<string, string>,
+  name: string,
+  protocol: string,
+): string | undefined {
+  const laterNames = name === protocol && protocol !== 'SSL' ? ['SASL_SSL'] : [];
+  if (name === 'PLAINTEXT' && protocol === name) laterNames.push('SSL');
+
+  return [...[name, ...laterNames].map(toClientAuthConfig), CLIENT_AUTH_CONFIG]
+    .map((config) => settings.get(config))
+    .find((value) => value !== undefined);
 }
 
 function isIamEnabled(

@@ -29,6 +29,11 @@ export interface ScramHash {
   readonly sizeInBytes: number;
 }
 
+export const SCRAM_HASH_BY_MECHANISM: ReadonlyMap<string, ScramHash> = new Map([
+  ['SCRAM-SHA-256', { id: 1, name: 'sha256', sizeInBytes: 32 }],
+  ['SCRAM-SHA-512', { id: 2, name: 'sha512', sizeInBytes: 64 }],
+]);
+
 /** The default of kafka-configs and kafka-storage. */
 const ITERATIONS = 4096;
 const SALT_BYTES = 26;

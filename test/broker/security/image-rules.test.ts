@@ -29,7 +29,12 @@ const BITNAMI = {
 
 const ALICE = { KAFKA_CLIENT_USERS: 'alice', KAFKA_CLIENT_PASSWORDS: 'a' };
 
-function readSetUp(variables: Record<string, string>, contents: Record<string, string> = {}, image?: KafkaImage) {
+function readSetUp(
+  variables: Record<string, string>,
+  contents: Record<string, string> = {},
+  image?: KafkaImage,
+  flags: readonly string[] = [],
+) {
   const files = new FilesInMemory();
   for (const [path, text] of Object.entries(contents)) {
     files.makeDirectory(path.slice(0, path.lastIndexOf('/')));
@@ -39,6 +44,7 @@ function readSetUp(variables: Record<string, string>, contents: Record<string, s
   const propertiesFiles = Object.keys(contents).filter((path) => path.endsWith('/server.properties'));
   const args = parseArguments('start', { usage: '', description: '', flags: START_FLAGS }, [
     '--in-container',
+    ...flags,
     ...propertiesFiles,
   ]);
   const settings = new Settings(parseStartOptions(args, variables, files, image).sources);
@@ -146,6 +152,43 @@ describe("A set-up for Apache Kafka's image", () => {
     expect(warnings).to.not.include(EXTENSION_WARNING);
   });
 
+  for (const [leftover, text] of Object.entries({
+    KAFKA_CFG_PROCESS_ROLES: 'broker,controller',
+    KAFKA_CFG_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+    KAFKA_CFG_ZOOKEEPER_CONNECT: 'zookeeper:2181',
+    KAFKA_CFG_LISTENERS: 'CLIENT://:9092',
+    KAFKA_CFG_ADVERTISED_LISTENERS: 'CLIENT://localhost:9092',
+    KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'CLIENT:SASL_PLAINTEXT',
+  })) {
+    it(`gets no login from a leftover ${leftover}`, () => {
+      const contents = withSection(`${PLAIN} required user_carol="c"; ${SCRAM} required;`);
+      const mountedFile = {
+        '/mnt/shared/config/server.properties':
+          'listeners=CLIENT://:9092\nlistener.security.protocol.map=CLIENT:SASL_PLAINTEXT\nsasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256',
+      };
+
+      for (const { usersOf } of [
+        readSetUp({ ...APACHE, [leftover]: text }, contents),
+        readSetUp({ ...APACHE, KAFKA_PROCESS_ROLES: 'broker,controller', [leftover]: text }, contents),
+        readSetUp({ KAFKA_OPTS: APACHE.KAFKA_OPTS, [leftover]: text }, { ...contents, ...mountedFile }),
+      ]) {
+        expect(usersOf('client')).to.deep.equal({ carol: 'c' });
+        expect(usersOf('client', 'SCRAM-SHA-256')).to.deep.equal({});
+      }
+    });
+  }
+
+  it("keeps its own settings beside leftovers of Bitnami's", () => {
+    const { values } = readSetUp({
+      KAFKA_PROCESS_ROLES: 'broker,controller',
+      KAFKA_LISTENERS: 'SSL://:9092',
+      KAFKA_SSL_CLIENT_AUTH: 'required',
+      KAFKA_CFG_PROCESS_ROLES: 'broker,controller',
+      KAFKA_CFG_SSL_CLIENT_AUTH: 'none',
+    });
+    expect(values).to.include({ 'ssl.client.auth': 'required' });
+  });
+
   it("admits the users of Bitnami's variables with a warning, and not if the image is known", () => {
     const variables = { ...APACHE, ...ALICE, KAFKA_OPTS: '' };
     expect(readSetUp(variables).usersOf('client')).to.deep.equal({ alice: 'a' });
@@ -207,5 +250,22 @@ describe("A set-up for Apache Kafka's image", () => {
     expect(readSetUp(variables).warnings).to.include('to demand one, set listener.name.sasl_ssl.ssl.client.auth');
     const own = { ...variables, KAFKA_LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH: 'required' };
     expect(readSetUp(own).warnings).to.not.include('need no certificate');
+  });
+});
+
+describe('An empty variable', () => {
+  const FILE = '/mnt/shared/config/server.properties';
+  const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
+  it('leaves the authorizer to --user and to a mounted file', () => {
+    const variables = { KAFKA_AUTHORIZER_CLASS_NAME: '', KAFKA_CFG_AUTHORIZER_CLASS_NAME: ' ' };
+    const flags = ['--user', 'alice:a'];
+
+    const { values, warnings } = readSetUp(variables, {}, undefined, flags);
+    expect(values).to.not.have.property('authorizer.class.name');
+    expect(warnings).to.include('KAFKA_AUTHORIZER_CLASS_NAME is empty, but ACLs apply because of --user');
+
+    const contents = { [FILE]: `authorizer.class.name=${AUTHORIZER}` };
+    expect(readSetUp(variables, contents, undefined, flags).values).to.include({ 'authorizer.class.name': AUTHORIZER });
   });
 });

@@ -82,6 +82,33 @@ describe('The settings of --tls auto and --user', () => {
     expect(closed).to.not.have.property('allow.everyone.if.no.acl.found');
   });
 
+  it('keep the demand for a certificate when a listener gets SASL_SSL', () => {
+    const OWN = 'listener.name.sasl_ssl.ssl.client.auth';
+    const required = { 'ssl.client.auth': 'required' };
+    const withSsl = { ...required, listeners: 'SSL://:9092' };
+
+    expect(secured(withSsl, false)).to.include({ [OWN]: 'required' });
+    expect(secured({ ...withSsl, [OWN]: 'none' }, false)).to.include({ [OWN]: 'required' });
+    expect(secured({ ...required, listeners: 'PLAINTEXT://:9092' })).to.include({ [OWN]: 'required' });
+    expect(secured({ ...required, listeners: 'SASL_PLAINTEXT://:9092' }, true, none)).to.include({ [OWN]: 'required' });
+    expect(secured({ listeners: 'PLAINTEXT://:9092', 'listener.name.ssl.ssl.client.auth': 'required' })).to.include({
+      [OWN]: 'required',
+    });
+    expect(secured({ ...required, listeners: 'IN://:9092', 'listener.security.protocol.map': 'IN:SSL' }, false)).to.include({
+      'listener.name.in.ssl.client.auth': 'required',
+    });
+  });
+
+  it('demand no certificate on a listener whose own setting demands none', () => {
+    const OWN = 'listener.name.sasl_ssl.ssl.client.auth';
+    const required = { 'ssl.client.auth': 'required' };
+
+    expect(secured({ ...required, listeners: 'SSL://:9092', 'listener.name.ssl.ssl.client.auth': 'none' }, false)).to.include({
+      [OWN]: 'none',
+    });
+    expect(secured({ ...required, listeners: 'PLAINTEXT://:9092', [OWN]: 'none' })[OWN]).to.not.equal('required');
+  });
+
   it('leave a listener with an unknown protocol to the validation of the settings', () => {
     expect(secured({ listeners: 'OTHER://:9092' }, true, none)).to.deep.equal({ listeners: 'OTHER://:9092' });
   });
