@@ -5,6 +5,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { decodeTextFile } from '../../basics/file-text.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { unauthorizedError } from '../../registry/permissions.ts';
 import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
@@ -12,7 +13,7 @@ import { expandSystemProperties, parseJaasSections } from '../../security/jaas.t
 import { findJaasFile, parseSystemProperties } from '../../security/java-options.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
-import type { RegistrySettings } from './settings.ts';
+import { type RegistrySettings, usesBasicAuthentication } from './settings.ts';
 
 const JAVA_OPTS_VARIABLE = 'SCHEMA_REGISTRY_OPTS';
 const LOGIN_MODULE_PATTERN = /\.PropertyFileLoginModule$/;
@@ -29,23 +30,25 @@ export function createBasicAuthenticator(
   settings: RegistrySettings,
   files: Files,
 ): RegistryAuthenticator | undefined {
-  const method = settings.get('authentication.method')?.toUpperCase() ?? 'NONE';
-  if (method === 'NONE') return undefined;
-  if (method !== 'BASIC') {
-    throw new SettingsError(
-      `SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`,
-    );
-  }
+  if (!usesBasicAuthentication(settings)) return undefined;
 
-  const allowedRoles = (settings.get('authentication.roles') ?? '*')
-    .split(',')
-    .map((role) => role.trim());
+  const readList = (name: string, defaultText: string): readonly string[] =>
+    splitCommaList(settings.get(name) ?? defaultText).filter((item) => item !== '');
+  const openPaths = readList('authentication.skip.paths', '').map(parseOpenPath);
+  const allowedRoles = readList('authentication.roles', '*');
+  // Beside other roles, asterisks are the name of a role.
+  const allowsAnyRole = ['*', '**'].includes(allowedRoles.join());
+
   const users = loadUsers(settings, files);
   const isAllowed = (user: User): boolean =>
-    allowedRoles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
+    allowsAnyRole || allowedRoles.some((role) => user.roles.includes(role));
 
   return {
-    authenticate: ({ headers }) => {
+    authenticate: ({ headers, target }) => {
+      if (openPaths.some((matches) => matches(target.split('?', 1).join()))) {
+        return Promise.resolve(() => true);
+      }
+
       const encodedCredentials = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
       const credentials = Buffer.from(encodedCredentials, 'base64').toString();
       const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(credentials) ?? [];
@@ -59,6 +62,18 @@ export function createBasicAuthenticator(
         : Promise.reject(unauthorizedError());
     },
   };
+}
+
+/** Takes the patterns of Java's servlets for one path, and for a path with all below it. */
+function parseOpenPath(pattern: string): (path: string) => boolean {
+  const isPrefix = pattern.endsWith('/*');
+  const openPath = isPrefix ? pattern.slice(0, -2) : pattern;
+  if (!pattern.startsWith('/') || openPath.includes('*')) {
+    throw new SettingsError(
+      `SCHEMA_REGISTRY_AUTHENTICATION_SKIP_PATHS has ${pattern}, which is not supported; write paths such as /subjects or /schemas/*`,
+    );
+  }
+  return (path) => path === openPath || (isPrefix && path.startsWith(`${openPath}/`));
 }
 
 function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string, User> {

@@ -26,13 +26,33 @@ const UNDERSCORES_BY_SEPARATOR: Readonly<Record<string, string>> = {
  * variables that Kubernetes sets.
  */
 const KNOWN_SETTING_PATTERN =
-  /^(?:listeners|kafkastore\..*|ssl\..*|authentication\..*|host\.name|debug|url|opts|heap\.opts|jvm\..*|jmx\..*|log4j\..*|(?:leader|master)\.eligibility|schema\.registry\..*|inter\.instance\..*|port.*|service\..*)$/;
+  /^(?:listeners|kafkastore\..*|authentication\.(?:method|realm|roles|skip\.paths)|host\.name|debug|url|opts|heap\.opts|jvm\..*|jmx\..*|log4j\..*|(?:leader|master)\.eligibility|schema\.registry\.(?!resource\.extension).*|inter\.instance\..*|port.*|service\..*)$/;
+
+const TLS_SETTING_PATTERN =
+  /^ssl\.(?:(?:key|trust)store\.(?:location|password|type|key|certificate\.chain|certificates)|key\.password|client\.auth(?:entication)?|enabled\.protocols|cipher\.suites|endpoint\.identification\.algorithm)$/;
+
+/** A TLS setting with this prefix overrides the one without it. */
+const HTTPS_PREFIX_PATTERN = /^listener\.name\.https\.(?=ssl\.)/;
+
+/** With any other value, even an empty one, Confluent's registry does not start. */
+const VALID_VALUES_BY_SETTING: ReadonlyMap<string, readonly string[]> = new Map([
+  ['authentication.method', ['BASIC', 'NONE']],
+  ['ssl.client.auth', ['true', 'false']],
+  ['ssl.client.authentication', ['REQUIRED', 'REQUESTED', 'NONE']],
+]);
+
+const PLUGIN_SETTING_PATTERN = /resource\.extension\.class(?:es)?$|^rest\.servlet\.initializor\./;
+const SECURITY_PLUGIN_PATTERN = /security|auth/i;
+
+/** For these settings, an empty value differs from the default. */
+const MEANINGFUL_IF_EMPTY_PATTERN =
+  /ssl\.endpoint\.identification\.algorithm$|^authentication\.roles$/;
 
 export type RegistrySettings = ReadonlyMap<string, string>;
 
 /**
  * The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is
- * `host.name`.
+ * `host.name`. Throws an Error for a restriction of clients that this registry cannot apply.
  */
 export function readRegistrySettings(
   environment: Environment,
@@ -49,7 +69,10 @@ export function readRegistrySettings(
     if (!variable.startsWith(ENV_PREFIX) || text === undefined) continue;
 
     const name = toSettingName(variable);
-    if (text === '' && !name.endsWith('ssl.endpoint.identification.algorithm')) continue;
+    if (text === '' && !MEANINGFUL_IF_EMPTY_PATTERN.test(name)) {
+      checkRestriction(name, text);
+      continue;
+    }
 
     // Java gets its options directly, and not from the properties file.
     const { value, furtherSettings, warnings } = name.endsWith('opts')
@@ -58,7 +81,34 @@ export function readRegistrySettings(
     for (const entry of [[name, value] as const, ...furtherSettings]) settings.set(...entry);
     for (const warning of warnings) warn(warning);
   }
+
+  for (const [name, value] of settings) checkRestriction(name, value);
+  if (usesBasicAuthentication(settings) && settings.get('authentication.roles')?.trim() === '') {
+    warn(
+      `${toVariableName('authentication.roles')} is empty, so no user is admitted; name the roles, or write ** for all users`,
+    );
+  }
   return settings;
+}
+
+export const usesBasicAuthentication = (settings: RegistrySettings): boolean =>
+  settings.get('authentication.method')?.trim().toUpperCase() === 'BASIC';
+
+function checkRestriction(name: string, value: string): void {
+  if (PLUGIN_SETTING_PATTERN.test(name) && SECURITY_PLUGIN_PATTERN.test(value)) {
+    throw new Error(
+      `${toVariableName(name)} ${value} is not supported, since this registry runs no Java classes; remove it, and restrict clients with ${toVariableName('authentication.method')}=BASIC`,
+    );
+  }
+
+  const validValues = VALID_VALUES_BY_SETTING.get(name.replace(HTTPS_PREFIX_PATTERN, ''));
+  const word = value.trim().toLowerCase();
+  // `none` is the brokers' word for `false`, and asks for no restriction.
+  if (validValues === undefined || word === 'none') return;
+  if (validValues.some((validValue) => validValue.toLowerCase() === word)) return;
+
+  const problem = word === '' ? 'is empty' : `${value} is not supported`;
+  throw new Error(`${toVariableName(name)} ${problem}; use ${validValues.join(' or ')}`);
 }
 
 function toVariableName(name: string): string {
@@ -80,12 +130,25 @@ export const extractKafkaSettings = (settings: RegistrySettings): ReadonlyMap<st
   );
 
 /** One sentence for each variable that has no effect. */
-export const findUnknownSettingWarnings = (settings: RegistrySettings): readonly string[] =>
-  [...settings.keys()]
-    .filter(
-      (name) => !KNOWN_SETTING_PATTERN.test(name) && !COMPATIBILITY_SETTING_NAMES.includes(name),
-    )
+export function findUnknownSettingWarnings(settings: RegistrySettings): readonly string[] {
+  const isKnown = (name: string): boolean =>
+    KNOWN_SETTING_PATTERN.test(name) ||
+    TLS_SETTING_PATTERN.test(name.replace(HTTPS_PREFIX_PATTERN, '')) ||
+    COMPATIBILITY_SETTING_NAMES.includes(name);
+  const warnings = [...settings.keys()]
+    .filter((name) => !isKnown(name))
     .map((name) => `${toVariableName(name)} has no effect: this registry has no setting ${name}`);
+  if (parseRegistryListener(settings).usesTls) return warnings;
+
+  const certificateWarnings = [...settings]
+    .filter(([name]) => name.replace(HTTPS_PREFIX_PATTERN, '').startsWith('ssl.client.auth'))
+    .filter(([, value]) => /^(?:true|required)$/i.test(value.trim()))
+    .map(
+      ([name]) =>
+        `${toVariableName(name)} has no effect, so clients need no certificate; write an https address in ${toVariableName('listeners')}`,
+    );
+  return [...warnings, ...certificateWarnings];
+}
 
 export interface RegistryListener {
   readonly port: string;
@@ -139,12 +202,15 @@ export async function loadRegistryTlsSettings(
 ): Promise<TlsServerTerms> {
   const { loadServerTlsOptions } = await import('../../security/tls-configs.ts');
 
-  const isClientAuthRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
-  const clientAuth =
-    settings.get('ssl.client.authentication')?.toLowerCase() ??
-    (isClientAuthRequired ? 'required' : 'none');
-
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.')));
+  for (const [name, value] of settings) {
+    if (HTTPS_PREFIX_PATTERN.test(name)) configs.set(name.replace(HTTPS_PREFIX_PATTERN, ''), value);
+  }
+
+  const readWord = (name: string): string | undefined => configs.get(name)?.trim().toLowerCase();
+  const clientAuth =
+    readWord('ssl.client.authentication') ??
+    (readWord('ssl.client.auth') === 'true' ? 'required' : 'none');
   configs.set('ssl.client.auth', clientAuth);
 
   const configReader = createListenerConfigReader({ explicit: () => configs }, 'https');
