@@ -252,6 +252,18 @@ describe('blumfeld console', function () {
     await stop();
   });
 
+  it('needs the token for every request if it has a login for the schema registry', async () => {
+    await using owner = await Broker.start({ port: 0, users: { alice: 'secret' }, schemaRegistry: true });
+    const registryUrl = owner.schemaRegistryUrl?.replace('//', '//alice:secret@') ?? '';
+    const { url, token, stop } = await startConsole(broker.bootstrapServers, '--schema-registry', registryUrl);
+    try {
+      expect((await fetch(`${url}/api/subjects`)).status).to.equal(401);
+      expect((await fetch(`${url}/api/subjects`, { headers: { authorization: `Bearer ${token}` } })).status).to.equal(200);
+    } finally {
+      await stop();
+    }
+  });
+
   it('needs the token for every request if the cluster demands a login', async () => {
     await using secured = await Broker.start({ port: 0, users: { alice: 'secret' } });
     const file = join(folder, 'client.properties');

@@ -135,7 +135,9 @@ export const CONSOLE_COMMAND = defineClientCommand({
       const { openControlServer } = await import('../../library/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const needsLogin = clusters.some(
-        ({ client: { config } }) => (config.login ?? config.tls) !== undefined,
+        (cluster) =>
+          (cluster.client.config.login ?? cluster.client.config.tls) !== undefined ||
+          cluster.registry.hasLogin,
       );
 
       const controlServer = await openControlServer(listenConfig, {
@@ -149,7 +151,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
           }));
           return createConsoleHandler(consoleClusters, { allowsChanges, byteRate }, handlerContext);
         },
-        // Otherwise, the port would publish data for which the cluster demands a login.
+        // Otherwise, the port would publish data for which a cluster or registry demands a login.
         getAccessSettings: () => ({ isSecured: isRemotelyReachable || needsLogin, names: [] }),
       });
       if (controlServer === undefined) throw new Error('no port is free; name one with --control');

@@ -53,6 +53,7 @@ const INITIAL_BACKOFF_MS = 1000;
 export class RegistryHttpClient {
   /** The URL without user and password. */
   readonly address: string;
+  readonly hasLogin: boolean;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #callHttp: HttpClient;
   readonly #timeoutMs: number;
@@ -67,6 +68,7 @@ export class RegistryHttpClient {
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
 
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
+    this.hasLogin = username !== '';
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
       ...(username === ''

@@ -87,6 +87,11 @@ export class SchemaRegistry {
     return this.#http.address;
   }
 
+  /** Whether the requests contain a user and a password. */
+  get hasLogin(): boolean {
+    return this.#http.hasLogin;
+  }
+
   /**
    * Ids are unique within a context only. With `subject`, the registry looks in the context that
    * has this subject.
