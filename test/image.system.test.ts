@@ -1,5 +1,6 @@
 /** Tests the layers and the archive of the container image. `compat/containers` runs the image itself. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -8,6 +9,7 @@ import { unpackTar } from 'modern-tar';
 import { archiveOf, type ContainerConfig } from '../packaging/image/archive.ts';
 import { digestOf, layerOf } from '../packaging/image/layer.ts';
 import { buildOn, dockerfileOf } from '../packaging/image/public-base.ts';
+import { needsLinux } from './support/skips.ts';
 
 const CONFIG: ContainerConfig = {
   User: '1000:0',
@@ -96,5 +98,46 @@ describe('the image', () => {
       process.env['PATH'] = path;
       rmSync(folder, { recursive: true });
     }
+  });
+});
+
+describe("the image with a variable of Confluent's schema registry", () => {
+  let root: string;
+
+  beforeEach(function () {
+    root = mkdtempSync(join(tmpdir(), 'blumfeld-image-'));
+    needsLinux(this, 'the script needs Bash 4');
+    mkdirSync(join(root, 'var/lib/kafka'), { recursive: true });
+    writeFileSync(join(root, 'blumfeld'), '#!/bin/sh\necho "$1"\n', { mode: 0o755 });
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  /** Runs the image's script with its folders below `root`. */
+  function findCommand(variables: Readonly<Record<string, string>>): string {
+    const script = readFileSync('packaging/image/files/etc/kafka/docker/launch', 'utf8').replaceAll(
+      / (?=\/(?:mnt|bitnami|opt|var)\/)/g,
+      ` ${root}`,
+    );
+    const env = {
+      ...variables,
+      SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'kafka:9092',
+      PATH: `${root}:${process.env['PATH']}`,
+    };
+    return execFileSync('bash', ['--norc', '-c', script], { env, encoding: 'utf8' }).trim();
+  }
+
+  it('starts a registry if no variable describes a node', () => {
+    expect(findCommand({ KAFKA_HEAP_OPTS: '-Xmx1g', KAFKA_CFG_NODE_ID: '' })).to.equal('schema-registry');
+  });
+
+  it("starts a broker with the variables of Apache's or Bitnami's image", () => {
+    for (const name of ['KAFKA_NODE_ID', 'KAFKA_CFG_NODE_ID', 'KAFKA_CFG_LISTENERS', 'KAFKA_CFG_ZOOKEEPER_CONNECT'])
+      expect(findCommand({ [name]: '1' }), name).to.equal('start');
+  });
+
+  it('starts a broker with a mounted server.properties', () => {
+    mkdirSync(join(root, 'bitnami/kafka/config'), { recursive: true });
+    writeFileSync(join(root, 'bitnami/kafka/config/server.properties'), 'node.id=1');
+    expect(findCommand({})).to.equal('start');
   });
 });
