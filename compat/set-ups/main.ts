@@ -9,6 +9,7 @@ import { formatDifference } from '../recording.ts';
 import { askApacheKafka } from './apache-kafka.ts';
 import { askBlumfeld } from './blumfeld.ts';
 import { ALL_SET_UPS } from './cases/all.ts';
+import { checkEachSetUp } from './each-set-up.ts';
 import { readRecording, RECORDING_FILE, writeRecording } from './recording.ts';
 import { MODES, type Outcome, type SetUp } from './set-up.ts';
 import { judge, listDifferences } from './verdict.ts';
@@ -59,14 +60,5 @@ async function loadSetUps(): Promise<readonly SetUp[]> {
   return SET_UPS;
 }
 
-const selection = process.env['ONLY'] ?? '';
-const setUps = (await loadSetUps()).filter(({ name }) => name.includes(selection));
-if (setUps.length === 0) throw new Error(`no set-up has "${selection}" in its name`);
-
-// Brokers delay their answers to wrong logins, so two set-ups run at once.
-const queue = setUps.values();
-const workers = Array.from({ length: 2 }, async () => {
-  for (const setUp of queue) await checks.inFolder(setUp.name, (folder) => judgeSetUp(setUp, folder));
-});
-await Promise.all(workers);
+await checkEachSetUp(await loadSetUps(), checks, judgeSetUp);
 checks.end();

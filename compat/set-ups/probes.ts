@@ -49,6 +49,21 @@ export async function probe(setUp: SetUp, broker: RunningBroker): Promise<Answer
   return new Map(allAnswers.map(([question, answer]) => [question, broker.toContainerText(answer)]));
 }
 
+/** Asks only who gets in, and with which rights. */
+export async function probeClients(setUp: SetUp, clients: readonly Client[], broker: RunningBroker): Promise<Answers> {
+  const answers = new Map([[START, 'yes']]);
+
+  const visits = clients.map(async (client) => {
+    const port = broker.findPort(client.listener.port);
+    for (const { connection, answer } of port === undefined ? [] : await visit(client, port, setUp)) {
+      connection.close();
+      answers.set(client.question, answer);
+    }
+  });
+  await Promise.all(visits);
+  return answers;
+}
+
 /** Returns nothing if the broker refuses the client. */
 async function visit(client: Client, port: number, setUp: SetUp): Promise<Visit[]> {
   const connection = new Connection(port, client.tls);
