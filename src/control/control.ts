@@ -21,6 +21,7 @@ import { Failure, FAILURES_BY_CODE, toFailure } from './failure.ts';
 import {
   type AccessPolicy,
   rejectUnknownHost,
+  needsTokenToRead,
   rejectCrossSiteRequest,
   requireToken,
   handleTokenSignIn,
@@ -195,13 +196,14 @@ async function routeRequest(
   }
 
   rejectCrossSiteRequest(request);
-  if (access.isSecured) requireToken(request, access);
+  const isSecured = needsTokenToRead(request, access);
+  if (isSecured) requireToken(request, access);
 
   if (isRead && path === '/openapi.json') {
     const document = buildOpenApiDocument(routes.documentedOperations, {
       version,
       isCluster,
-      isSecured: access.isSecured,
+      isSecured,
     });
     return buildJsonResponse(200, document);
   }

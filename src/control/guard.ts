@@ -15,8 +15,8 @@ export interface AccessPolicy {
    * accepted.
    */
   readonly allowedHostNames: readonly string[];
-  /** Whether clients of the broker must authenticate. If so, reading needs the token, too. */
-  readonly isSecured: boolean;
+  /** Whether reading needs the token, too. That may depend on the address of the connection. */
+  readonly isSecured: boolean | ((localAddress: string) => boolean);
   /** Where users find the token, if no broker has printed it. */
   readonly tokenSource?: string;
 }
@@ -66,6 +66,11 @@ function hasValidToken({ headers }: HttpRequest, { token }: AccessPolicy): boole
   const presentedToken = bearerToken ?? readTokenCookie(headers);
   return presentedToken !== undefined && isSameSecret(presentedToken, token);
 }
+
+export const needsTokenToRead = (
+  { localHost }: HttpRequest,
+  { isSecured }: AccessPolicy,
+): boolean => (typeof isSecured === 'boolean' ? isSecured : isSecured(localHost));
 
 export function requireToken(request: HttpRequest, access: AccessPolicy): void {
   if (hasValidToken(request, access)) return;

@@ -15,7 +15,11 @@ import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 import { defineCommand } from '../command.ts';
 import { onStdinEnd, onShutdownSignals } from '../signals.ts';
-import { formatWorstCaseNotice } from '../start/ready-message.ts';
+import {
+  formatOpenAccess,
+  formatWorstCaseNotice,
+  parseOpenAccess,
+} from '../start/ready-message.ts';
 
 export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
@@ -132,7 +136,7 @@ async function reportReady(
 function formatReadyMessage(
   { dataDir, nodeOptions }: ClusterCommandOptions,
   { nodes, bootstrapServers }: ClusterProcesses,
-  { address: controlAddress, registryUrl }: ClusterControl,
+  { address: controlAddress, registryUrl, readyLines }: ClusterControl,
   isTerminal: boolean,
 ): string {
   const controllers = nodes.filter(({ id }) => isController(id));
@@ -144,6 +148,7 @@ function formatReadyMessage(
   const controllerNoun = hasMultipleControllers ? 'controllers' : 'controller';
   const readyText = `blumfeld is ready on ${bootstrapServers}, ${controllerNoun} on ${addresses}`;
   const worstCaseText = formatWorstCaseNotice(nodeOptions.worstCase, isTerminal);
+  const openAccessText = formatOpenAccess(parseOpenAccess(readyLines), isTerminal);
 
   if (isTerminal) {
     const consoleText = controlAddress === undefined ? '' : `Console: ${controlAddress}\n`;
@@ -158,6 +163,7 @@ function formatReadyMessage(
       registryText,
       `Processes of the brokers: ${brokerPidsText}\n`,
       controllerPidsText,
+      openAccessText,
       worstCaseText,
     ].join('');
   }
@@ -172,6 +178,7 @@ function formatReadyMessage(
     `; processes of the brokers: ${brokerPidsText}`,
     controllerPidsText,
     worstCaseText,
+    openAccessText,
     registryText,
     consoleText,
     '\n',

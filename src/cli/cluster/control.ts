@@ -60,7 +60,7 @@ export class ClusterControl implements RestorableKafka {
    * process uses.
    */
   readonly #token = new NodeRandom().bytes(16).toString('base64url');
-  readonly #controlUrlByNodeId = new Map<number, string>();
+  readonly #readyLineByNodeId = new Map<number, string>();
   readonly #options: ClusterCommandOptions;
   readonly #processes: NodeProcessManager;
   /** URL of the schema registry of the cluster. */
@@ -111,14 +111,16 @@ export class ClusterControl implements RestorableKafka {
   }
 
   /**
-   * Stores the control URL from the ready line of a node. `readyLine` is undefined once the node
+   * Stores the ready line of a node, which has its URLs. `readyLine` is undefined once the node
    * has ended.
    */
   setReadyLine(id: number, readyLine: string | undefined): void {
     this.registryUrl = REGISTRY_URL_PATTERN.exec(readyLine ?? '')?.[1] ?? this.registryUrl;
-    const url = CONTROL_URL_PATTERN.exec(readyLine ?? '')?.[1];
-    if (url === undefined) this.#controlUrlByNodeId.delete(id);
-    else this.#controlUrlByNodeId.set(id, url);
+    this.#readyLineByNodeId.set(id, readyLine ?? '');
+  }
+
+  get readyLines(): readonly string[] {
+    return [...this.#readyLineByNodeId.values()];
   }
 
   /** `ca`: the certificate of the brokers, as PEM text. */
@@ -166,7 +168,7 @@ export class ClusterControl implements RestorableKafka {
     const files = new NodeFiles();
     const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
       const url =
-        this.#controlUrlByNodeId.get(id) ??
+        CONTROL_URL_PATTERN.exec(this.#readyLineByNodeId.get(id) ?? '')?.[1] ??
         readNodeControlFile(files, getPropertiesPath(this.#options, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };

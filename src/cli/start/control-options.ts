@@ -150,7 +150,7 @@ export function parseBuiltInRegistryConfig(
 ): { readonly schemaRegistry?: OwnRegistryConfig } {
   const [name, port] = readRegistrySetting(flagValue, environment);
   const schemas = parseSchemaFlags(schemaFlagValues);
-  const baseConfig = isExposed ? { host: '', schemas } : { schemas };
+  const baseConfig = { ...(isExposed && { host: '' }), schemas, ...readRegistryLogin(environment) };
 
   if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };
   if (schemas !== undefined) {
@@ -159,6 +159,24 @@ export function parseBuiltInRegistryConfig(
   return isInContainer && port === ''
     ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } }
     : {};
+}
+
+/** Finds the variables with which Confluent's registry would ask for a login. */
+export function readRegistryLogin(
+  environment: Environment,
+): Pick<OwnRegistryConfig, 'ignoredVariables' | 'demandsLogin'> {
+  const ignoredVariables = Object.keys(environment)
+    .filter((name) => /^SCHEMA_REGISTRY_(?:AUTHENTICATION_|SSL_CLIENT_AUTH)/.test(name))
+    .filter((name) => !/^(?:none|false)?$/i.test(environment[name]?.trim() ?? ''))
+    .sort();
+  if (ignoredVariables.length === 0) return {};
+
+  const demandsLogin = ignoredVariables.some((name) =>
+    name.includes('_SSL_')
+      ? environment[name]?.trim().toLowerCase() !== 'requested'
+      : name.endsWith('_METHOD'),
+  );
+  return { ignoredVariables, demandsLogin };
 }
 
 /**

@@ -3,7 +3,17 @@
  * people.
  */
 
-export interface ReadyMessageInfo {
+const OPEN_LISTENER_TEXT = '; listens on all addresses, no authentication';
+const OPEN_SERVICES_TEXT = '; open to other machines without a login: ';
+
+export interface OpenAccess {
+  /** True if a client listener without authentication accepts connections on all addresses. */
+  readonly isOpenToNetwork: boolean;
+  /** What else other machines can use without a login, such as `schema registry`. */
+  readonly openServices?: readonly string[];
+}
+
+export interface ReadyMessageInfo extends OpenAccess {
   readonly bootstrapServers: string;
   readonly dataDirs: readonly string[];
   readonly startupMs: number;
@@ -16,8 +26,6 @@ export interface ReadyMessageInfo {
   readonly imitatedRelease?: string | undefined;
   /** `--worst-case`, which delays the broker's steps. A text selects the delays. */
   readonly worstCase?: boolean | number | string | undefined;
-  /** True if a listener without authentication accepts connections on all addresses. */
-  readonly isOpenToNetwork: boolean;
   /** How the user keeps the broker to this machine. Default: `--host localhost`. */
   readonly localhostOption?: string;
   /** URL of the control interface and the console. */
@@ -37,8 +45,6 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     startupMs,
     hasKafkaDefaults,
     imitatedRelease,
-    isOpenToNetwork,
-    localhostOption = '--host localhost',
     controlUrl,
     schemaRegistryUrl,
   } = info;
@@ -50,13 +56,13 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
   ].join(', ');
   const shouldListDefaults = !hasKafkaDefaults && defaults !== '';
   const worstCaseText = formatWorstCaseNotice(info.worstCase, isTerminal);
+  const openAccessText = formatOpenAccess(info, isTerminal, info.localhostOption);
 
   if (!isTerminal) {
     const developmentText = shouldListDefaults
       ? ` (development defaults: ${defaults}; --kafka-defaults for Apache Kafka's)`
       : '';
     const releaseText = imitatedRelease === undefined ? '' : `; behaves like ${imitatedRelease}`;
-    const openAccessText = isOpenToNetwork ? '; listens on all addresses, no authentication' : '';
     const consoleText = controlUrl === undefined ? '' : `; control at ${controlUrl}`;
     const registryText =
       schemaRegistryUrl === undefined ? '' : `; schema registry on ${schemaRegistryUrl}`;
@@ -82,11 +88,34 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     ...(shouldListDefaults
       ? [`Development defaults: ${defaults} (--kafka-defaults: Apache Kafka's)`]
       : []),
-    ...(isOpenToNetwork
-      ? [`Open to the network without authentication (${localhostOption}: only for this machine)`]
-      : []),
   ];
-  return `${lines.join('\n')}\n${worstCaseText}`;
+  return `${lines.join('\n')}\n${openAccessText}${worstCaseText}`;
+}
+
+/** Lines for people, or a part of the line for programs. Empty if nothing is open. */
+export function formatOpenAccess(
+  { isOpenToNetwork, openServices = [] }: OpenAccess,
+  isTerminal: boolean,
+  localhostOption = '--host localhost',
+): string {
+  const listenerText = isTerminal
+    ? `Open to the network without authentication (${localhostOption}: only for this machine)\n`
+    : OPEN_LISTENER_TEXT;
+  const servicesText = isTerminal
+    ? `Open to other machines without a login: ${openServices.join(', ')}\n`
+    : `${OPEN_SERVICES_TEXT}${openServices.join(', ')}`;
+  return `${isOpenToNetwork ? listenerText : ''}${openServices.length > 0 ? servicesText : ''}`;
+}
+
+/** Combines what the ready lines of the nodes of a cluster call open. */
+export function parseOpenAccess(readyLines: readonly string[]): OpenAccess {
+  const services = readyLines.flatMap(
+    (line) => line.split(OPEN_SERVICES_TEXT)[1]?.split(';')[0]?.split(', ') ?? [],
+  );
+  return {
+    isOpenToNetwork: readyLines.some((line) => line.includes(OPEN_LISTENER_TEXT)),
+    openServices: [...new Set(services)],
+  };
 }
 
 /** A line for people, or a part of the line for programs. Empty without `--worst-case`. */

@@ -4,18 +4,19 @@
  */
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
-import { isWildcardHost, parseListenerConfigs } from '../../server/listener-config.ts';
+import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
-import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
+import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { returnFreedMemory } from '../../world/node/node-system-calls.ts';
 import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
-import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
+import { formatControlUrl, DEFAULT_REGISTRY_PORT, readRegistryLogin } from './control-options.ts';
 import { READY_EVENT } from '../client-commands.ts';
 import { defineCommand } from '../command.ts';
 import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node-control.ts';
+import { findOpenAccess } from './open-access.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onStdinEnd, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
@@ -68,7 +69,11 @@ export const START_COMMAND = defineCommand({
         ? process.env[BROKER_COUNT_ENV_VARIABLE]
         : '0';
     const options = await (brokerCountText === undefined
-      ? withLoadedClusterProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
+      ? withLoadedClusterProfile(parsedOptions, {
+          port: DEFAULT_REGISTRY_PORT,
+          isOptional: true,
+          ...readRegistryLogin(process.env),
+        })
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
     if (options.settingsOutputFile !== undefined) {
@@ -230,7 +235,6 @@ async function formatBrokerClientSettings(
 }
 
 function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageInfo {
-  const { clientListeners } = parseListenerConfigs(broker.settings);
   return {
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,
@@ -240,8 +244,10 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
     imitatedRelease: options.like,
     worstCase: options.worstCase,
-    isOpenToNetwork: clientListeners.some(
-      ({ host, securityProtocol }) => isWildcardHost(host) && !usesSasl(securityProtocol),
+    ...findOpenAccess(
+      broker.settings,
+      broker.schemaRegistryUrl === undefined ? undefined : options.schemaRegistry,
+      broker.controlUrl === undefined ? undefined : options.control,
     ),
     ...(isMakeRun() && { localhostOption: 'make run HOST=localhost' }),
     controlUrl: formatControlUrl(broker, options.control),

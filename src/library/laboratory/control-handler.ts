@@ -1,17 +1,22 @@
 /** Assembles the handler of the control interface, with its first connection. */
 import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { SharedControlOptions, ControlledCluster } from '../../control/control.ts';
+import type { AccessPolicy } from '../../control/guard.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
 import type { ControlConfig } from './control-config.ts';
 
+export interface AccessSettings extends Pick<AccessPolicy, 'isSecured'> {
+  /** The host names in the settings. */
+  readonly names: readonly string[];
+}
+
 interface ControlTargetBase {
   readonly random: Random;
   readonly log: Logger;
-  /** Whether clients have to authenticate, and the host names in the settings. */
-  getAccessSettings(): { readonly isSecured: boolean; readonly names: readonly string[] };
+  getAccessSettings(): AccessSettings | Promise<AccessSettings>;
 }
 
 /** The brokers that the interface controls. The functions are called with the first request. */
@@ -44,7 +49,7 @@ export async function createControlRequestHandler(
       import('./console-files.ts'),
     ]);
 
-  const { isSecured, names: advertisedHostNames } = target.getAccessSettings();
+  const { isSecured, names: advertisedHostNames } = await target.getAccessSettings();
   const commonOptions: SharedControlOptions = {
     access: {
       token,

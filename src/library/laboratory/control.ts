@@ -1,18 +1,22 @@
 /** Opens the control interface, whose code is loaded with the first connection. */
 import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import { listenHttp } from '../../world/node/node-http.ts';
 import { describePortFailure, isPortInUse, ReservedPortError } from '../../world/port-failures.ts';
 import { CONTAINER_LISTENER_NAME, parseListenerConfigs } from '../../server/listener-config.ts';
+import { loadHttpAccess } from '../http-access.ts';
 import type { ControlConfig, ControlServer } from './control-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { readRegistryCa } from './registry-config.ts';
 import type { Settings } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import type { BrokerControlTarget, ExternalControlTarget } from './control-handler.ts';
+import type {
+  AccessSettings,
+  BrokerControlTarget,
+  ExternalControlTarget,
+} from './control-handler.ts';
 
 /**
  * If no port is configured, each broker on this machine takes the next free port of this list, or
@@ -82,19 +86,12 @@ export async function createControlledBrokers(
   );
 }
 
-export function readControlAccessSettings(
-  settings: Settings,
-): ReturnType<BrokerControlTarget['getAccessSettings']> {
-  const { clientListeners, controllerListeners, advertisedByListener } =
-    parseListenerConfigs(settings);
-  // The clients of a dedicated controller are the brokers.
-  const listeners = clientListeners.length > 0 ? clientListeners : controllerListeners;
-  const hasSecuredListener = listeners.some(
-    ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
-  );
+export async function readControlAccessSettings(settings: Settings): Promise<AccessSettings> {
+  const { advertisedByListener } = parseListenerConfigs(settings);
+  const getAccessAt = await loadHttpAccess(settings);
 
   return {
-    isSecured: hasSecuredListener || settings.string('authorizer.class.name') !== '',
+    isSecured: (localAddress) => getAccessAt(localAddress).needsToken,
     // Host names that requests may have in their Host header. Containers get no access to the console.
     names: [...advertisedByListener.values()]
       .filter(({ name }) => name !== CONTAINER_LISTENER_NAME)

@@ -13,6 +13,10 @@ export interface OwnRegistryConfig {
   readonly schemas?: Readonly<Record<string, string>> | undefined;
   /** If true, the broker also starts if the port is in use, but then without a registry. */
   readonly isOptional?: boolean;
+  /** @internal The variables that secure Confluent's registry, which this one does not apply. */
+  readonly ignoredVariables?: readonly string[];
+  /** @internal True if these variables admit no client without a login. */
+  readonly demandsLogin?: boolean;
   /**
    * @internal A client with this secret as its user name has all permissions. `blumfeld cluster` is
    * such a client.

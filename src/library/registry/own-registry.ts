@@ -18,11 +18,11 @@ import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts'
 import {
   CONTAINER_LISTENER_NAME,
   isLoopback,
-  type Listener,
   parseListenerConfigs,
 } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker } from '../../broker/roles.ts';
+import { selectRegistryPortListener } from '../http-access.ts';
 import type { RegistryHost } from './registry-access.ts';
 import type { OwnRegistryConfig } from './own-registry-config.ts';
 import { openRegistryServer, type RegistryServer } from './registry-server.ts';
@@ -52,19 +52,27 @@ interface EmbeddedRegistryContext {
 }
 
 /**
- * Opens the registry with the address, the certificate and the users of the broker's first
- * listener. Its requests wait until the broker runs. Resolves with undefined if the node is not a
- * broker, or if the port is in use and the registry is optional.
+ * Opens the registry with the address and the certificate of a listener. Its requests wait until
+ * the broker runs. Resolves with undefined if the node is not a broker, or if the port is in use
+ * and the registry is optional.
  */
 export async function openEmbeddedRegistry(
-  { port, host, schemas, isOptional = false, token }: OwnRegistryConfig,
+  config: OwnRegistryConfig,
   context: EmbeddedRegistryContext,
 ): Promise<EmbeddedRegistry | undefined> {
+  const { port, host, schemas, isOptional = false, ignoredVariables } = config;
   context.hostBrokerReady.catch(() => undefined);
 
   const { clientListeners } = parseListenerConfigs(context.settings);
-  const [listener] = clientListeners;
+  const listener = selectRegistryPortListener(context.settings, config);
   if (!isBroker(context.settings) || listener === undefined) return undefined;
+
+  if (ignoredVariables !== undefined) {
+    const effect = config.demandsLogin ? ', and refuses other machines if these ask for none' : '';
+    context.log.warn(
+      `without effect: ${ignoredVariables.join(', ')}. The broker's own schema registry has the logins of the Kafka listeners${effect}; for other logins, run the registry as a service of its own`,
+    );
+  }
 
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
   const createTlsListener = async (): Promise<TlsListener> => {
@@ -82,7 +90,7 @@ export async function openEmbeddedRegistry(
 
   let registryPromise: Promise<RunningRegistry> | undefined;
   const loadRegistryOnce = (): Promise<RunningRegistry> => {
-    registryPromise ??= loadRegistry(listener, context, token);
+    registryPromise ??= loadRegistry(config, context);
     return registryPromise;
   };
 
@@ -140,15 +148,14 @@ export async function openEmbeddedRegistry(
 }
 
 async function loadRegistry(
-  listener: Listener,
-  { hostBrokerReady, log, clock, threads }: EmbeddedRegistryContext,
-  token: string | undefined,
+  config: OwnRegistryConfig,
+  { settings, hostBrokerReady, log, clock, threads }: EmbeddedRegistryContext,
 ): Promise<RunningRegistry> {
   const [
     { openRegistry },
     { createDelegatingClient },
     { withRequestsHeldDuringReset },
-    { createRegistryAuthenticator },
+    { loadRegistryAuthenticator },
     { withRealTimeTimerFallback },
     getHost,
   ] = await Promise.all([
@@ -166,7 +173,7 @@ async function loadRegistry(
       ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
       clock: baseClock instanceof VirtualClock ? withRealTimeTimerFallback(baseClock) : baseClock,
     },
-    authenticator: createRegistryAuthenticator(listener, getHost, token),
+    authenticator: await loadRegistryAuthenticator(settings, config, getHost),
     threads,
     testNames: getHost().services.settings.imitatedBrokers?.topicCreation?.testNames,
     getTopicEnd: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),

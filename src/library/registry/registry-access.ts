@@ -1,10 +1,12 @@
 /**
  * Authenticates clients of the schema registry, and checks their permissions. They authenticate
- * like clients of the broker's first listener. The ACLs of a topic apply to its subjects.
+ * like clients of a listener on the same address. The ACLs of a topic apply to its subjects.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { isSameSecret } from '../../basics/same-secret.ts';
+import type { BrokerConfigs } from '../../config/reader.ts';
+import { RegistryError } from '../../registry/errors.ts';
 import { unauthorizedError, type Permission } from '../../registry/permissions.ts';
 import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
@@ -13,7 +15,9 @@ import type { Principal, Requester } from '../../wire/requester.ts';
 import { usesSasl } from '../../wire/security-protocol.ts';
 import type { HttpRequest } from '../../world/http.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
-import type { Listener } from '../../server/listener-config.ts';
+import { type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
+import { loadHttpAccess } from '../http-access.ts';
+import type { OwnRegistryConfig } from './own-registry-config.ts';
 import { PasswordLogin } from './password-login.ts';
 
 /** The parts of a running broker that its registry uses. */
@@ -30,14 +34,47 @@ const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = 
   configure: AclOperation.ALTER_CONFIGS,
 };
 
-/**
- * Returns undefined if every client may do everything. A client with `token` as its user name
- * always may.
- */
+/** A client with the token of `config` as its user name may do everything. */
+export async function loadRegistryAuthenticator(
+  settings: BrokerConfigs,
+  config: OwnRegistryConfig,
+  getHost: () => RegistryHost,
+): Promise<RegistryAuthenticator> {
+  const getAccessAt = await loadHttpAccess(settings, config);
+  const authenticatorByListener = new Map(
+    parseListenerConfigs(settings).clientListeners.map((listener) => [
+      listener.name,
+      createRegistryAuthenticator(listener, getHost),
+    ]),
+  );
+
+  const { token } = config;
+  const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
+  return {
+    async authenticate(request) {
+      const isAdmin =
+        adminAuthorizationHeader &&
+        isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader);
+      if (isAdmin) return () => true;
+
+      const listener = getAccessAt(request.localHost).registryListener;
+      if (listener === undefined) throw createAddressError(request.localHost, config);
+      return authenticatorByListener.get(listener.name)?.authenticate(request) ?? (() => true);
+    },
+  };
+}
+
+function createAddressError(address: string, { demandsLogin }: OwnRegistryConfig): RegistryError {
+  const reason = demandsLogin
+    ? 'its SCHEMA_REGISTRY_ variables demand a login, and it can use that of no Kafka listener there; add such a listener, or remove the variables'
+    : 'it can use the security of no Kafka listener there; put a listener with this address first in listeners';
+  return new RegistryError(403, `The schema registry serves no clients at ${address}: ${reason}`);
+}
+
+/** For the clients of one listener. Returns undefined if each of them may do everything. */
 export function createRegistryAuthenticator(
   { name: listenerName, securityProtocol }: Listener,
   getHost: () => RegistryHost,
-  token?: string,
 ): RegistryAuthenticator | undefined {
   if (!usesSasl(securityProtocol) && getHost().services.authorizer === undefined) return undefined;
 
@@ -55,14 +92,8 @@ export function createRegistryAuthenticator(
     return principal;
   };
 
-  const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
   return {
     async authenticate(request) {
-      const isAdmin =
-        adminAuthorizationHeader &&
-        isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader);
-      if (isAdmin) return () => true;
-
       // Once a client has disconnected, its address is unknown, and an ACL that denies this address
       // would not apply.
       const { remoteHost = '' } = request;
