@@ -7,26 +7,27 @@ import type { SetUp } from './set-up.ts';
 import { writeStore } from './stores.ts';
 import { KEY_SET } from './tokens.ts';
 
-const PLACEHOLDER_PATTERN = /\{\{([\w-]+)\.(pem|key)(?::([\w-]+))?( escaped| spaced)?\}\}/g;
+const PLACEHOLDER_PATTERN = /\{\{([\w-]+)\.(pem|key)(?::([\w-]+))?(?::([\w-]+))?( escaped| spaced)?\}\}/g;
 
 /**
- * Fills in `{{jwks}}`, `{{NAME.pem}}`, `{{NAME.key}}`, and `{{NAME.key:PASSWORD}}` for an encrypted key. With ` escaped` before
- * the braces, the lines are continued as in a properties file. With ` spaced`, they are joined by spaces.
+ * Fills in `{{jwks}}`, `{{NAME.pem}}`, `{{NAME.key}}`, and `{{NAME.key:PASSWORD[:SCHEME]}}` for an encrypted key. With
+ * ` escaped` before the braces, the lines are continued as in a properties file. With ` spaced`, they are joined by spaces.
  */
 export const fillIn = (text: string): string =>
   text.replaceAll('{{jwks}}', KEY_SET).replaceAll(PLACEHOLDER_PATTERN, (_, ...groups: (string | undefined)[]) => {
-    const [name = '', kind, password, layout] = groups;
-    const pem = kind === 'pem' ? getChain(name) : exportKey(name, password);
+    const [name = '', kind, password, scheme, layout] = groups;
+    const pem = kind === 'pem' ? getChain(name) : exportKey(name, password, scheme);
     return layout === undefined ? pem : pem.trim().replaceAll('\n', layout === ' escaped' ? '\\n\\\n' : ' ');
   });
 
-function exportKey(name: string, passphrase: string | undefined): string {
+/** Java 17 does not decrypt the PEM keys of OpenSSL's default scheme, PBES2. */
+function exportKey(name: string, passphrase: string | undefined, scheme = 'PBE-SHA1-3DES'): string {
   const { key } = getCertificate(name);
   if (passphrase === undefined) return key;
 
-  // Java 17 does not decrypt the PEM keys of OpenSSL's default scheme, PBES2.
-  const scheme = ['-v1', 'PBE-SHA1-3DES', '-passout', `pass:${passphrase}`];
-  return execFileSync('openssl', ['pkcs8', '-topk8', ...scheme], { input: key, encoding: 'utf8' });
+  const providers = scheme === 'PBE-MD5-DES' ? ['-provider', 'legacy', '-provider', 'default'] : [];
+  const options = ['-v1', scheme, ...providers, '-passout', `pass:${passphrase}`];
+  return execFileSync('openssl', ['pkcs8', '-topk8', ...options], { input: key, encoding: 'utf8' });
 }
 
 export const mapValues = (values: Readonly<Record<string, string>>, map: (text: string) => string): Record<string, string> =>

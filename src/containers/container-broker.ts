@@ -17,6 +17,7 @@ import type { CommandLine } from './command-line.ts';
 import { type Container, type ContainerServer, EXIT_CODE_AFTER } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
 import {
+  describeIgnoredPropertiesFiles,
   findMissingVariable,
   listDefaultDataDirectories,
   listPropertiesFiles,
@@ -159,6 +160,9 @@ function readImageOptions(container: Container, context: ServerContext): BrokerS
   const { files, member, variables, hasImagePresets } = container;
   const image = findImageScripts(member.image);
   const propertiesFile = listPropertiesFiles(image).find((path) => files.isFile(path));
+  const ignoredFiles = describeIgnoredPropertiesFiles(image, files);
+  if (ignoredFiles !== undefined) context.warn(`the broker of ${member.image} ${ignoredFiles}`);
+
   const allVariables = hasImagePresets
     ? withImagePresets(member.image, variables, propertiesFile !== undefined)
     : variables;

@@ -5,6 +5,7 @@
 import type { Environment } from '../basics/environment.ts';
 import { DATA_DIRECTORIES } from '../broker/settings/data-volumes.ts';
 import type { KafkaImage } from '../broker/settings/image-rules.ts';
+import type { ContainerFiles } from './container-files.ts';
 import { findImageFamily } from './images.ts';
 
 const CONFLUENT_LOCAL_VARIABLES = {
@@ -72,6 +73,37 @@ export function listPropertiesFiles(image: KafkaImage | undefined): readonly str
       ? Object.values(CONFIG_PARENTS_BY_IMAGE).flat()
       : CONFIG_PARENTS_BY_IMAGE[image];
   return parents.map((parent) => `${parent}/config/server.properties`);
+}
+
+/** The images start from none of these, or replace them first. */
+const UNUSED_PROPERTIES_FILES = [
+  '/etc/kafka/server.properties',
+  '/etc/kafka/kafka.properties',
+  '/etc/kafka/kraft/server.properties',
+  '/opt/kafka/config/server.properties',
+  '/opt/kafka/config/kraft/server.properties',
+];
+
+/** Undefined if the container has no properties file besides the one that its image reads. */
+export function describeIgnoredPropertiesFiles(
+  image: KafkaImage | undefined,
+  files: Pick<ContainerFiles, 'isFile' | 'mounts'>,
+): string | undefined {
+  const readPaths = listPropertiesFiles(image);
+  const usedPath = readPaths.find((path) => files.isFile(path));
+  const paths = new Set([
+    ...listPropertiesFiles(undefined),
+    ...UNUSED_PROPERTIES_FILES,
+    ...files.mounts
+      .map(({ target }) => target)
+      .filter((path) => path.endsWith('/server.properties')),
+  ]);
+
+  const ignoredPaths = [...paths].filter((path) => path !== usedPath && files.isFile(path));
+  if (ignoredPaths.length === 0) return undefined;
+
+  const places = [usedPath ?? readPaths[0] ?? [], 'KAFKA_ variables'].flat();
+  return `ignores ${ignoredPaths.join(', ')}; put the settings into ${places.join(' or ')}`;
 }
 
 /** Where the image keeps its data if no setting says so. An unknown image may use any of them. */

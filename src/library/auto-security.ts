@@ -13,6 +13,7 @@ import { NodeClock } from '../world/node/node-clock.ts';
 import { listLocalHosts } from '../world/node/node-addresses.ts';
 import { isWildcardHost } from '../server/listener-config.ts';
 import type { BrokerSources } from './options.ts';
+import { describeEmptiedValue, findEmptyVariable } from '../broker/settings/empty-variables.ts';
 import type { SettingsSource } from '../broker/settings/settings.ts';
 import { createIgnoredDirectory } from '../log/directories/ignored-directory.ts';
 import { willBeRemoved } from '../world/node/node-temporary.ts';
@@ -70,7 +71,15 @@ export async function createAutoSecurity(
     certificates,
     users: new Map(Object.entries(users)),
   });
-  return { source: { origin: tls === undefined ? '--user' : '--tls auto', values }, certificates };
+
+  const emptyVariable = findEmptyVariable(sources, 'allow.everyone.if.no.acl.found');
+  const warnings =
+    emptyVariable !== undefined && values.has('authorizer.class.name')
+      ? [describeEmptiedValue(emptyVariable, '--user')]
+      : [];
+
+  const origin = tls === undefined ? '--user' : '--tls auto';
+  return { source: { origin, values, warnings }, certificates };
 }
 
 /** Returns the first data directory, which stores the certificates. */

@@ -76,7 +76,7 @@ const PLACEHOLDER_PATTERN = /\$\{\{.*?\}\}|\$\{([^}]*)\}/g;
  */
 export function expandSystemProperties(
   { className, options }: JaasModule,
-  systemProperties: SystemProperties,
+  systemProperties: Pick<SystemProperties, 'get'>,
   origin: string,
 ): JaasModule {
   const expandOption = (option: string, text: string): string => {

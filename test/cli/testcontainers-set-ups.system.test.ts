@@ -299,6 +299,18 @@ describe('a set-up under --testcontainers', function () {
       expect(stderr).to.include('would not start, because the container lacks KAFKA_OPTS');
     });
 
+    it('warns once of a mounted server.properties that the real image ignores', async () => {
+      const file = join(folder, 'mounted.properties');
+      writeFileSync(file, 'delegation.token.secret.key=hunter2');
+      const Binds = ['/mnt/shared/config', '/etc/kafka'].map((target) => `${file}:${target}/server.properties`);
+
+      docker = await openDockerApi(folder);
+      await docker.start({ Image: 'apache/kafka:4.0.0', HostConfig: { Binds } });
+      const { stderr } = await docker.end();
+      expect(stderr.match(/ignores \S+server.properties/g)).to.deep.equal(['ignores /etc/kafka/server.properties']);
+      expect(stderr).to.not.include('hunter2');
+    });
+
     it('removes the copied files that a killed run has left', async () => {
       const variables = { TMPDIR: folder };
       const killed = await openDockerApi(folder, RUN, variables);

@@ -34,6 +34,15 @@ describe('blumfeld start --write-settings', () => {
     expect(existsSync(join(folder, 'data'))).to.equal(false);
   });
 
+  it('names the variables whose values it changes or empties, without the values', async () => {
+    writeProfile({ settings: { 'log.cleanup.policy': 'compact' } });
+    const args = ['start', '--write-settings', 'written.properties', '--like', 'profile.json'];
+    const { stderr } = await runCommand(args, { KAFKA_SSL_KEY_PASSWORD: 'hunterü', KAFKA_LOG_CLEANUP_POLICY: '' }, folder).ended;
+    expect(stderr.match(/KAFKA_SSL_KEY_PASSWORD is read as ISO 8859-1/g)).to.have.length(1);
+    expect(stderr).to.match(/KAFKA_LOG_CLEANUP_POLICY is empty, and replaces the value from \S*profile.json/);
+    expect(stderr).to.not.contain('hunter');
+  });
+
   it('gives Apache Kafka the settings of these flags, and no temporary directory', async () => {
     writeProfile({ settings: { 'log.retention.ms': '-1' } });
     const { values } = await write(

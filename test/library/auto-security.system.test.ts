@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
+import { readEnvironmentSettings } from '../../src/broker/settings/environment.ts';
 import { readStorageFormatOptionsFromEnv } from '../../src/cli/start/format-variables.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { createLogger } from '../../src/server/logger.ts';
@@ -111,5 +112,18 @@ describe('The options tls and users of a broker', () => {
     expect(lines).to.have.length(1);
     expect(lines[0]).to.include('--entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512');
     expect(lines[0]).to.not.match(/former|newer/);
+  });
+
+  it('name the empty variable that replaces their rule for resources without ACLs', async () => {
+    await using broker = await Broker.startFrom({
+      port: 0,
+      sources: [readEnvironmentSettings({ KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: '' })],
+      topics: [],
+      users: { alice: 'a' },
+      logLevel: 'error',
+    });
+    expect(broker.settings.warnings.join()).to.include(
+      'KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND is empty, and replaces the value from --user',
+    );
   });
 });

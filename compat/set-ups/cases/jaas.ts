@@ -44,6 +44,20 @@ export const JAAS_SET_UPS: readonly SetUp[] = [
     logins: [...APP_AND_BOB, plain('app', `\${app.password}`), plain('eve', 'a/b')],
   }),
 
+  apache('properties that Java always defines, and a missing EXTRA_ARGS_FILE', {
+    ...withFile(`KafkaServer { ${PLAIN_MODULE} user_app="a\${file.separator}b\${path.separator}c" cache="\${user.home}"
+      others="\${user.name} \${user.dir} \${java.home} \${java.io.tmpdir} \${java.version} \${os.name} \${os.arch}"; };`),
+    variables: { KAFKA_OPTS: JAAS_OPTION, EXTRA_ARGS_FILE: '/missing' },
+    logins: [plain('app', 'a/b:c')],
+  }),
+
+  apache("a JAAS file beside a leftover variable of Bitnami's image", {
+    ...withFile(`KafkaServer { ${plainUsers('app')} ${SCRAM_MODULE}; };`),
+    settings: { 'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256' },
+    variables: { KAFKA_OPTS: JAAS_OPTION, KAFKA_CFG_PROCESS_ROLES: 'broker,controller' },
+    logins: [plain('app'), plain('user', 'bitnami'), scram256('user', 'bitnami')],
+  }),
+
   apache('an unknown system property in a JAAS file', {
     ...withFile(`KafkaServer { ${PLAIN_MODULE} user_app="\${APP_PASSWORD}"; };`),
     variables: { KAFKA_OPTS: JAAS_OPTION, APP_PASSWORD: 'app-secret' },

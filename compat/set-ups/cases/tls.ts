@@ -101,6 +101,23 @@ export const TLS_SET_UPS: readonly SetUp[] = [
     tlsClients: [{ certificate: 'broker' }],
   }),
 
+  apache('a PKCS12 store whose password is an empty variable, and a PEM key in PBE-MD5-DES', {
+    listeners: { PKCS: 'SSL', PEMFILE: 'SSL' },
+    settings: {
+      ...forListener('pkcs', {
+        'ssl.keystore.type': 'PKCS12',
+        'ssl.keystore.location': `${SECRETS}/key.p12`,
+        'ssl.keystore.password': '',
+      }),
+      ...forListener('pemfile', { ...PEM_LOCATIONS, 'ssl.key.password': 'key-secret' }),
+    },
+    files: {
+      ...PEM_FILES,
+      [`${SECRETS}/key.p12`]: { type: 'PKCS12', keyOf: 'broker', password: '' },
+      [`${SECRETS}/key.pem`]: '{{broker.key:key-secret:PBE-MD5-DES}}{{broker.pem}}',
+    },
+  }),
+
   confluent('PEM texts with escaped line breaks', {
     ...withSettings({
       ...PEM_TYPES,

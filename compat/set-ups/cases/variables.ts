@@ -136,6 +136,7 @@ const EMPTY_VALUES: readonly SetUp[] = [
     variables: { KAFKA_AUTHORIZER_CLASS_NAME: '' },
     files: { [MOUNTED_FILE]: toProperties({ ...AUTHORIZER, [CLIENT_JAAS]: plainUsers('app') }) },
     logins: [plain('app')],
+    mentions: ['KAFKA_AUTHORIZER_CLASS_NAME is empty'],
   }),
 
   confluent('an empty number', {

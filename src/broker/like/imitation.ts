@@ -21,6 +21,7 @@ import { canImitateTopicConfig } from '../../profile/settings.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
+import { findEmptyVariable } from '../settings/empty-variables.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 import {
   applyCreationRules,
@@ -175,7 +176,9 @@ function getSettingsNotOverridden(
   }
 
   for (const source of otherSources) {
-    for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);
+    // An empty variable wins anyway, and the warning about it needs the value that it replaces.
+    const names = [...source.values.keys()].filter((name) => !findEmptyVariable([source], name));
+    for (const name of names.flatMap(listSynonymNames)) values.delete(name);
   }
   return values;
 }

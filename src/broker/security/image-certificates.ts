@@ -123,7 +123,11 @@ function* readStores(
 
   const password = variables.get('KAFKA_CERTIFICATE_PASSWORD');
   if (password !== undefined) {
-    const value = variables.toSettingValue('', password, 'KAFKA_CERTIFICATE_PASSWORD');
+    const value = variables.toSettingValue(
+      'ssl.key.password',
+      password,
+      'KAFKA_CERTIFICATE_PASSWORD',
+    );
     const owners = isPem ? ['key'] : ['key', 'keystore', 'truststore'];
     for (const owner of owners) yield [`ssl.${owner}.password`, value];
   }

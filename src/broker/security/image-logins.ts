@@ -181,6 +181,7 @@ function findLoginModule(
 ): JaasModule | undefined {
   const { variables, settings, users, file } = sources;
   const ownModule = users && buildLoginModule(users, listener, mechanism, settings);
+  if (users !== undefined) warnOfClientAsController(users, listener, sources);
   if (file === undefined) return ownModule;
   if (ownModule === undefined) return requireModuleOfFile(file, listener, mechanism, variables);
 
@@ -196,6 +197,20 @@ function findLoginModule(
 
   const { options } = checkScramUsers(fileModule, variables);
   return { ...fileModule, options: new Map([...(isHidden ? ownModule.options : []), ...options]) };
+}
+
+function warnOfClientAsController(
+  { clients, controller }: BitnamiUsers,
+  listener: string,
+  { variables, settings }: LoginSources,
+): void {
+  const isShared =
+    clients.includes(controller) && findNodeRole(listener, settings) === 'controller';
+  if (!isShared || !variables.hasBitnamiDefaults) return;
+
+  variables.warn(
+    `Apache Kafka would not admit ${controller[0]} on the controller's listener, where the nodes use this login for lack of their own; set KAFKA_CONTROLLER_PASSWORD`,
+  );
 }
 
 function requireModuleOfFile(

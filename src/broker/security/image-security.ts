@@ -86,8 +86,17 @@ const toSource = (values: SettingValues): SettingsSource => ({
 
 const readSystemProperties = (variables: ImageVariables): SystemProperties =>
   new Map(
-    JAVA_OPTION_VARIABLES.flatMap((name) => [...parseSystemProperties(variables.get(name) ?? '')]),
+    JAVA_OPTION_VARIABLES.flatMap((name) => [
+      ...parseSystemProperties(readJavaOptions(name, variables)),
+    ]),
   );
+
+/** Without the file of `KAFKA_OPTS`, the broker might lack the JAAS file that the user means. */
+function readJavaOptions(name: string, variables: ImageVariables): string {
+  return (
+    (name === 'KAFKA_OPTS' ? variables.get(name) : variables.getDespiteMissingFile(name)) ?? ''
+  );
+}
 
 function withCertificates(
   sources: readonly SettingsSource[],

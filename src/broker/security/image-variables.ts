@@ -42,6 +42,17 @@ export class ImageVariables {
     return this.#environment[name] || undefined;
   }
 
+  /** Like `get`, but a file that cannot be read only causes a warning. */
+  getDespiteMissingFile(name: string): string | undefined {
+    try {
+      return this.get(name);
+    } catch (error) {
+      if (!(error instanceof SettingsError)) throw error;
+      this.warn(`${error.message}; the variable has no effect`);
+      return this.#environment[name] || undefined;
+    }
+  }
+
   selectGiven(names: readonly string[]): string[] {
     return names.filter((name) => this.#environment[name] || this.#environment[`${name}_FILE`]);
   }

@@ -8,6 +8,7 @@ import {
 } from '../../security/jaas.ts';
 import { JAAS_FILE_PROPERTY, type SystemProperties } from '../../security/java-options.ts';
 import { LOGIN_MODULES, selectLoginModule } from '../../security/login-modules.ts';
+import { withJavaProperties } from '../../world/node/node-java-properties.ts';
 import type { ImageVariables } from './image-variables.ts';
 
 export interface JaasFile {
@@ -18,12 +19,22 @@ export interface JaasFile {
   requireSection(listener: string, mechanism: string): void;
 }
 
+/** In place of those of this machine, for a known image of Apache Kafka or Confluent. */
+const IMAGE_USER_PROPERTIES = [
+  ['user.name', 'appuser'],
+  ['user.home', '/home/appuser'],
+] as const;
+
 /** As in Java, the file is read only if a listener needs it. */
 export function openJaasFile(
   path: string,
   systemProperties: SystemProperties,
   variables: ImageVariables,
 ): JaasFile {
+  const { allowsExtensions, isBitnami } = variables.rules;
+  const imageProperties = allowsExtensions || isBitnami ? [] : IMAGE_USER_PROPERTIES;
+  const properties = withJavaProperties(new Map([...imageProperties, ...systemProperties]));
+
   let cachedSections: JaasSections | undefined;
   const getSections = (): JaasSections =>
     (cachedSections ??= parseJaasSections(
@@ -46,7 +57,7 @@ export function openJaasFile(
         ? modules.filter(({ className }) => className === module.className)
         : [module];
       const options = new Map(usedModules.toReversed().flatMap(({ options }) => [...options]));
-      return expandSystemProperties({ ...module, options }, systemProperties, path);
+      return expandSystemProperties({ ...module, options }, properties, path);
     },
     requireSection(listener, mechanism) {
       if (findSection(listener) !== undefined) return;

@@ -1,4 +1,5 @@
 /** Warns where this broker may admit clients that Apache Kafka refuses with the same settings. */
+import { pluralize } from '../../basics/plural.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 
@@ -83,6 +84,38 @@ export const findUnprefixedValidatorWarnings = (
     (name) =>
       `Apache Kafka would not admit signed tokens, but unsigned ones, since it ignores ${name}; set listener.name.NAME.oauthbearer.${HANDLER_SETTING}`,
   );
+
+/** Without a login module of its own, OAUTHBEARER is a form of the login with AWS's IAM. */
+export function findUnsignedTokenWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
+  const acceptsUnsignedTokens = (listener: string): boolean => {
+    const prefix = `listener.name.${listener.toLowerCase()}.`;
+    const getSetting = (name: string): string =>
+      explicitSettings.get(prefix + name) ?? explicitSettings.get(name) ?? '';
+    const handler =
+      explicitSettings.get(`${prefix}oauthbearer.${HANDLER_SETTING}`) ??
+      getSetting(HANDLER_SETTING);
+
+    return (
+      splitCommaList(getSetting('sasl.enabled.mechanisms')).includes('OAUTHBEARER') &&
+      explicitSettings.has(`${prefix}oauthbearer.sasl.jaas.config`) &&
+      /^$|\.OAuthBearerUnsecuredValidatorCallbackHandler$/.test(handler.trim())
+    );
+  };
+
+  const names = [...resolveListenerProtocols(explicitSettings)]
+    .filter(([name, protocol]) => protocol.startsWith('SASL') && acceptsUnsignedTokens(name))
+    .map(([name]) => name);
+  if (names.length === 0) return [];
+
+  const subject = pluralize(
+    names.length,
+    `listener ${names.join()} accepts`,
+    `listeners ${names.join(', ')} accept`,
+  );
+  return [
+    `the ${subject} unsigned tokens, so anyone can log in as any user; to check signatures, set listener.name.NAME.oauthbearer.${HANDLER_SETTING} to org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler`,
+  ];
+}
 
 /**
  * Apache Kafka names no broker to the clients of a listener that `advertised.listeners` lacks. In a

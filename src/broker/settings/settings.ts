@@ -14,7 +14,9 @@ import {
   findScramUserWarnings,
   findUnadvertisedListenerWarnings,
   findUnprefixedValidatorWarnings,
+  findUnsignedTokenWarnings,
 } from './admission-warnings.ts';
+import { findEmptyVariableWarnings } from './empty-variables.ts';
 import {
   isReleaseBefore,
   translateLegacyValue,
@@ -173,6 +175,7 @@ export class Settings extends ConfigValues {
       ...findScramUserWarnings(explicitSettings),
       ...findUnadvertisedListenerWarnings(explicitSettings),
       ...findUnprefixedValidatorWarnings(explicitSettings),
+      ...findUnsignedTokenWarnings(explicitSettings),
       ...(this.imitatesReleaseBefore(4, 4) ? findAnyAudienceWarnings(explicitSettings) : []),
     ];
     for (const warning of admissionWarnings) warningCollector.add(warning);
@@ -200,6 +203,7 @@ export class Settings extends ConfigValues {
 
     this.whyAlone = explainStandaloneMode(sources, explicitSettings);
     const warnings = [
+      ...findEmptyVariableWarnings(sources),
       ...findIneffectiveSecuritySettings(explicitSettings),
       ...warningCollector.toMessages(BROKER_CONFIGS_BY_NAME, (originalName) =>
         resolveSettingName(originalName, sources),

@@ -34,6 +34,13 @@ const ONE_LINE_SETTING_PATTERN = /^super\.users$|principal\.mapping\.rules$/;
 /** Matches each escape, and captures the character if the escape only drops its backslash. */
 const ESCAPE_PATTERN = /\\(?:[\\tnrfu\s"'=:#!]|(.))/g;
 
+/** In a login module, the other escapes are usually the whitespace between options. */
+function changesPassword(setting: string, text: string): boolean {
+  const escapes: readonly string[] = text.match(/\\./g) ?? [];
+  if (setting.endsWith('jaas.config')) return escapes.includes('\\\\');
+  return /password$|secret/.test(setting) && escapes.some((escape) => /.[\\tnrf]/.test(escape));
+}
+
 /** `origin` names the variable in messages, which never show the value. Throws SettingsError. */
 export function readVariableValue(setting: string, text: string, origin: string): VariableValue {
   if (isPath(setting, text)) return asWritten(text);
@@ -45,7 +52,11 @@ export function readVariableValue(setting: string, text: string, origin: string)
       `${origin} is read as ISO 8859-1, as Java reads it; write \\uXXXX for non-ASCII characters`,
     );
   }
-  if ([...text.matchAll(ESCAPE_PATTERN)].some(([, character]) => character !== undefined)) {
+  if (changesPassword(setting, text)) {
+    warnings.push(
+      `a password in ${origin} changes, since a backslash starts an escape, as in a properties file; write \\u005c for a backslash`,
+    );
+  } else if ([...text.matchAll(ESCAPE_PATTERN)].some(([, character]) => character !== undefined)) {
     warnings.push(`${origin} loses a backslash, as in a properties file; double it to keep it`);
   }
 

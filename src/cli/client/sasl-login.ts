@@ -17,6 +17,7 @@ import {
 import { IAM_MECHANISM } from '../../security/login-modules.ts';
 import { createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
+import { withJavaProperties } from '../../world/node/node-java-properties.ts';
 import {
   readConfiguredFile,
   type Properties,
@@ -167,7 +168,7 @@ function readLoginModule({
       EXIT_CODE.usageError,
     );
   }
-  return expandSystemProperties(module, systemProperties, jaasFile);
+  return expandSystemProperties(module, withJavaProperties(systemProperties), jaasFile);
 }
 
 const JAAS_OPTION_PATTERN =

@@ -13,6 +13,7 @@ import { expandSystemProperties, parseJaasSections } from '../../security/jaas.t
 import { findJaasFile, parseSystemProperties } from '../../security/java-options.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
+import { withJavaProperties } from '../../world/node/node-java-properties.ts';
 import { type RegistrySettings, usesBasicAuthentication } from './settings.ts';
 
 const JAVA_OPTS_VARIABLE = 'SCHEMA_REGISTRY_OPTS';
@@ -92,7 +93,9 @@ function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string
     ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
   const usersFile =
     loginModule &&
-    expandSystemProperties(loginModule, systemProperties, jaasFile).options.get('file');
+    expandSystemProperties(loginModule, withJavaProperties(systemProperties), jaasFile).options.get(
+      'file',
+    );
   if (usersFile === undefined) {
     throw new SettingsError(
       `${jaasFile} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,

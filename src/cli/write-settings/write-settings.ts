@@ -1,4 +1,5 @@
 /** `blumfeld start --write-settings`: writes a broker's settings to a properties file. */
+import { findEmptyVariableWarnings } from '../../broker/settings/empty-variables.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -29,7 +30,16 @@ export async function writeSettings(
 
   // The settings may contain passwords and keys.
   await files.replaceFile(file, formatProperties(values), 'owner');
-  return warnings;
+  return [...new Set([...listSourceWarnings(options), ...warnings])];
+}
+
+/** The file has only the results, so a start from it cannot tell how the values have changed. */
+function listSourceWarnings({ sources, imitation }: StartOptions): readonly string[] {
+  const profileSources = imitation ? [imitation.getSettingsNotOverridden(sources)] : [];
+  return [
+    ...sources.flatMap(({ warnings = [] }) => warnings),
+    ...findEmptyVariableWarnings([...profileSources, ...sources]),
+  ];
 }
 
 const mergeSources = (sources: readonly SettingsSource[]): Map<string, string> =>

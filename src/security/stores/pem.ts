@@ -3,8 +3,10 @@
  * whitespace within them.
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { parseAsn1 } from '../asn1-nodes.ts';
 import { parseCertificate, buildKeyEntry, listLeafCertificates } from './key-entries.ts';
 import { type KeyStoreContents, StoreProblem } from './entries.ts';
+import { decryptPrivateKey } from './pkcs12.ts';
 
 const BLOCK_PATTERN =
   /-{5}\s*BEGIN ([A-Z0-9 ]+?)\s*-{5}([^-]*(?:-(?!-{4})[^-]*)*)-{5}\s*END [A-Z0-9 ]+?\s*-{5}/g;
@@ -80,6 +82,9 @@ function readPrivateKey(
       ...(isEncrypted ? { passphrase: password } : {}),
     });
   } catch {
+    if (label === 'ENCRYPTED PRIVATE KEY' && password !== undefined) {
+      return decryptPrivateKey(parseAsn1(Buffer.from(base64, 'base64')), password);
+    }
     throw isEncrypted
       ? new StoreProblem('has a private key with another password', 'key')
       : new StoreProblem('has a private key that cannot be read');

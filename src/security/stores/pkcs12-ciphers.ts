@@ -3,7 +3,7 @@
  * ciphers of older tools. One of these is RC2, which older versions of keytool and openssl use for
  * certificates, and which Node.js does not support.
  */
-import { createDecipheriv } from 'node:crypto';
+import { createDecipheriv, hash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import type { rc2 as Rc2, util as Util } from 'node-forge';
 import { readNodeBytes, readOid, type Asn1Node, getChildNodes } from '../asn1-nodes.ts';
@@ -16,6 +16,7 @@ import {
 } from './pkcs12-keys.ts';
 
 const PBES2_OID = '1.2.840.113549.1.5.13';
+const PBE_MD5_DES_OID = '1.2.840.113549.1.5.3';
 
 /** The name in Node.js and the key size of each cipher, by object identifier. */
 const CIPHER_BY_OID: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
@@ -37,6 +38,13 @@ const LEGACY_CIPHERS: Readonly<
 
 const IV_BYTES = 8;
 
+const findLegacyCipher = (oid: string) =>
+  LEGACY_CIPHERS[/^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? ''];
+
+export function isSupportedScheme(oid: string): boolean {
+  return oid === PBES2_OID || oid === PBE_MD5_DES_OID || findLegacyCipher(oid) !== undefined;
+}
+
 /** Returns undefined if the password is wrong or the cipher is unknown. */
 export function decryptPkcs12Data(
   [type, parameters]: readonly Asn1Node[],
@@ -44,6 +52,9 @@ export function decryptPkcs12Data(
   password: string,
 ): Buffer | undefined {
   try {
+    if (readOid(type) === PBE_MD5_DES_OID) {
+      return decryptMd5Des(getChildNodes(parameters), data, password);
+    }
     return readOid(type) === PBES2_OID
       ? decryptPbes2(getChildNodes(parameters), data, password)
       : decryptLegacy(readOid(type), getChildNodes(parameters), data, password);
@@ -67,6 +78,22 @@ function decryptPbes2(
   return key && decipher(cipherName, key, readNodeBytes(iv), data);
 }
 
+/** PBES1 of RFC 8018, the default of `openssl pkcs8` before version 1.1. */
+function decryptMd5Des(
+  [salt, rounds]: readonly Asn1Node[],
+  data: Buffer,
+  password: string,
+): Buffer {
+  let digest: Buffer = Buffer.concat([Buffer.from(password), readNodeBytes(salt)]);
+  for (let round = readIterations(rounds); round > 0; round--) {
+    digest = hash('md5', digest, 'buffer');
+  }
+
+  // Node.js lacks DES, which is the same as Triple DES with three equal keys.
+  const key = Buffer.alloc(24, digest.subarray(0, -IV_BYTES));
+  return decipher('des-ede3-cbc', key, digest.subarray(-IV_BYTES), data);
+}
+
 function decipher(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer {
   const stream = createDecipheriv(cipher, key, iv);
   return Buffer.concat([stream.update(data), stream.final()]);
@@ -78,8 +105,7 @@ function decryptLegacy(
   data: Buffer,
   password: string,
 ): Buffer | undefined {
-  const lastOidPart = /^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? '';
-  const cipher = LEGACY_CIPHERS[lastOidPart];
+  const cipher = findLegacyCipher(oid);
   if (cipher === undefined) return undefined;
 
   const [name, keyBytes] = cipher;

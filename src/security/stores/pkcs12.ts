@@ -17,7 +17,7 @@ import {
   parsePrivateKey,
   listLeafCertificates,
 } from './key-entries.ts';
-import { decryptPkcs12Data } from './pkcs12-ciphers.ts';
+import { decryptPkcs12Data, isSupportedScheme } from './pkcs12-ciphers.ts';
 import { isMacValid } from './pkcs12-keys.ts';
 import {
   type KeyEntry,
@@ -162,10 +162,14 @@ function readPrivateKey({ type, value }: SafeBag, password: string | undefined):
       passphrase: password,
     });
   } catch {
-    // OpenSSL does not support all ciphers that PKCS#12 allows.
-    const [algorithm, data] = getChildNodes(value);
-    return parsePrivateKey(toDer(decryptNode(algorithm, data, password, 'key')));
+    return decryptPrivateKey(value, password);
   }
+}
+
+/** For a key in PKCS#8 whose cipher OpenSSL does not support. Throws StoreProblem. */
+export function decryptPrivateKey(node: Asn1Node | undefined, password: string): KeyObject {
+  const [algorithm, data] = getChildNodes(node);
+  return parsePrivateKey(toDer(decryptNode(algorithm, data, password, 'key')));
 }
 
 /**
@@ -177,6 +181,13 @@ function decryptNode(
   password: string,
   passwordKind: 'store' | 'key',
 ): Asn1Node {
+  const scheme = readOid(getChildNodes(algorithm)[0]);
+  if (!isSupportedScheme(scheme)) {
+    throw new StoreProblem(
+      `has the unsupported cipher ${scheme}; encrypt it with AES or Triple DES`,
+    );
+  }
+
   const bytes = decryptPkcs12Data(getChildNodes(algorithm), readNodeBytes(data), password);
   try {
     if (bytes !== undefined) return parseAsn1(bytes);

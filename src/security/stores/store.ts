@@ -2,6 +2,7 @@
  * Detects the format from the bytes, since the configured type is unreliable: Java opens PKCS#12
  * stores as JKS, too.
  */
+import { tryOrUndefined } from '../../basics/thrown.ts';
 import { isJks, readJks } from './jks.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
@@ -12,6 +13,24 @@ import { type KeyStoreContents, StoreProblem, type StorePasswords } from './entr
  * decrypted.
  */
 export function readKeyOrTrustStore(
+  bytes: Buffer,
+  passwords: StorePasswords,
+  shouldReadKeys: boolean,
+): KeyStoreContents {
+  try {
+    return readStore(bytes, passwords, shouldReadKeys);
+  } catch (error) {
+    if (passwords.storePassword !== undefined) throw error;
+
+    // The password may be empty, since an empty variable counts as not set.
+    const withEmptyPassword = { ...passwords, storePassword: '' };
+    const contents = tryOrUndefined(() => readStore(bytes, withEmptyPassword, shouldReadKeys));
+    if (contents === undefined) throw error;
+    return contents;
+  }
+}
+
+function readStore(
   bytes: Buffer,
   passwords: StorePasswords,
   shouldReadKeys: boolean,

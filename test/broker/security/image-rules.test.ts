@@ -1,4 +1,5 @@
 /** How the image of a set-up changes what its variables mean. compat/set-ups compares the clients that then get in. */
+import { userInfo } from 'node:os';
 import { expect } from 'chai';
 import type { KafkaImage } from '../../../src/broker/settings/image-rules.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
@@ -93,6 +94,18 @@ describe("A set-up for Bitnami's image", () => {
     expect(usersOf('controller')).to.deep.equal({ controller_user: 'bitnami' });
     expect(warnings).to.include("a login has the default password of Bitnami's image");
     expect(readSetUp({ ...BITNAMI, KAFKA_CLIENT_PASSWORDS: 'a' }).usersOf('client')).to.deep.equal({ user: 'a' });
+  });
+
+  it('has no default password if a variable of the other images sets its listeners', () => {
+    const variables = { ...BITNAMI, ...ALICE, KAFKA_LISTENERS: BITNAMI.KAFKA_CFG_LISTENERS };
+    const { usersOf, warnings } = readSetUp(variables);
+    expect(usersOf('internal')).to.deep.equal({ alice: 'a' });
+    expect(usersOf('controller')).to.deep.equal({ alice: 'a' });
+    expect(warnings).to.include(`${EXTENSION_WARNING} alice on the controller's listener`);
+
+    const withPassword = readSetUp({ ...variables, KAFKA_CONTROLLER_PASSWORD: 'v' });
+    expect(withPassword.usersOf('controller')).to.deep.equal({ controller_user: 'v' });
+    expect(withPassword.warnings).to.not.include(EXTENSION_WARNING);
   });
 
   it('takes its users from a mounted kafka_jaas.conf instead of the variables', () => {
@@ -217,6 +230,41 @@ describe("A set-up for Apache Kafka's image", () => {
     expect(() => readSetUp(APACHE, contents)).to.throw('/etc/jaas.conf: the value of user_app has a placeholder');
   });
 
+  it('has the system properties that Java always defines, unless an option replaces them', () => {
+    const contents = withSection(
+      `${PLAIN} required user_home="\${user.home}" user_name="\${user.name}" unused="\${java.home}\${java.version}\${os.name}";`,
+    );
+    const { homedir, username } = userInfo();
+    expect(readSetUp(APACHE, contents).usersOf('client')).to.deep.equal({ home: homedir, name: username });
+
+    const withOption = { ...APACHE, KAFKA_OPTS: `${APACHE.KAFKA_OPTS} -Duser.name=own` };
+    expect(readSetUp(withOption, contents, 'apache').usersOf('client')).to.deep.equal({ home: '/home/appuser', name: 'own' });
+  });
+
+  it('starts without the file of a variable with further options of Java', () => {
+    for (const variable of ['EXTRA_ARGS_FILE', 'KAFKA_HEAP_OPTS_FILE']) {
+      const { usersOf, warnings } = readSetUp(
+        { ...APACHE, [variable]: '/missing' },
+        withSection(`${PLAIN} required user_a="a";`),
+      );
+      expect(usersOf('client')).to.deep.equal({ a: 'a' });
+      expect(warnings).to.include(`${variable} names /missing`);
+    }
+  });
+
+  it('warns once of the listeners that take unsigned tokens', () => {
+    const variables = {
+      ...APACHE,
+      KAFKA_LISTENERS: 'CLIENT://:9092,OTHER://:9094,SIGNED://:9095,OPEN://:9096',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'CLIENT:SASL_PLAINTEXT,OTHER:SASL_PLAINTEXT,SIGNED:SASL_PLAINTEXT,OPEN:PLAINTEXT',
+      KAFKA_SASL_ENABLED_MECHANISMS: 'OAUTHBEARER',
+      KAFKA_LISTENER_NAME_SIGNED_OAUTHBEARER_SASL_SERVER_CALLBACK_HANDLER_CLASS:
+        'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler',
+    };
+    const { warnings } = readSetUp(variables, withSection(`${LOGIN_MODULES.OAUTHBEARER} required;`));
+    expect(warnings.match(/^.*unsigned tokens/gm)).to.deep.equal(['the listeners CLIENT, OTHER accept unsigned tokens']);
+  });
+
   it('takes a user from the first module of PLAIN that has it', () => {
     const contents = withSection(`${PLAIN} required user_a="first"; ${PLAIN} required user_a="second" user_b="b";`);
     expect(readSetUp(APACHE, contents).usersOf('client')).to.deep.equal({ a: 'first', b: 'b' });
@@ -267,5 +315,38 @@ describe('An empty variable', () => {
 
     const contents = { [FILE]: `authorizer.class.name=${AUTHORIZER}` };
     expect(readSetUp(variables, contents, undefined, flags).values).to.include({ 'authorizer.class.name': AUTHORIZER });
+  });
+
+  it('causes a warning without the value that it replaces', () => {
+    const variables = { KAFKA_AUTHORIZER_CLASS_NAME: '', KAFKA_DELEGATION_TOKEN_SECRET_KEY: '', KAFKA_BROKER_RACK: '' };
+    const contents = { [FILE]: `authorizer.class.name=${AUTHORIZER}\ndelegation.token.secret.key=hunter2` };
+
+    expect(readSetUp(variables, contents).warnings.split('\n')).to.deep.equal([
+      `KAFKA_AUTHORIZER_CLASS_NAME is empty, and replaces the value from ${FILE}; remove the variable to keep that value`,
+      `KAFKA_DELEGATION_TOKEN_SECRET_KEY is empty, and replaces the value from ${FILE}; remove the variable to keep that value`,
+    ]);
+    expect(readSetUp({ KAFKA_SUPER_USERS: '' }, { [FILE]: 'super.users=' }).warnings).to.not.include('is empty');
+  });
+
+  it('causes a warning if it replaces the value for all listeners', () => {
+    expect(
+      readSetUp({ KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENCE: 'a', KAFKA_LISTENER_NAME_IN_SASL_OAUTHBEARER_EXPECTED_AUDIENCE: '' })
+        .warnings,
+    ).to.include('_IN_SASL_OAUTHBEARER_EXPECTED_AUDIENCE is empty, and replaces the value from KAFKA_SASL_OAUTHBEARER_EXPECTED');
+  });
+
+  it('causes a warning if it turns a default protection off, unless a flag overrides it', () => {
+    for (const [variable, effect] of Object.entries({
+      KAFKA_LOG_CLEANUP_POLICY: 'retention',
+      KAFKA_SSL_PRINCIPAL_MAPPING_RULES: 'the mapping rules',
+      KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: "the check of other nodes' host names",
+    })) {
+      expect(readSetUp({ KAFKA_LISTENERS: 'SSL://:9092', [variable]: '' }).warnings).to.include(
+        `${variable} is empty, which turns off ${effect}`,
+      );
+    }
+
+    const variables = { KAFKA_LOG_CLEANUP_POLICY: '', KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: '' };
+    expect(readSetUp(variables, {}, undefined, ['--override', 'log.cleanup.policy=delete']).warnings).to.not.include('is empty');
   });
 });

@@ -107,6 +107,19 @@ describe('Environment variables', () => {
     expect(readOne('KAFKA_SSL_KEY_PASSWORD', 'ü').warnings).to.match(/^KAFKA_SSL_KEY_PASSWORD is read as ISO 8859-1/);
   });
 
+  it('cause one warning without their value if an escape changes a password', () => {
+    for (const [variable, text] of [
+      ['KAFKA_SSL_KEY_PASSWORD', String.raw`hunter\\2\\`],
+      ['KAFKA_SSL_KEY_PASSWORD', String.raw`hunter\two`],
+      ['KAFKA_SASL_JAAS_CONFIG', String.raw`a.B required user_a="hunter\\2";`],
+    ] as const) {
+      expect(readOne(variable, text).warnings).to.equal(
+        `a password in ${variable} changes, since a backslash starts an escape, as in a properties file; write \\u005c for a backslash`,
+      );
+    }
+    expect(readOne('KAFKA_SSL_KEY_PASSWORD', 'a\\u005cb')).to.deep.equal({ value: 'a\\b', warnings: '' });
+  });
+
   it('may have any text if they name no setting', () => {
     expect(readOne('KAFKA_APP_PASSWORD', 'a\\user\nb')).to.deep.equal({ value: 'a\\user\nb', warnings: '' });
   });

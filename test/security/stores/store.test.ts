@@ -20,6 +20,8 @@ describe('Key stores and trust stores', () => {
     'open.p12': { storePassword: undefined, keyPassword: undefined },
     'openssl.pem': { storePassword: undefined, keyPassword: undefined },
     'encrypted.pem': { storePassword: undefined, keyPassword: KEY },
+    'md5-des.pem': { storePassword: undefined, keyPassword: KEY },
+    'empty-password.p12': { storePassword: undefined, keyPassword: undefined },
     'older-openssl.pem': { storePassword: undefined, keyPassword: KEY },
   };
   for (const [name, secrets] of Object.entries(withKeys)) {
@@ -73,11 +75,18 @@ describe('Key stores and trust stores', () => {
       ['encrypted.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
       ['encrypted.pem', { storePassword: undefined, keyPassword: undefined }, 'key'],
       ['older-openssl.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
+      ['md5-des.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
     ] as const;
     for (const [name, secrets, secret] of cases) {
       const problem = problemOf(() => readKeyOrTrustStore(stored(name), secrets, true));
       expect([name, problem.passwordKind, problem.message.includes(wrong)]).to.deep.equal([name, secret, false]);
     }
+  });
+
+  it('cause an error that blames no password if the cipher is not supported', () => {
+    const problem = problemOf(() => readKeyOrTrustStore(stored('rc4.pem'), { storePassword: undefined, keyPassword: KEY }, true));
+    expect(problem.passwordKind).to.equal(undefined);
+    expect(problem.message).to.include('cipher');
   });
 
   it('cause a StoreProblem or are read completely, wherever they are damaged', () => {

@@ -1,0 +1,46 @@
+/** The system properties that Java always defines, with this machine's values. */
+import { EOL, homedir, release, tmpdir, type, userInfo } from 'node:os';
+import { delimiter, sep } from 'node:path';
+import { tryOrUndefined } from '../../basics/thrown.ts';
+
+/** Java has this value for a user without an account. */
+const UNKNOWN_USER_VALUE = '?';
+
+const JAVA_OS_BY_NAME: Readonly<Record<string, string>> = {
+  Darwin: 'Mac OS X',
+  Windows_NT: 'Windows',
+};
+const JAVA_ARCH_BY_NAME: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'aarch64' };
+
+/** These describe Java itself, which does not run here. */
+const RUNTIME_PROPERTY_PATTERN =
+  /^java\.(?:home|class\.(?:path|version)|library\.path|version(?:\.date)?|vendor(?:\.url)?|runtime\.(?:name|version)|vm\.(?:name|vendor|version)|(?:vm\.)?specification\.(?:name|vendor|version))$/;
+
+const READER_BY_PROPERTY = new Map<string, () => string | undefined>([
+  ['user.home', () => tryOrUndefined(homedir) ?? UNKNOWN_USER_VALUE],
+  ['user.name', () => tryOrUndefined(() => userInfo().username) ?? UNKNOWN_USER_VALUE],
+  ['user.dir', () => process.cwd()],
+  ['java.home', () => process.env['JAVA_HOME'] || undefined],
+  ['java.io.tmpdir', tmpdir],
+  ['file.separator', () => sep],
+  ['path.separator', () => delimiter],
+  ['line.separator', () => EOL],
+  ['file.encoding', () => 'UTF-8'],
+  ['native.encoding', () => 'UTF-8'],
+  ['os.name', () => JAVA_OS_BY_NAME[type()] ?? type()],
+  ['os.arch', () => JAVA_ARCH_BY_NAME[process.arch] ?? process.arch],
+  ['os.version', release],
+]);
+
+/** The given properties, from `-D` options, take precedence. */
+export const withJavaProperties = (properties: ReadonlyMap<string, string>) => ({
+  get: (name: string): string | undefined => properties.get(name) ?? readJavaProperty(name),
+});
+
+function readJavaProperty(name: string): string | undefined {
+  const value = READER_BY_PROPERTY.get(name)?.();
+  // A fixed text could become a password that Apache Kafka refuses, and that anyone knows.
+  return (
+    value ?? (RUNTIME_PROPERTY_PATTERN.test(name) ? `no-java-${crypto.randomUUID()}` : undefined)
+  );
+}
