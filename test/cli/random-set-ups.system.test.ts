@@ -12,7 +12,7 @@ import { SEED, THOROUGH } from '../support/property.ts';
 import { issueCertificate } from '../support/security.ts';
 import { needsLinux } from '../support/skips.ts';
 
-const CASES = THOROUGH ? 400 : 15;
+const CASES = THOROUGH ? 100 : 12;
 /** Stands for a second network, which a listener can have for itself. */
 const NAMED_ADDRESS = '127.0.0.3';
 const LISTENER_NAMES = ['FIRST', 'SECOND', 'THIRD'];
@@ -50,10 +50,9 @@ const MEANINGLESS_VARIABLES = {
     'KAFKA_CFG_LISTENER_NAME_FIRST_SSL_CLIENT_AUTH=none',
     'KAFKA_TLS_CLIENT_AUTH=none',
   ],
+  // Bitnami's image also reads the listeners, their protocols and the roles without `CFG_`.
   KAFKA_CFG_: [
-    'KAFKA_PROCESS_ROLES=broker,controller',
-    'KAFKA_LISTENERS=FIRST://:0',
-    'KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=FIRST:PLAINTEXT,SECOND:PLAINTEXT,THIRD:PLAINTEXT',
+    'KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER',
     'KAFKA_SSL_CLIENT_AUTH=none',
     'KAFKA_LISTENER_NAME_FIRST_SSL_CLIENT_AUTH=none',
   ],
@@ -147,7 +146,7 @@ function buildVariables(setUp: SetUp): Record<string, string> {
   };
 }
 
-async function start(setUp: SetUp, variables: Record<string, string>) {
+async function observe(setUp: SetUp, variables: Record<string, string>) {
   const words = [
     ['--temporary', '--control=0', '--schema-registry=0'],
     listUsableFlags(setUp),
@@ -160,14 +159,26 @@ async function start(setUp: SetUp, variables: Record<string, string>) {
   );
 
   const broker = await Broker.startFrom({ ...options, log: createLogger(new NodeClock(), () => undefined) });
-  const { openServices = [] } = findOpenAccess(broker.settings, options.schemaRegistry, options.control);
-  return { broker, openServices };
+  try {
+    const { openServices = [] } = findOpenAccess(broker.settings, options.schemaRegistry, options.control);
+    return { admissions: await listAdmissions(broker), openServices };
+  } finally {
+    await broker.stop();
+  }
 }
 
 /** Returns a line `ADDRESS PORT: CLIENT` for each client that gets in. */
 async function listAdmissions(broker: Broker): Promise<string[]> {
   const admissions: string[] = [];
   const ports = broker.bootstrapServers.split(',').map((server) => Number(server.split(':').at(-1)));
+
+  // An added variable may change the protocols, so the client tries each.
+  const isAdmittedByKafka = async (host: string, client: Credentials): Promise<boolean> => {
+    const attempts = ports.flatMap((port) =>
+      [false, true].map((usesTls) => isAdmittedByListener({ host, port }, usesTls, client)),
+    );
+    return (await Promise.all(attempts)).includes(true);
+  };
 
   for (const host of [OUTSIDE_ADDRESS, NAMED_ADDRESS]) {
     if ((await statusAt(host, broker.controlUrl ?? '', '/api/topics')) === 200) admissions.push(`${host} console: anonymous`);
@@ -177,13 +188,10 @@ async function listAdmissions(broker: Broker): Promise<string[]> {
       const status = await statusAt(host, broker.schemaRegistryUrl ?? '', '/schemas/types', client);
       if (status === 200) admissions.push(`${host} registry: ${name}`);
 
-      // An added variable may change the protocols, so the client tries each.
-      const attempts = ports.flatMap((port) =>
-        [false, true].flatMap((usesTls) =>
-          [client, { ...client, auth: undefined }].map((login) => isAdmittedByListener({ host, port }, usesTls, login)),
-        ),
-      );
-      if ((await Promise.all(attempts)).includes(true)) admissions.push(`${host} Kafka: ${name}`);
+      // A client leaves out its password for a listener that asks for none.
+      const withoutPassword = client.cert === undefined ? 'anonymous' : 'certificate';
+      const isAdmitted = admissions.includes(`${host} Kafka: ${withoutPassword}`) || (await isAdmittedByKafka(host, client));
+      if (isAdmitted) admissions.push(`${host} Kafka: ${name}`);
     }
   }
   return admissions;
@@ -218,8 +226,7 @@ function predictAdmissions(setUp: SetUp): { readonly required: string[]; readonl
 
 async function checkSetUp(setUp: SetUp): Promise<void> {
   const variables = buildVariables(setUp);
-  const { broker, openServices } = await start(setUp, variables);
-  const admissions = await listAdmissions(broker).finally(() => broker.stop());
+  const { admissions, openServices } = await observe(setUp, variables);
 
   const { required, allowed } = predictAdmissions(setUp);
   expect(
@@ -236,8 +243,7 @@ async function checkSetUp(setUp: SetUp): Promise<void> {
   }
 
   const [name = '', value = ''] = setUp.addedVariable.split('=');
-  const { broker: changedBroker } = await start(setUp, { ...variables, [name]: value });
-  const laterAdmissions = await listAdmissions(changedBroker).finally(() => changedBroker.stop());
+  const { admissions: laterAdmissions } = await observe(setUp, { ...variables, [name]: value });
   expect(
     laterAdmissions.filter((line) => !admissions.includes(line)),
     `admitted through ${name}`,

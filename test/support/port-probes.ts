@@ -9,7 +9,7 @@ export const OUTSIDE_ADDRESS = '127.0.0.2';
 
 export interface Credentials {
   /** `user:password`. */
-  readonly auth?: string | undefined;
+  readonly auth?: string;
   readonly cert?: string;
   readonly key?: string;
   readonly token?: string;
