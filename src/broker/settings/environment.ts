@@ -81,6 +81,9 @@ const BITNAMI_ALIAS_SUFFIXES = [
   'TRANSACTION_STATE_LOG_MIN_ISR', 'TRANSACTION_STATE_LOG_REPLICATION_FACTOR', 'ZOOKEEPER_CONNECT', 'ZOOKEEPER_CONNECTION_TIMEOUT_MS',
 ]; // biome-ignore format: a table reads better in rows
 
+const CLIENT_AUTH_SETTING = 'ssl.client.auth';
+const isRequired = ({ text }: SettingVariable): boolean => /required/i.test(text);
+
 const SECURITY_SETTING_PATTERN =
   /^(?:(?:sasl|ssl|authorizer|allow\.everyone|listener\.security)\.|listeners$|super\.users$)/;
 
@@ -154,13 +157,20 @@ export function readEnvironmentSettings(
   const settingVariables = listSettingVariables(environment);
   const ownVariables = new Set(settingVariables.filter((one) => isReadByImage(one, rules)));
   const ownNames = new Set([...ownVariables].map(({ name }) => name));
+  const demandsCertificates = [...ownVariables].some(
+    (one) => one.name === CLIENT_AUTH_SETTING && isRequired(one),
+  );
 
   for (const settingVariable of settingVariables) {
     const { variable, name } = settingVariable;
     if (!ownVariables.has(settingVariable)) {
       // An extension that decides who gets in causes a warning, and replaces no other variable.
       const isSecuritySetting = SECURITY_SETTING_PATTERN.test(withoutListenerPrefix(name));
-      if (!rules.allowsExtensions || (isSecuritySetting && ownNames.has(name))) {
+      const liftsDemand =
+        demandsCertificates &&
+        withoutListenerPrefix(name) === CLIENT_AUTH_SETTING &&
+        !isRequired(settingVariable);
+      if (!rules.allowsExtensions || liftsDemand || (isSecuritySetting && ownNames.has(name))) {
         ignoredVariables.push(variable);
         continue;
       }

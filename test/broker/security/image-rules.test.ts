@@ -293,6 +293,16 @@ describe("A set-up for Apache Kafka's image", () => {
     expect(warningsWith('HOST')).to.not.include('clients can use the listener');
   });
 
+  it("keeps the demand for certificates beside another image's variable for one listener", () => {
+    const { values, warnings } = readSetUp({
+      KAFKA_LISTENERS: 'SSL://:9092',
+      KAFKA_SSL_CLIENT_AUTH: 'required',
+      KAFKA_CFG_LISTENER_NAME_SSL_SSL_CLIENT_AUTH: 'none',
+    });
+    expect(values).to.not.have.property('listener.name.ssl.ssl.client.auth');
+    expect(warnings).to.include('without effect: KAFKA_CFG_LISTENER_NAME_SSL_SSL_CLIENT_AUTH');
+  });
+
   it('warns that ssl.client.auth does not apply to SASL_SSL', () => {
     const variables = { KAFKA_LISTENERS: 'SASL_SSL://:9092', KAFKA_SSL_CLIENT_AUTH: 'required' };
     expect(readSetUp(variables).warnings).to.include('to demand one, set listener.name.sasl_ssl.ssl.client.auth');
