@@ -68,7 +68,7 @@ export async function openEmbeddedRegistry(
   if (!isBroker(context.settings) || listener === undefined) return undefined;
 
   if (ignoredVariables !== undefined) {
-    const effect = config.demandsLogin ? ', and refuses other machines if these ask for none' : '';
+    const effect = config.demandsLogin ? ', and refuses other machines without such a login' : '';
     context.log.warn(
       `without effect: ${ignoredVariables.join(', ')}. The broker's own schema registry has the logins of the Kafka listeners${effect}; for other logins, run the registry as a service of its own`,
     );

@@ -66,8 +66,8 @@ export async function loadRegistryAuthenticator(
 
 function createAddressError(address: string, { demandsLogin }: OwnRegistryConfig): RegistryError {
   const reason = demandsLogin
-    ? 'its SCHEMA_REGISTRY_ variables demand a login, and it can use that of no Kafka listener there; add such a listener, or remove the variables'
-    : 'it can use the security of no Kafka listener there; put a listener with this address first in listeners';
+    ? 'the SCHEMA_REGISTRY_ variables demand a login, but no Kafka listener on that address provides one; add a listener with SASL, or remove the variables'
+    : 'no Kafka listener is on that address, or it has stricter TLS settings than the registry; make a listener on that address the first in listeners';
   return new RegistryError(403, `The schema registry serves no clients at ${address}: ${reason}`);
 }
 
