@@ -4,6 +4,7 @@
  */
 import { splitCommaList } from '../../config/list.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
+import { SettingsError } from '../../config/settings-error.ts';
 import { type JaasModule, parseJaasModule } from '../../security/jaas.ts';
 import { findJaasFile, type SystemProperties } from '../../security/java-options.ts';
 import {
@@ -181,7 +182,7 @@ function findLoginModule(
 ): JaasModule | undefined {
   const { variables, settings, users, file } = sources;
   const ownModule = users && buildLoginModule(users, listener, mechanism, settings);
-  if (users !== undefined) warnOfClientAsController(users, listener, sources);
+  if (users !== undefined) requireControllerLogin(users, listener, sources);
   if (file === undefined) return ownModule;
   if (ownModule === undefined) return requireModuleOfFile(file, listener, mechanism, variables);
 
@@ -199,7 +200,8 @@ function findLoginModule(
   return { ...fileModule, options: new Map([...(isHidden ? ownModule.options : []), ...options]) };
 }
 
-function warnOfClientAsController(
+/** The nodes would otherwise share a client's login, which would admit that client. */
+function requireControllerLogin(
   { clients, controller }: BitnamiUsers,
   listener: string,
   { variables, settings }: LoginSources,
@@ -208,8 +210,8 @@ function warnOfClientAsController(
     clients.includes(controller) && findNodeRole(listener, settings) === 'controller';
   if (!isShared || !variables.hasBitnamiDefaults) return;
 
-  variables.warn(
-    `Apache Kafka would not admit ${controller[0]} on the controller's listener, where the nodes use this login for lack of their own; set KAFKA_CONTROLLER_PASSWORD`,
+  throw new SettingsError(
+    `the nodes have no login for the listener ${listener.toUpperCase()}, since Bitnami's default password needs listeners from KAFKA_CFG_ variables; set KAFKA_CONTROLLER_PASSWORD`,
   );
 }
 

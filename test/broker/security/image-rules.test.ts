@@ -98,12 +98,10 @@ describe("A set-up for Bitnami's image", () => {
 
   it('has no default password if a variable of the other images sets its listeners', () => {
     const variables = { ...BITNAMI, ...ALICE, KAFKA_LISTENERS: BITNAMI.KAFKA_CFG_LISTENERS };
-    const { usersOf, warnings } = readSetUp(variables);
-    expect(usersOf('internal')).to.deep.equal({ alice: 'a' });
-    expect(usersOf('controller')).to.deep.equal({ alice: 'a' });
-    expect(warnings).to.include(`${EXTENSION_WARNING} alice on the controller's listener`);
+    expect(() => readSetUp(variables)).to.throw(/no login for the listener CONTROLLER.*set KAFKA_CONTROLLER_PASSWORD/);
 
     const withPassword = readSetUp({ ...variables, KAFKA_CONTROLLER_PASSWORD: 'v' });
+    expect(withPassword.usersOf('internal')).to.deep.equal({ alice: 'a' });
     expect(withPassword.usersOf('controller')).to.deep.equal({ controller_user: 'v' });
     expect(withPassword.warnings).to.not.include(EXTENSION_WARNING);
   });
