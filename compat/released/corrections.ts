@@ -10,6 +10,57 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'rely on the password `bitnami` without listeners from `KAFKA_CFG_` variables, or with a properties file',
+    wrongResult: 'A guess about the image added a login with a public password. Apache Kafka refuses it.',
+    tests: [],
+  },
+  {
+    ifYou: 'set the roles or ZooKeeper without `CFG_`, beside a few `KAFKA_CFG_` variables',
+    wrongResult:
+      "One leftover variable made the set-up Bitnami's, and could lift a demand for certificates. Apache's image ignores it.",
+    tests: [],
+  },
+  {
+    ifYou: 'use `--user` with an empty `KAFKA_AUTHORIZER_CLASS_NAME`',
+    wrongResult: 'The empty variable turned the ACLs off in silence. 1.4.0 applied them.',
+    tests: [],
+  },
+  {
+    ifYou: 'set `ssl.client.auth` beside `--user` or `--tls auto`',
+    wrongResult: 'The flag dropped the demand for certificates. 1.4.0 kept it.',
+    tests: [],
+  },
+  {
+    ifYou: "use a container's registry, console or metrics from another machine",
+    wrongResult: 'These ports admitted clients that every Kafka listener refused.',
+    tests: [],
+  },
+  {
+    ifYou: 'set `SCHEMA_REGISTRY_AUTHENTICATION_METHOD` or `SCHEMA_REGISTRY_SSL_CLIENT_AUTH` on the broker',
+    wrongResult: 'The registry took any password, without a warning.',
+    tests: [],
+  },
+  {
+    ifYou: 'look for "no authentication" in the ready line of a broker that demands certificates',
+    wrongResult: 'The ready line denied a demand that the broker made.',
+    tests: [],
+  },
+  {
+    ifYou: "restrict a separate registry's clients with variables",
+    wrongResult: "These variables were ignored, or admitted everyone. Confluent's rest-utils applies or refuses them.",
+    tests: [],
+  },
+  {
+    ifYou: "give `blumfeld console` a registry's address with a login",
+    wrongResult: 'The console showed the subjects of a secured registry to everyone.',
+    tests: [],
+  },
+  {
+    ifYou: "give a registry's container Bitnami's variables of a node, or a `server.properties`",
+    wrongResult: 'A Bitnami broker that shared its variables with a registry started as a registry.',
+    tests: [],
+  },
+  {
     ifYou:
       'set `max.connections` or `max.connection.creation.rate` for one listener, or lower `max.connections` on a running broker',
     wrongResult: "A listener's limit had no effect, and a lowered total closed nothing. Apache Kafka applies both.",
