@@ -51,7 +51,7 @@ export const CORRECTIONS: readonly Correction[] = [
     tests: [],
   },
   {
-    ifYou: "give `blumfeld console` a registry's address with a login",
+    ifYou: "give `blumfeld console` or a broker's console a registry's address with a login",
     wrongResult: 'The console showed the subjects of a secured registry to everyone.',
     tests: [],
   },

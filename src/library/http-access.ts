@@ -15,6 +15,7 @@ import {
 } from '../server/listener-config.ts';
 import { SecurityProtocol, usesSasl, usesTls } from '../wire/security-protocol.ts';
 import { LOOPBACK_ADDRESSES, resolveBindAddresses } from '../world/node/node-addresses.ts';
+import type { RegistryConfig } from './laboratory/control-config.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 
 type RegistryTerms = Pick<OwnRegistryConfig, 'host' | 'demandsLogin'>;
@@ -70,6 +71,12 @@ export function decideHttpAccess(
 
   return { needsToken, registryListener };
 }
+
+/** The console shows what its registry's login may read, so it then needs the token everywhere. */
+export const hasRegistryLogin = ({ schemaRegistry }: RegistryConfig): boolean =>
+  schemaRegistry !== undefined &&
+  URL.canParse(schemaRegistry) &&
+  new URL(schemaRegistry).username !== '';
 
 /** Returns `decideHttpAccess` for the local address of a connection. */
 export async function loadHttpAccess(

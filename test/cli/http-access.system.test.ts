@@ -42,6 +42,18 @@ describe('the HTTP ports of a broker', function () {
     expect(line).to.contain('no authentication; open to other machines without a login: schema registry, console, metrics; ');
   });
 
+  it('ask for the token if the console has a login for another registry', async () => {
+    const flags = ['--in-container', '--temporary', '--port', '0', '--control', '0'];
+    child = runCommand(['start', ...flags, '--schema-registry', 'http://alice:secret@127.0.0.1:1'], {
+      BLUMFELD_CONTROL_TOKEN: TOKEN,
+    });
+    const line = await child.ready;
+    const control = /; control at (\S+)$/.exec(line)?.[1] ?? '';
+
+    for (const address of [OUTSIDE_ADDRESS, '127.0.0.1']) expect(await statusAt(address, control, '/metrics')).to.equal(401);
+    expect(line).not.to.contain('console, metrics');
+  });
+
   it('ask for the password of the listener that other machines reach, although the first has none', async () => {
     const { line, registry } = await start(TWO_LISTENERS);
 

@@ -1,6 +1,6 @@
 /** Finds what other machines can use without a login, for the ready message. */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { decideHttpAccess, demandsLogin } from '../../library/http-access.ts';
+import { decideHttpAccess, demandsLogin, hasRegistryLogin } from '../../library/http-access.ts';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import {
@@ -32,6 +32,7 @@ export function findOpenAccess(
       .some((listener) => listener !== undefined && !demandsLogin(listener, settings));
   const isConsoleOpen =
     control?.host !== undefined &&
+    !hasRegistryLogin(control) &&
     networkListeners.some((listener) => !decideAt(listener).needsToken);
 
   const openListeners = networkListeners.filter((listener) => !demandsLogin(listener, settings));

@@ -6,6 +6,7 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
+import { hasRegistryLogin } from '../http-access.ts';
 import type { ControlConfig } from './control-config.ts';
 
 export interface AccessSettings extends Pick<AccessPolicy, 'isSecured'> {
@@ -53,7 +54,7 @@ export async function createControlRequestHandler(
   const commonOptions: SharedControlOptions = {
     access: {
       token,
-      isSecured,
+      isSecured: hasRegistryLogin({ schemaRegistry }) || isSecured,
       allowedHostNames: [...configuredHostNames, ...advertisedHostNames].map((name) =>
         name.toLowerCase(),
       ),
