@@ -10,11 +10,11 @@ describe('an init container under --testcontainers', function () {
   let folder: string;
   let docker: DockerApi;
 
-  before(async () => {
+  beforeEach(async () => {
     folder = temporaryFolder('tc');
     docker = await openDockerApi(folder);
   });
-  after(async () => {
+  afterEach(async () => {
     await docker.end();
     removeFolder(folder);
   });
