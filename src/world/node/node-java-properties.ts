@@ -1,5 +1,5 @@
 /** The system properties that Java always defines, with this machine's values. */
-import { EOL, homedir, release, tmpdir, type, userInfo } from 'node:os';
+import { EOL, release, tmpdir, type, userInfo } from 'node:os';
 import { delimiter, sep } from 'node:path';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 
@@ -17,7 +17,8 @@ const RUNTIME_PROPERTY_PATTERN =
   /^java\.(?:home|class\.(?:path|version)|library\.path|version(?:\.date)?|vendor(?:\.url)?|runtime\.(?:name|version)|vm\.(?:name|vendor|version)|(?:vm\.)?specification\.(?:name|vendor|version))$/;
 
 const READER_BY_PROPERTY = new Map<string, () => string | undefined>([
-  ['user.home', () => tryOrUndefined(homedir) ?? UNKNOWN_USER_VALUE],
+  // Java takes the account's home, whatever HOME says.
+  ['user.home', () => tryOrUndefined(() => userInfo().homedir) ?? UNKNOWN_USER_VALUE],
   ['user.name', () => tryOrUndefined(() => userInfo().username) ?? UNKNOWN_USER_VALUE],
   ['user.dir', () => process.cwd()],
   ['java.home', () => process.env['JAVA_HOME'] || undefined],

@@ -2,12 +2,14 @@
 import { userInfo } from 'node:os';
 import { expect } from 'chai';
 import type { KafkaImage } from '../../../src/broker/settings/image-rules.ts';
+import { tryOrUndefined } from '../../../src/basics/thrown.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { parseStartOptions, START_FLAGS } from '../../../src/cli/start/options.ts';
 import { parseJaasModule } from '../../../src/security/jaas.ts';
 import { LOGIN_MODULES, readJaasPasswordsByUser } from '../../../src/security/login-modules.ts';
 import { FilesInMemory } from '../../support/files-in-memory.ts';
+import { needs } from '../../support/skips.ts';
 
 const { PLAIN, 'SCRAM-SHA-256': SCRAM } = LOGIN_MODULES;
 const EXTENSION_WARNING = 'Apache Kafka would not admit';
@@ -228,7 +230,8 @@ describe("A set-up for Apache Kafka's image", () => {
     expect(() => readSetUp(APACHE, contents)).to.throw('/etc/jaas.conf: the value of user_app has a placeholder');
   });
 
-  it('has the system properties that Java always defines, unless an option replaces them', () => {
+  it('has the system properties that Java always defines, unless an option replaces them', function () {
+    needs(this, 'a user with an account', tryOrUndefined(userInfo) !== undefined);
     const contents = withSection(
       `${PLAIN} required user_home="\${user.home}" user_name="\${user.name}" unused="\${java.home}\${java.version}\${os.name}";`,
     );
