@@ -98,7 +98,13 @@ function findCauses(layers: ConfigLayers): IgnoredConfig[] {
   const names = [...new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()])].filter(
     (name) => BROKER_CONFIGS_BY_NAME.has(name),
   );
-  const problem = names.length === 0 ? null : findBrokerRequirementProblem(layers);
+
+  // A new cluster stores min.insync.replicas with the value of the start, which has been checked.
+  const hasNewValue = names.some((name) => {
+    const startValue = layers.properties.get(name) ?? BROKER_CONFIGS_BY_NAME.get(name)?.default;
+    return DYNAMIC_LAYERS.some((layer) => (layers[layer].get(name) ?? startValue) !== startValue);
+  });
+  const problem = hasNewValue ? findBrokerRequirementProblem(layers) : null;
   if (problem === null) return [];
 
   // Both layers may have the same invalid value, so that neither is the cause alone.

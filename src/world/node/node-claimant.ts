@@ -37,10 +37,16 @@ function readProcessStartTime(pid: number | 'self'): string | null {
   return remainingFields[18] ?? null;
 }
 
-export function describeCurrentProcess(): Pick<
-  LockClaimant,
-  'pid' | 'startedAt' | 'boot' | 'pidNamespace'
-> {
+type ProcessIdentity = Pick<LockClaimant, 'pid' | 'startedAt' | 'boot' | 'pidNamespace'>;
+
+let currentProcess: ProcessIdentity | undefined;
+
+export function describeCurrentProcess(): ProcessIdentity {
+  currentProcess ??= readCurrentProcess();
+  return currentProcess;
+}
+
+function readCurrentProcess(): ProcessIdentity {
   const isLinux = process.platform === 'linux';
   return {
     pid: process.pid,
