@@ -22,6 +22,7 @@ import { expect } from 'chai';
 import { transformSync } from 'esbuild';
 import { freePort } from '../compat/free-port.ts';
 import { Broker } from '../src/library/broker.ts';
+import { killDetachedBrokers } from './support/detached-brokers.ts';
 import { type Example, examplesIn } from './support/examples.ts';
 import { exampleWith, MISTAKES } from './support/mistakes.ts';
 import { endsWithThis } from './support/own-children.ts';
@@ -148,8 +149,10 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
   });
   afterEach(async () => {
     await broker.stop();
+    const leftRunning = await killDetachedBrokers(folder);
     // The next example would otherwise start with the topics, users and certificates of this one.
     for (const name of readdirSync(folder)) if (!namesBefore.includes(name)) rmSync(join(folder, name), { recursive: true });
+    expect(leftRunning, 'data directories whose broker still runs').to.deep.equal([]);
   });
 
   async function runProgram({ text, language }: Omit<Example, 'place'>): Promise<string> {
@@ -171,6 +174,12 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     if (text.includes('--bootstrap-server localhost:9092')) ports.set('9092', Number(broker.bootstrapServers.split(':')[1]));
     for (const port of there.match(PORT) ?? []) ports.set(port, ports.get(port) ?? (await freePort()));
     there = there.replaceAll(PORT, (port) => String(ports.get(port)));
+
+    // A start in the background returns by itself, and Ctrl-C does not reach its broker.
+    if (/blumfeld (?:start|cluster).* (?:--detach|-d)\b/.test(there)) {
+      expect(await run(`${there}\nblumfeld stop`, folder)).to.match(/ready on [^]*^Stopped the /m);
+      return;
+    }
     await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));
   }
 

@@ -10,6 +10,7 @@ import { until } from '../../compat/until.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { isProcessRunning } from '../../src/world/node/node-claimant.ts';
 import { type Ended, MAIN, runCommand } from '../support/child-broker.ts';
+import { killDetachedBrokers } from '../support/detached-brokers.ts';
 import { urlOfModule } from '../support/locations.ts';
 import { ask } from '../support/one-question.ts';
 import { endsWithThis } from '../support/own-children.ts';
@@ -42,11 +43,20 @@ describe('a broker in the background', function () {
     await until('the end of the process', () => !isProcessRunning(pid, startedAt));
   }
 
+  /** Renames the directory first, because its removal fails if the broker creates a file meanwhile. */
+  function removeWhileRunning(dataDir: string): void {
+    fs.renameSync(at(dataDir), at('removed'));
+    fs.rmSync(at('removed'), { recursive: true });
+  }
+
   beforeEach(() => {
     folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'blumfeld-background-')));
   });
-  // A detached process that a failed test has left stops when its directory is gone.
-  afterEach(() => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  afterEach(async () => {
+    const leftRunning = await killDetachedBrokers(folder);
+    fs.rmSync(folder, { recursive: true });
+    expect(leftRunning, 'data directories whose broker still runs').to.deep.equal([]);
+  });
 
   it('starts once for the same flags, shows its status, and stops cleanly', async () => {
     const start = `start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter2 --override num.partitions=3`;
@@ -118,7 +128,7 @@ describe('a broker in the background', function () {
     const start = `start -d --host 127.0.0.1 --port ${port} --no-control --data-dir kafka`;
     await run(start);
     const { pid } = readState('kafka').owner;
-    fs.rmSync(at('kafka'), { recursive: true, maxRetries: 5 });
+    removeWhileRunning('kafka');
     await run(start);
     expect(readState('kafka').owner.pid).to.not.equal(pid);
 
@@ -229,7 +239,7 @@ describe('a broker in the background', function () {
     const targets = [0, 1, 2, 200].map((descriptor) => fs.readlinkSync(`/proc/${pid}/fd/${descriptor}`));
     expect(targets).to.deep.equal(['/dev/null', '/dev/null', at('data/blumfeld.log'), '/dev/null']);
 
-    fs.rmSync(at('data'), { recursive: true, maxRetries: 5 });
+    removeWhileRunning('data');
     await until('the end of the broker', () => !isProcessRunning(pid, startedAt));
   });
 
