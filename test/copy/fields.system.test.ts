@@ -13,10 +13,15 @@ interface Given {
   readonly value: unknown;
   readonly key?: string;
   readonly header?: string;
+  readonly headerName?: string;
   readonly schema?: SchemaWithReferences;
 }
 
-async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: 'mask' | 'mask-all-except', ...names: string[]) {
+async function copyOf(
+  { value, key = 'k', header = 'h', headerName = 'from', schema }: Given,
+  flag: 'mask' | 'mask-all-except',
+  ...names: string[]
+) {
   const codec = schema && (await loadSchemaCodec(schema));
   const json = JSON.stringify(value);
   const bytes = codec === undefined ? Buffer.from(json) : Buffer.concat([Buffer.of(0, 0, 0, 0, 1), codec.encode(json)]);
@@ -32,7 +37,7 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
     timestamp: 0,
     key: Buffer.from(key),
     value: bytes,
-    headers: [{ key: 'from', value: Buffer.from(header) }],
+    headers: [{ key: headerName, value: Buffer.from(header) }],
   };
   const { copy, maskingFindings } = await copier.copyRecord({ topic: 't', partition: 0, record });
   const report = new MaskReport('t', fields);
@@ -152,6 +157,138 @@ describe(`masked fields (SEED=${SEED})`, () => {
       'In 1 record of topic t, a masked value of value.email is still readable in key',
       'In 1 record of topic t, value.after.email is readable, and has the same name as value.email; add --mask value.after.email',
     ]);
+  });
+});
+
+describe('masks of data with a schema', () => {
+  const NAME = 'rosalind';
+  const BY_NAME = { [NAME]: 1 };
+
+  const protobuf = (secret: string, declarations = '', syntax = 'proto3'): SchemaWithReferences => ({
+    schemaType: 'PROTOBUF',
+    references: [],
+    schema: `syntax = "${syntax}"; package shop; import "google/protobuf/any.proto";
+      message R { optional int32 id = 1; ${secret} }
+      message Counts { map<string, int32> counts = 1; } enum Level { LOW = 0; HIGH = 1; } ${declarations}`,
+  });
+  const mapEntry = (valueType: string) => `repeated .shop.R.SecretEntry secret = 2;
+    message SecretEntry { option map_entry = true; string key = 1; ${valueType} value = 2; }`;
+  const jsonSchema = (secret: unknown, keywords = {}, references = {}): SchemaWithReferences => ({
+    schemaType: 'JSON',
+    schema: JSON.stringify({ properties: { id: {}, secret }, ...keywords }),
+    references: Object.entries(references).map(([name, schema]) => ({ name, schema: JSON.stringify(schema) })),
+  });
+
+  /** The masked field, after a check that both flags give the same one, and no warning. */
+  async function maskSecret(schema: SchemaWithReferences, secret: unknown): Promise<unknown> {
+    const given = { schema, value: { id: 7, secret } };
+    const copies = [await copyOf(given, 'mask', 'value.secret'), await copyOf(given, 'mask-all-except', 'value.id')];
+    for (const { all, value, warnings } of copies) {
+      expect(all).to.not.include(NAME);
+      expect(warnings).to.deep.equal([]);
+      expect(value).to.deep.equal({ id: 7, secret: copies[0]?.value['secret'] });
+    }
+    return copies[0]?.value['secret'];
+  }
+
+  /** The pattern of the JSON of `{ counts: BY_NAME }` with its mask: the field keeps its name. */
+  const MASKED_COUNTS = /"counts":\{"[a-z]{8}":\d\}/;
+  const COUNTS = { counts: BY_NAME };
+  const COUNTS_SCHEMA = { properties: { counts: { additionalProperties: { type: 'integer' } } } };
+  const DRAFT_2019 = { $schema: 'https://json-schema.org/draft/2019-09/schema' };
+  const DRAFT_2020 = { $schema: 'https://json-schema.org/draft/2020-12/schema' };
+
+  const cases: Record<string, readonly [SchemaWithReferences, secret: unknown, expected?: RegExp]> = {
+    'a map_entry message': [protobuf(mapEntry('int32')), BY_NAME, /^\{"[a-z]{8}":\d\}$/],
+    'a map_entry message with an enum': [protobuf(mapEntry('.shop.Level')), { [NAME]: 'LOW' }, /^\{"[a-z]{8}":"HIGH"\}$/],
+    'a map_entry message with a message': [protobuf(mapEntry('Counts')), { [NAME]: COUNTS }],
+    'a group': [protobuf('optional group Secret = 2 { map<string, int32> counts = 3; }', '', 'proto2'), COUNTS],
+    'a repeated group with an enum': [
+      protobuf('repeated group Secret = 2 { optional Level level = 3; optional Counts inner = 4; }', '', 'proto2'),
+      [{ level: 'LOW', inner: COUNTS }],
+      /"level":"HIGH","inner":\{"counts"/,
+    ],
+    'an extension': [
+      protobuf('optional S secret = 2;', 'message S { extensions 1 to 9; } extend S { optional Counts more = 1; }', 'proto2'),
+      { '[shop.more]': COUNTS },
+    ],
+    'a oneof': [protobuf('oneof choice { Counts secret = 2; string other = 3; }'), COUNTS],
+    'an enum with aliases': [
+      protobuf('repeated E secret = 2;', 'enum E { option allow_alias = true; A = 0; A2 = 0; A3 = 0; A4 = 0; A5 = 0; B = 1; }'),
+      ['A', 'B'],
+      /^\["B","A"\]$/,
+    ],
+    'an Any within an Any': [
+      protobuf('google.protobuf.Any secret = 2;'),
+      { '@type': 'type.googleapis.com/google.protobuf.Any', value: { '@type': 'type.googleapis.com/shop.Counts', ...COUNTS } },
+      /"type.googleapis.com\/shop.Counts","counts"/,
+    ],
+    'the address of an Any': [protobuf('google.protobuf.Any secret = 2;'), { '@type': `${NAME}.example/shop.Counts`, ...COUNTS }],
+
+    'a $ref relative to $id': [
+      jsonSchema(
+        { $ref: 'counts.json' },
+        { $id: 'https://shop.example/r.json' },
+        { 'https://shop.example/counts.json': COUNTS_SCHEMA },
+      ),
+      COUNTS,
+    ],
+    'a $ref to an embedded $id': [
+      jsonSchema(
+        { $ref: 'counts.json' },
+        { $id: 'https://shop.example/r.json', definitions: { c: { $id: 'counts.json', ...COUNTS_SCHEMA } } },
+      ),
+      COUNTS,
+    ],
+    'a $ref with escapes': [
+      jsonSchema({ $ref: '#/definitions/Map%3Ca~1b%3E' }, { definitions: { 'Map<a/b>': COUNTS_SCHEMA } }),
+      COUNTS,
+    ],
+    'a $ref within a referenced subject': [
+      jsonSchema(
+        { $ref: 'a.json' },
+        {},
+        { 'a.json': { allOf: [{ $ref: '#/$defs/c/anyOf/0' }], $defs: { c: { anyOf: [COUNTS_SCHEMA] } } } },
+      ),
+      COUNTS,
+    ],
+    'an $anchor': [jsonSchema({ $ref: '#c' }, { ...DRAFT_2020, $defs: { c: { $anchor: 'c', ...COUNTS_SCHEMA } } }), COUNTS],
+    'a $dynamicRef': [
+      jsonSchema({ $dynamicRef: '#c' }, { ...DRAFT_2020, $defs: { c: { $dynamicAnchor: 'c', ...COUNTS_SCHEMA } } }),
+      COUNTS,
+    ],
+    'a $recursiveRef': [jsonSchema({ $recursiveRef: '#' }, { ...DRAFT_2019, allOf: [COUNTS_SCHEMA] }), COUNTS],
+    patternProperties: [jsonSchema({ patternProperties: { '^[a-z]+$': COUNTS_SCHEMA } }), { [NAME]: COUNTS }],
+    unevaluatedProperties: [jsonSchema({ unevaluatedProperties: COUNTS_SCHEMA }, DRAFT_2020), { [NAME]: COUNTS }],
+    'a tuple of draft 7': [
+      jsonSchema({ items: [{ enum: ['A', 'B'] }], additionalItems: COUNTS_SCHEMA }),
+      ['A', COUNTS],
+      /^\["B",\{"counts"/,
+    ],
+    'a tuple of draft 2020': [
+      jsonSchema({ prefixItems: [COUNTS_SCHEMA], items: { enum: ['A', 'B'] } }, DRAFT_2020),
+      [COUNTS, 'A'],
+      /"counts".*"B"\]$/,
+    ],
+    'a condition': [jsonSchema({ if: { type: 'string' }, else: COUNTS_SCHEMA }), COUNTS],
+    'a dependent schema': [jsonSchema({ dependencies: { counts: COUNTS_SCHEMA } }), COUNTS],
+    'a name that is only required': [jsonSchema({ required: ['counts'] }), COUNTS],
+    'an object without properties': [jsonSchema({ type: 'object' }), { [NAME]: [BY_NAME] }, /^\{"([a-z]{8})":\[\{"\1":\d\}\]\}$/],
+    'a choice of constants': [jsonSchema({ oneOf: [{ const: NAME }, { const: 'other' }] }), NAME, /^"other"$/],
+    'objects that a constant tells apart': [
+      jsonSchema({ oneOf: ['a', 'b'].map((kind) => ({ properties: { kind: { const: kind }, ...COUNTS_SCHEMA.properties } })) }),
+      { kind: 'b', ...COUNTS },
+      /"kind":"b","counts"/,
+    ],
+  };
+  for (const [title, [schema, secret, expected = MASKED_COUNTS]] of Object.entries(cases))
+    it(`reach into ${title}`, async () => {
+      expect(JSON.stringify(await maskSecret(schema, secret))).to.match(expected);
+    });
+
+  it('hide a header that only has the name of a schema id', async () => {
+    const given = { value: { id: 7 }, headerName: '__key_schema_id', header: NAME };
+    expect((await copyOf(given, 'mask-all-except', 'value.id')).all).to.not.include(NAME);
   });
 });
 

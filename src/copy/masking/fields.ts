@@ -11,12 +11,16 @@ import {
   parseJson,
   printJson,
 } from '../../basics/json-text.ts';
-import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
+import {
+  type RecordPart,
+  getSchemaIdHeaderName,
+  parseSchemaIdHeader,
+} from '../../registry/records/schema-id.ts';
 import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { parseEnvelopeSchema, resemblesConnectEnvelope } from './connect-schema.ts';
 import { buildEnvelopeShape } from './connect-shapes.ts';
 import type { ValueMasker } from './masks.ts';
-import { ANY_SHAPE, type ValueShape } from './value-shape.ts';
+import { ANY_SHAPE, OPEN_SHAPE, type ValueShape } from './value-shape.ts';
 
 const MASKABLE_PARTS = ['key', 'value', 'header'] as const;
 type MaskablePart = (typeof MASKABLE_PARTS)[number];
@@ -145,9 +149,7 @@ export class RecordMasker {
   maskHeader(name: string, value: Buffer | null): Buffer | null {
     if (this.#fields.length === 0) return value;
     // With a masked schema id, nobody could decode the record.
-    if (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value')) {
-      return value;
-    }
+    if (value !== null && isSchemaIdHeader(name, value)) return value;
 
     this.maskingFindings.readableFieldNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);
@@ -305,12 +307,15 @@ export class RecordMasker {
     }
 
     if (isArray(json)) {
-      const itemShape = shape.getItemShape?.() ?? ANY_SHAPE;
       const { tupleShapes } = shape;
       const childLocation =
         tupleShapes === undefined ? location : { ...location, path: `${location.path}.*` };
       return json.map((item, index) =>
-        this.#maskJson(item, childLocation, tupleShapes?.[index] ?? itemShape),
+        this.#maskJson(
+          item,
+          childLocation,
+          tupleShapes?.[index] ?? shape.getItemShape?.(index) ?? getUndescribedShape(shape),
+        ),
       );
     }
     if (isObject(json)) {
@@ -448,7 +453,10 @@ export class RecordMasker {
   #maskObject(object: JsonObject, location: ValueLocation, shape: ValueShape): JsonObject {
     const maskedObject = new Map<string, Json>();
     for (const [name, value] of object) {
-      const [kind, memberShape] = shape.describeMember?.(name, object) ?? ['unknown', ANY_SHAPE];
+      const [kind, memberShape] = shape.describeMember?.(name, object) ?? [
+        shape === ANY_SHAPE ? 'unknown' : 'key',
+        getUndescribedShape(shape),
+      ];
       const isMapKey = kind === 'key' || (kind === 'unknown' && !FIELD_NAME_PATTERN.test(name));
       const displayName = isMapKey && !this.#isNamedByUser(name) ? '*' : name;
       const childLocation =
@@ -484,6 +492,14 @@ export class RecordMasker {
     );
   }
 }
+
+/** Names are guessed only without a schema. What a schema does not expect is data. */
+const getUndescribedShape = (parentShape: ValueShape): ValueShape =>
+  parentShape === ANY_SHAPE ? ANY_SHAPE : OPEN_SHAPE;
+
+const isSchemaIdHeader = (name: string, value: Buffer): boolean =>
+  (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value')) &&
+  parseSchemaIdHeader(value, Buffer.alloc(0)) !== undefined;
 
 /** Protobuf's JSON writes `user_id` as `userId`. */
 export const isSameFieldName = (a: string, b: string): boolean =>

@@ -1,19 +1,18 @@
 /** The shapes of Protobuf messages in Protobuf's JSON format. */
-import { DESCRIPTOR_FILES } from '../../registry/formats/protobuf/descriptor-files.ts';
-import {
-  type ProtoField,
-  parseMapType,
-  findOptionText,
-} from '../../registry/formats/protobuf/file.ts';
-import { WELL_KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
-import { parseProtoFile } from '../../registry/formats/protobuf/parser.ts';
-import { TypeScope } from '../../registry/formats/protobuf/scope.ts';
+import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
+import type { Json } from '../../basics/json-text.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
-import { ANY_SHAPE, type ValueShape } from './value-shape.ts';
-
-const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
-/** The only strings are `NaN` and the infinities. */
-const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
+import { loadMessageType } from '../../registry/records/protobuf.ts';
+import { getJsonForm, type ProtobufTypes } from '../../registry/records/protobuf-types.ts';
+import {
+  ANY_SHAPE,
+  BASE64_SHAPE,
+  buildEnumShape,
+  FIXED_SHAPE,
+  FLOAT_SHAPE,
+  OPEN_SHAPE,
+  type ValueShape,
+} from './value-shape.ts';
 
 /** JSON has integers of 64 bits as strings. */
 const INTEGER_SHAPE: ValueShape = {
@@ -21,98 +20,109 @@ const INTEGER_SHAPE: ValueShape = {
   textOfUnsetField: '0',
 };
 
-const STRUCT_SHAPE: ValueShape = {
-  describeMember: () => ['key', STRUCT_SHAPE],
-  getItemShape: () => STRUCT_SHAPE,
-};
-
-/** Types whose JSON is not an object of their fields. */
-const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
-  ['bytes', BYTES_SHAPE],
+const SHAPE_BY_SCALAR_TYPE = new Map<string, ValueShape>([
+  ['string', ANY_SHAPE],
+  ['bool', ANY_SHAPE],
+  ['bytes', BASE64_SHAPE],
   ['float', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
   ['double', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
-  ...['int', 'uint', 'sint', 'fixed', 'sfixed'].flatMap((name) =>
-    [32, 64].map((bits) => [`${name}${bits}`, INTEGER_SHAPE] as const),
-  ),
-  ['google.protobuf.BytesValue', BYTES_SHAPE],
-  ['google.protobuf.FloatValue', FLOAT_SHAPE],
-  ['google.protobuf.DoubleValue', FLOAT_SHAPE],
-  ['google.protobuf.Struct', STRUCT_SHAPE],
-  ['google.protobuf.Value', STRUCT_SHAPE],
-  ['google.protobuf.ListValue', STRUCT_SHAPE],
-  [
-    'google.protobuf.Duration',
-    { mask: (text, valueMasker) => `${valueMasker.maskText(text.slice(0, -1))}s` },
-  ],
 ]);
 
-export function createProtobufShapeResolver({
-  schema,
-  references,
-}: SchemaWithReferences): (message: string) => ValueShape {
-  const protoSources = [
-    ...Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }),
-    ...references.map((reference) => reference.schema),
-    schema,
-  ];
-  const types = new TypeScope(protoSources.map((text) => parseProtoFile(text)));
+const DURATION_SHAPE: ValueShape = {
+  mask: (text, valueMasker) => `${valueMasker.maskText(text.slice(0, -1))}s`,
+};
 
-  const anyMessageShape: ValueShape = {
-    describeMember(name, object) {
-      if (name === '@type') return ['field', { isMaskedOnlyByOwnPath: true }];
+/** Readers need only the name after the last slash. An unusual address before it can be data. */
+const TYPE_URL_SHAPE: ValueShape = {
+  selectShape: (json) =>
+    typeof json === 'string' && /^(?:(?:type\.googleapis\.com)?\/)?[^/]*$/.test(json)
+      ? FIXED_SHAPE
+      : {
+          mask: (url, valueMasker) =>
+            url.replace(/^.*(?=\/)/s, (address) => valueMasker.maskText(address)),
+        },
+};
 
-      const url = object.get('@type');
-      const type = typeof url === 'string' ? url.slice(url.lastIndexOf('/') + 1) : '';
-      const shape = resolveTypeShape(type, '');
-      if (name === 'value' && (SPECIAL_SHAPE_BY_TYPE.has(type) || shape === anyMessageShape)) {
-        return ['field', shape];
-      }
-      return shape.describeMember?.(name, object) ?? ['field', ANY_SHAPE];
-    },
-  };
-
-  function resolveTypeShape(name: string, scopeName: string): ValueShape {
-    const type = types.resolveType(name, scopeName);
-    const specialShape = SPECIAL_SHAPE_BY_TYPE.get(type?.name ?? name);
-    if (type === undefined || specialShape !== undefined) return specialShape ?? ANY_SHAPE;
-    if (type.name === 'google.protobuf.Any') return anyMessageShape;
-
-    const { message, enum: enumType } = type;
-    if (message === undefined) {
-      const symbols = enumType?.constants.map((constant) => constant.name) ?? [];
-      return {
-        mask: (text, valueMasker) => valueMasker.maskEnumSymbol(text, symbols),
-        textOfUnsetField: symbols[0],
-      };
-    }
-
-    const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
-    return {
-      describeMember(member) {
-        const field = fields.find((candidate) => matchesJsonName(candidate, member));
-        return ['field', field === undefined ? ANY_SHAPE : resolveFieldShape(field, type.name)];
-      },
-    };
-  }
-
-  function resolveFieldShape({ type, label }: ProtoField, scopeName: string): ValueShape {
-    const map = parseMapType(type);
-    const shape = resolveTypeShape(map?.value ?? type, scopeName);
-    if (map !== undefined) {
-      return { describeMember: () => [map.key === 'bool' ? 'field' : 'key', shape] };
-    }
-    return label === 'repeated' ? { getItemShape: () => shape } : shape;
-  }
-
-  return (message) => resolveTypeShape(message, '');
+export function buildProtobufShape(
+  schema: SchemaWithReferences,
+  message: string | undefined,
+): ValueShape {
+  const { types, type } = loadMessageType(schema, message);
+  return buildMessageShape(types, type);
 }
 
-const toCamelCase = (name: string): string =>
-  name.replaceAll(/_+(.?)/g, (_match, nextCharacter: string) => nextCharacter.toUpperCase());
+function buildMessageShape(types: ProtobufTypes, type: Type): ValueShape {
+  switch (getJsonForm(type)) {
+    case 'text':
+      return type.name === 'Duration' ? DURATION_SHAPE : ANY_SHAPE;
+    case 'only field':
+      // A wrapper is left out if it is not set, so its zero is data.
+      return {
+        ...buildFieldShape(types, type.fieldsArray[0] as Field),
+        textOfUnsetField: undefined,
+      };
+    case 'value':
+      return OPEN_SHAPE;
+    case 'any':
+      return buildAnyShape(types);
+    case 'fields':
+      return {
+        describeMember(name) {
+          const field = type.fieldsArray.find(({ jsonName }) => jsonName === name);
+          return field === undefined
+            ? ['key', OPEN_SHAPE]
+            : ['field', buildFieldShape(types, field)];
+        },
+      };
+  }
+}
 
-function matchesJsonName({ name, options }: ProtoField, member: string): boolean {
-  if (member === name) return true;
+const buildAnyShape = (types: ProtobufTypes): ValueShape => ({
+  describeMember(name, object) {
+    const type = tryResolveTypeUrl(types, object.get('@type'));
+    if (type === undefined) return ['key', OPEN_SHAPE];
+    if (name === '@type') return ['field', TYPE_URL_SHAPE];
 
-  const jsonName = findOptionText(options, 'json_name') ?? toCamelCase(name);
-  return member === jsonName;
+    // A well-known type with a JSON form of its own is in the member `value`.
+    const shape = buildMessageShape(types, type);
+    if (getJsonForm(type) !== 'fields') return ['field', shape];
+    return shape.describeMember?.(name, object) ?? ['key', OPEN_SHAPE];
+  },
+});
+
+function tryResolveTypeUrl(types: ProtobufTypes, url: Json | undefined): Type | undefined {
+  try {
+    return typeof url === 'string' ? types.resolveTypeUrl(url, '') : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function buildFieldShape(types: ProtobufTypes, field: Field): ValueShape {
+  const shape = buildItemShape(types, field);
+  if (field.repeated) return { getItemShape: () => shape };
+  if (!field.map) return shape;
+
+  // The keys `true` and `false` have no distinct masks.
+  const kind = (field as unknown as MapField).keyType === 'bool' ? 'field' : 'key';
+  return { describeMember: () => [kind, shape] };
+}
+
+function buildItemShape(types: ProtobufTypes, { type, resolvedType }: Field): ValueShape {
+  if (resolvedType instanceof protobuf.Type) return buildMessageShape(types, resolvedType);
+  if (resolvedType instanceof protobuf.Enum) {
+    const symbols = listDistinctSymbols(resolvedType);
+    return { ...buildEnumShape(symbols), textOfUnsetField: symbols[0] };
+  }
+
+  return SHAPE_BY_SCALAR_TYPE.get(type) ?? INTEGER_SHAPE;
+}
+
+/** The first name of each number, because an alias would be no mask. */
+function listDistinctSymbols({ values }: Enum): readonly string[] {
+  const symbolByNumber = new Map<number, string>();
+  for (const [symbol, number] of Object.entries(values)) {
+    if (!symbolByNumber.has(number)) symbolByNumber.set(number, symbol);
+  }
+  return [...symbolByNumber.values()];
 }

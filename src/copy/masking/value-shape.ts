@@ -1,5 +1,6 @@
 /** How the schemas of all formats describe a value to the masks. */
 import type { Json, JsonNumber, JsonObject } from '../../basics/json-text.ts';
+import { NON_FINITE_NUMBER_NAMES } from '../../registry/records/numbers.ts';
 import type { ValueMasker } from './masks.ts';
 
 /**
@@ -13,7 +14,7 @@ export interface ValueShape {
   /** For a shape that depends on the value. */
   selectShape?(json: Json): ValueShape;
   describeMember?(name: string, object: JsonObject): readonly [NameKind, ValueShape];
-  getItemShape?(): ValueShape;
+  getItemShape?(index: number): ValueShape;
   /** For an array whose items have different meanings. */
   readonly tupleShapes?: readonly ValueShape[];
   /** The mask of a string, if that of any text would not match the type. */
@@ -36,5 +37,23 @@ export interface ValueShape {
   readonly unaddressableDescription?: string;
 }
 
+/** For a value without a schema, whose names can only be guessed. */
 export const ANY_SHAPE: ValueShape = {};
 export const BASE64_SHAPE: ValueShape = { encoding: 'base64' };
+export const FIXED_SHAPE: ValueShape = { isMaskedOnlyByOwnPath: true };
+
+/** For a value that its schema leaves open: all names within it are data. */
+export const OPEN_SHAPE: ValueShape = {
+  describeMember: () => ['key', OPEN_SHAPE],
+  getItemShape: () => OPEN_SHAPE,
+};
+
+export const FLOAT_SHAPE: ValueShape = {
+  mask: (text, valueMasker) =>
+    NON_FINITE_NUMBER_NAMES.includes(text) ? text : valueMasker.maskText(text),
+};
+
+export const buildEnumShape = (symbols: readonly string[]): ValueShape => ({
+  mask: (text, valueMasker) =>
+    symbols.includes(text) ? valueMasker.maskEnumSymbol(text, symbols) : valueMasker.maskText(text),
+});

@@ -1,5 +1,6 @@
 /** Converts records with an Avro schema. */
 import { parseAvroSchema } from '../formats/avro/parse.ts';
+import type { AvroType } from '../formats/avro/types.ts';
 import { printJson } from '../../basics/json-text.ts';
 import { buildAvroExample } from './avro-example.ts';
 import { AvroReader } from './avro-reader.ts';
@@ -7,19 +8,23 @@ import { AvroWriter } from './avro-writer.ts';
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { parseRecordJson } from './mismatch.ts';
 
+export function parseAvroType({ schema, references }: SchemaWithReferences): AvroType {
+  const referencedSchemas = new Map(
+    references.map((reference) => [reference.name, reference.schema]),
+  );
+  // `false` skips the validation of the schema.
+  return parseAvroSchema(schema, referencedSchemas, false).type;
+}
+
 /**
  * `usesRegistrySerializer`: whether the serializer of a schema registry writes the data, and not
  * Avro's own library.
  */
 export function createAvroCodec(
-  { schema, references }: SchemaWithReferences,
+  schema: SchemaWithReferences,
   usesRegistrySerializer = true,
 ): RecordCodec {
-  const referencedSchemas = new Map(
-    references.map((reference) => [reference.name, reference.schema]),
-  );
-  // `false` skips the validation of the schema.
-  const { type } = parseAvroSchema(schema, referencedSchemas, false);
+  const type = parseAvroType(schema);
   // With the schema `bytes`, these serializers write the bytes without a length.
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
 

@@ -17,7 +17,8 @@ type SchemaError = ReturnType<typeof Errors>[1][number];
 
 const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
 
-export function createJsonSchemaCodec({ schema, references }: SchemaWithReferences): RecordCodec {
+/** The schema and its references as the validator reads them. */
+export function prepareJsonSchema({ schema, references }: SchemaWithReferences) {
   // The validator gets a small substitute for each number, since JavaScript would lose digits.
   const substitutes = new NumberSubstitutes();
   const draft = detectJsonSchemaDraft(parseJson(schema)) ?? 7;
@@ -47,6 +48,13 @@ export function createJsonSchemaCodec({ schema, references }: SchemaWithReferenc
     );
   const validatorSchemasByAddress = indexSchemasByAddress(prepareSchema);
 
+  return { mainSchema, validatorSchemasByAddress, substitutes, baseUri, indexSchemasByAddress };
+}
+
+export function createJsonSchemaCodec(schemaWithReferences: SchemaWithReferences): RecordCodec {
+  const { mainSchema, validatorSchemasByAddress, substitutes, baseUri, indexSchemasByAddress } =
+    prepareJsonSchema(schemaWithReferences);
+
   return {
     decode: (data) => printJson(parseRecordJson(UTF8_DECODER.decode(data))),
 
@@ -60,7 +68,7 @@ export function createJsonSchemaCodec({ schema, references }: SchemaWithReferenc
     },
 
     buildExample() {
-      const rawSchema: unknown = JSON.parse(schema);
+      const rawSchema: unknown = JSON.parse(schemaWithReferences.schema);
       const schemasByAddress = indexSchemasByAddress((text) => JSON.parse(text) as Schema);
 
       const resolve = (reference: string): unknown => {

@@ -2,7 +2,7 @@
  * Converts records with a Protobuf schema. The indexes before the data identify the message type in
  * the schema.
  */
-import protobuf from 'protobufjs/light.js';
+import protobuf, { type Type } from 'protobufjs/light.js';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Declarations, ProtoMessage, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
@@ -56,14 +56,11 @@ export function createProtobufCodec({ schema, references }: SchemaWithReferences
   };
 }
 
-/**
- * For data without indexes, as Protobuf's own libraries write it. `name` may be left out if the
- * file has a single message.
- */
-export function createProtobufMessageCodec(
+/** `name` may be left out if the file has a single message. */
+export function loadMessageType(
   { schema, references }: SchemaWithReferences,
   name: string | undefined,
-): RecordCodec {
+): { readonly types: ProtobufTypes; readonly type: Type } {
   const file = parseProtoFile(schema);
   if (file.messages.length === 0) throw new Error('the schema has no message');
   if (name === undefined && file.messages.length > 1) {
@@ -73,7 +70,15 @@ export function createProtobufMessageCodec(
 
   const types = loadTypes(file, references);
   const indexes = name === undefined ? [0] : findMessageIndexes(file, name);
-  const type = types.getMessageType(resolveMessageName(file, indexes));
+  return { types, type: types.getMessageType(resolveMessageName(file, indexes)) };
+}
+
+/** For data without indexes, as Protobuf's own libraries write it. */
+export function createProtobufMessageCodec(
+  schema: SchemaWithReferences,
+  name: string | undefined,
+): RecordCodec {
+  const { types, type } = loadMessageType(schema, name);
 
   return {
     decode: (data, { isReadable: isHumanReadable = false } = {}) =>

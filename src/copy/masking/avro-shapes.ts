@@ -1,0 +1,71 @@
+/** The shapes of values in Avro's JSON encoding. */
+import { JsonNumber } from '../../basics/json-text.ts';
+import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
+import { parseAvroType } from '../../registry/records/avro.ts';
+import { getLogicalType, precisionOf, scaleOf } from '../../registry/records/avro-reader.ts';
+import type { SchemaWithReferences } from '../../registry/records/codec.ts';
+import {
+  ANY_SHAPE,
+  buildEnumShape,
+  FLOAT_SHAPE,
+  OPEN_SHAPE,
+  type ValueShape,
+} from './value-shape.ts';
+
+export const buildAvroShape = (schema: SchemaWithReferences): ValueShape =>
+  buildTypeShape(parseAvroType(schema));
+
+function buildTypeShape(type: AvroType): ValueShape {
+  switch (type.kind) {
+    case 'union':
+      return {
+        describeMember(name) {
+          const branch = type.branches.find((candidate) => getUnionBranchName(candidate) === name);
+          return branch === undefined ? ['key', OPEN_SHAPE] : ['branch', buildTypeShape(branch)];
+        },
+      };
+    case 'record':
+      return {
+        describeMember(name) {
+          const field = type.fields.find((candidate) => candidate.name === name);
+          return field === undefined ? ['key', OPEN_SHAPE] : ['field', buildTypeShape(field.type)];
+        },
+      };
+    case 'map':
+      return { describeMember: () => ['key', buildTypeShape(type.values)] };
+    case 'array':
+      return { getItemShape: () => buildTypeShape(type.items) };
+    case 'enum':
+      return buildEnumShape(type.symbols);
+    case 'float':
+    case 'double':
+      return FLOAT_SHAPE;
+    case 'bytes':
+    case 'fixed':
+      return getLogicalType(type.props) === 'decimal'
+        ? buildDecimalShape(precisionOf(type.props), scaleOf(type.props))
+        : { encoding: 'latin1' };
+    case 'null':
+    case 'boolean':
+    case 'int':
+    case 'long':
+    case 'string':
+      return ANY_SHAPE;
+  }
+}
+
+/** Other bytes of the same length could have more digits than the precision allows. */
+const buildDecimalShape = (precision: number, scale: number): ValueShape => ({
+  mask(text, valueMasker) {
+    const hexDigits = Buffer.from(text, 'latin1').toString('hex');
+    const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${hexDigits}`));
+    const magnitude = value < 0n ? -value : value;
+    const unscaledDigits = String(magnitude % 10n ** BigInt(precision));
+
+    const digits = valueMasker.maskText(unscaledDigits).padStart(scale + 1, '0');
+    const sign = value < 0n ? '-' : '';
+    const integerPart = digits.slice(0, digits.length - scale);
+    const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
+    return new JsonNumber(`${sign}${integerPart}${fraction}`);
+  },
+});
