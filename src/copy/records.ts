@@ -6,6 +6,7 @@ import {
   type RecordPart,
   getSchemaIdHeaderName,
   findRecordSchemaId,
+  parseSchemaIdPrefix,
   type SchemaIdAndData,
 } from '../registry/records/schema-id.ts';
 import type { RecordCodec, SchemaWithReferences } from '../registry/records/codec.ts';
@@ -18,9 +19,11 @@ import {
   Unmaskable,
 } from './masking/fields.ts';
 import type { ValueMasker } from './masking/masks.ts';
-import type { TargetSchemas } from './schemas.ts';
+import type { SubjectMatcher, TargetSchemas } from './schemas.ts';
 import { getSchemaShape } from './masking/shapes.ts';
 import type { ValueShape } from './masking/value-shape.ts';
+
+const LONG_BYTES = 8;
 
 type Headers = [name: Buffer, value: Buffer | null][];
 
@@ -30,13 +33,30 @@ interface SourceRecord {
   readonly record: KafkaRecord;
 }
 
-interface CopiedRecord {
+export interface CopiedRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: Headers;
   readonly timestamp: number;
   /** If undefined, the sender chooses the partition. */
   readonly partition?: number;
+}
+
+/** A key or value that names a schema, or seems to. */
+interface PartWithSchemaId extends SchemaIdAndData {
+  readonly part: RecordPart;
+  /** With the id, unless that is in a header. */
+  readonly bytes: Buffer;
+  /** The subject that is named after the topic and the part. */
+  readonly subject: string;
+  readonly hasIdInHeader: boolean;
+}
+
+interface CopyResult {
+  readonly copy: CopiedRecord;
+  readonly maskingFindings: MaskingFindings;
+  /** Whether the key begins with the id of a schema, and has other bytes than in the source. */
+  readonly hasNewKeyId: boolean;
 }
 
 interface SourceSchema {
@@ -64,6 +84,8 @@ export interface CopyOptions {
   readonly formats?: { readonly [Part in RecordPart]?: MaskableFormat | undefined };
   /** The schemas of the source. */
   readonly schemas: SourceSchemas;
+  /** Asks the registry of the source. */
+  readonly isSchemaOfSubject?: SubjectMatcher;
   /** Undefined if the source has no schemas. */
   getTargetSchemas(): Promise<TargetSchemas | undefined>;
 }
@@ -75,15 +97,15 @@ export class RecordCopier {
    * in the source.
    */
   unmappedSchemaIdCount = 0;
+  /** The number of keys and values that only seem to begin with the id of a known schema. */
+  lookalikeCount = 0;
 
   constructor(options: CopyOptions) {
     this.#options = options;
   }
 
   /** Throws Unmaskable. */
-  async copyRecord(
-    sourceRecord: SourceRecord,
-  ): Promise<{ readonly copy: CopiedRecord; readonly maskingFindings: MaskingFindings }> {
+  async copyRecord(sourceRecord: SourceRecord): Promise<CopyResult> {
     const { partition, record } = sourceRecord;
     const masker = new RecordMasker(this.#options.fields, this.#options.valueMasker);
     const headers: Headers = record.headers.map(({ key, value }) => [
@@ -104,6 +126,8 @@ export class RecordCopier {
         ...(maskingFindings.isKeyMasked ? {} : { partition }),
       },
       maskingFindings,
+      hasNewKeyId:
+        key !== null && parseSchemaIdPrefix(key) !== undefined && record.key?.equals(key) === false,
     };
   }
 
@@ -113,7 +137,7 @@ export class RecordCopier {
     headers: Headers,
     masker: RecordMasker,
   ): Promise<Buffer | null> {
-    const { fields, formats, schemas, getTargetSchemas } = this.#options;
+    const { fields, formats, getTargetSchemas } = this.#options;
     const bytes = record[part];
     if (bytes === null) return null;
 
@@ -124,57 +148,91 @@ export class RecordCopier {
 
     const schemaReference = findRecordSchemaId(record, part);
     if (schemaReference === undefined) return masker.maskSchemalessPart(part, bytes);
-    const resolvedSchema = await schemas.findSchema(schemaReference.id, `${topic}-${part}`);
-    if (resolvedSchema === undefined) {
-      return this.#copyWithOriginalSchemaId(
-        part,
-        bytes,
-        masker,
-        `names schema ${schemaReference.id}, but ${schemas.unknownSchemaReason}`,
-      );
-    }
 
-    const json = tryDecodeWithSchema(resolvedSchema, schemaReference.data);
-    // Other binary data can look like the id of a schema.
-    if (json === undefined) {
-      return this.#copyWithOriginalSchemaId(
-        part,
-        bytes,
-        masker,
-        `does not match schema ${schemaReference.id}`,
-      );
-    }
+    const subject = `${topic}-${part}`;
+    const headerIndex = record.headers.findLastIndex(
+      ({ key }) => key === getSchemaIdHeaderName(part),
+    );
+    const hasIdInHeader = Boolean(record.headers[headerIndex]?.value);
+    const namedPart = { part, bytes, subject, hasIdInHeader, ...schemaReference };
+    const data = masker.hasMasksForPart(part)
+      ? await this.#maskData(namedPart, masker)
+      : await this.#keepData(namedPart, masker);
+    if (data === undefined) return masker.maskSchemalessPart(part, bytes);
 
-    const data =
-      fields.length > 0
-        ? await this.#maskWithSchema(part, json, schemaReference, resolvedSchema, masker)
-        : schemaReference.data;
     const targetSchemas = await getTargetSchemas();
-    const targetId = await targetSchemas?.resolveTargetId(schemaReference.id, `${topic}-${part}`);
+    const targetId = await targetSchemas?.resolveTargetId(schemaReference.id, subject);
     if (targetId === undefined) this.unmappedSchemaIdCount++;
 
     const copy = replaceSchemaIdAndData(record, part, schemaReference, targetId, data);
-    const schemaHeaderIndex = record.headers.findLastIndex(
-      ({ key }) => key === getSchemaIdHeaderName(part),
-    );
-    if (schemaHeaderIndex >= 0) {
-      headers[schemaHeaderIndex] = [Buffer.from(getSchemaIdHeaderName(part)), copy.header];
-    }
+    if (hasIdInHeader)
+      headers[headerIndex] = [Buffer.from(getSchemaIdHeaderName(part)), copy.header];
     return copy.bytes;
   }
 
-  #copyWithOriginalSchemaId(
-    part: RecordPart,
-    bytes: Buffer,
+  /** Throws Unmaskable. */
+  async #maskData(
+    { part, subject, id, data }: PartWithSchemaId,
     masker: RecordMasker,
-    reason: string,
-  ): Buffer {
-    if (masker.hasMasksForPart(part)) {
-      throw new Unmaskable(`the ${part} ${reason}; if it has no schema, use --${part}-format`);
+  ): Promise<Uint8Array> {
+    const { schemas } = this.#options;
+    const advice = `if it has no schema, use --${part}-format`;
+    const schema = await schemas.findSchema(id, subject);
+    if (schema === undefined) {
+      throw new Unmaskable(
+        `the ${part} names schema ${id}, but ${schemas.unknownSchemaReason}; ${advice}`,
+      );
     }
 
-    this.unmappedSchemaIdCount++;
-    return masker.maskSchemalessPart(part, bytes);
+    const json = tryDecodeWithSchema(schema, data);
+    if (json !== undefined) return this.#maskWithSchema(part, json, { id, data }, schema, masker);
+
+    const framing = await loadProtobufFraming(schema);
+    throw new Unmaskable(
+      framing?.isMessageWithoutIndexes(data)
+        ? `the ${part} ${framing.MISSING_INDEXES_REASON}`
+        : `the ${part} does not match schema ${id}; ${advice}`,
+    );
+  }
+
+  /**
+   * For a part without masks, whose data need not be printable. Returns undefined if its id has to
+   * stay as it is.
+   */
+  async #keepData(
+    namedPart: PartWithSchemaId,
+    masker: RecordMasker,
+  ): Promise<Uint8Array | undefined> {
+    const { fields, schemas, isSchemaOfSubject } = this.#options;
+    const { part, bytes, subject, hasIdInHeader, id, data } = namedPart;
+    const isIdCertain = async () =>
+      hasIdInHeader || (await isSchemaOfSubject?.(id, subject)) === true;
+
+    let schema: SourceSchema | undefined;
+    try {
+      schema = await schemas.findSchema(id, subject);
+    } catch (error) {
+      // The registry can hold schemas that no codec can use.
+      if (fields.length > 0 || !(await isIdCertain())) throw error;
+      return data;
+    }
+    if (schema === undefined) {
+      this.unmappedSchemaIdCount++;
+      return undefined;
+    }
+
+    if (!(await isIdCertain()) && !(await resemblesSchemaData(namedPart, schema))) {
+      this.lookalikeCount++;
+      return undefined;
+    }
+
+    // The masker changes nothing here, but the report has to see what stays readable.
+    if (fields.length > 0) {
+      const json = tryDecodeWithSchema(schema, data);
+      if (json === undefined) masker.maskSchemalessPart(part, bytes);
+      else await this.#maskWithSchema(part, json, namedPart, schema, masker);
+    }
+    return data;
   }
 
   async #maskWithSchema(
@@ -185,7 +243,6 @@ export class RecordCopier {
     masker: RecordMasker,
   ): Promise<Uint8Array> {
     const protobufMessageName = codec.messages?.readName(data);
-    // This also runs for a part without masks, so that the report sees what stays readable in it.
     const maskedJson = masker.maskJsonPart(
       part,
       json,
@@ -203,6 +260,25 @@ export class RecordCopier {
     }
   }
 }
+
+/**
+ * For a schema of another subject than the topic's. Other binary data can begin like an id, above
+ * all a Long, and a new id would damage it.
+ */
+async function resemblesSchemaData(
+  { bytes, data }: PartWithSchemaId,
+  schema: SourceSchema,
+): Promise<boolean> {
+  // Too many Longs end with three bytes that are well-formed Protobuf.
+  const framing = bytes.length === LONG_BYTES ? undefined : await loadProtobufFraming(schema);
+  if (framing?.isMessageWithIndexes(data) || framing?.isMessageWithoutIndexes(data)) return true;
+
+  return tryDecodeWithSchema(schema, data) !== undefined;
+}
+
+/** Returns undefined for other formats, which do not need this code. */
+const loadProtobufFraming = async ({ schema }: SourceSchema) =>
+  schema.schemaType === 'PROTOBUF' ? import('../registry/records/protobuf-framing.ts') : undefined;
 
 function maskWithFormat(
   { codec, flag, shape }: MaskableFormat,

@@ -1,4 +1,5 @@
 /** Registers the schemas of copied records in the registry of the target. */
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry, SubjectVersion } from '../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../registry/subject.ts';
 import { ignoreNotFound } from '../registry/client/registry-requests.ts';
@@ -19,6 +20,39 @@ export interface TargetSchemas {
    * several subjects have the schema. Returns undefined if the target cannot have it.
    */
   resolveTargetId(id: number | string, subject: string): Promise<number | string | undefined>;
+}
+
+/** All versions that have this schema. `subject` selects the context of an id. */
+async function listSchemaVersions(
+  registry: SchemaRegistry,
+  id: number | string,
+  subject: string,
+): Promise<readonly SubjectVersion[]> {
+  const versions = await ignoreNotFound(() =>
+    typeof id === 'number'
+      ? registry.listVersionsByRecordSchemaId(id, subject, signal)
+      : registry.listVersionsByGuid(id, signal),
+  );
+  return versions ?? [];
+}
+
+const findSubjectVersion = (versions: readonly SubjectVersion[], name: string) =>
+  versions.find(({ subject }) => parseSubject(subject).name === name);
+
+/** Whether a version of the subject has this schema. */
+export type SubjectMatcher = (id: number | string, subject: string) => Promise<boolean>;
+
+export function createSubjectMatcher(
+  getRegistry: () => Promise<SchemaRegistry | undefined>,
+): SubjectMatcher {
+  const matchByKey = new Map<string, Promise<boolean>>();
+
+  return (id, subject) =>
+    getOrAdd(matchByKey, `${id} ${subject}`, async () => {
+      const registry = await getRegistry();
+      const versions = registry ? await listSchemaVersions(registry, id, subject) : [];
+      return findSubjectVersion(versions, subject) !== undefined;
+    });
 }
 
 export class SchemaCopier implements TargetSchemas {
@@ -77,14 +111,9 @@ export class SchemaCopier implements TargetSchemas {
   }
 
   async #copy(id: number | string, preferredSubject: string): Promise<number | string | undefined> {
-    const fetchSubjectVersions = () =>
-      typeof id === 'number'
-        ? this.#sourceRegistry.listVersionsByRecordSchemaId(id, preferredSubject, signal)
-        : this.#sourceRegistry.listVersionsByGuid(id, signal);
-    const subjectVersions = (await ignoreNotFound(fetchSubjectVersions)) ?? [];
+    const subjectVersions = await listSchemaVersions(this.#sourceRegistry, id, preferredSubject);
     const chosenVersion =
-      subjectVersions.find(({ subject }) => parseSubject(subject).name === preferredSubject) ??
-      subjectVersions[0];
+      findSubjectVersion(subjectVersions, preferredSubject) ?? subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
 
     const liveVersions = await this.#getLiveVersions(chosenVersion.subject);

@@ -37,10 +37,11 @@ import {
   Unmaskable,
 } from '../../copy/masking/fields.ts';
 import { ValueMasker } from '../../copy/masking/masks.ts';
+import { KeyPlacement, type ReadableClusters } from './key-placement.ts';
 import { resolveCopyRanges, type RangeReader, type CopyStart } from './ranges.ts';
 import { type MaskableFormat, type CopyOptions, RecordCopier } from '../../copy/records.ts';
 import { MaskReport } from '../../copy/masking/report.ts';
-import { SchemaCopier, type TargetSchemas } from '../../copy/schemas.ts';
+import { createSubjectMatcher, SchemaCopier, type TargetSchemas } from '../../copy/schemas.ts';
 import { loadValueShapeForMasking } from '../../copy/masking/shapes.ts';
 import {
   prepareTargetTopic,
@@ -164,6 +165,7 @@ export const COPY_COMMAND = defineClientCommand({
         valueMasker,
         formats,
         schemas,
+        isSchemaOfSubject: createSubjectMatcher(() => schemas.getRegistry()),
         getTargetSchemas: () => {
           schemaCopier ??= createSchemaCopier();
           return schemaCopier;
@@ -189,12 +191,16 @@ export const COPY_COMMAND = defineClientCommand({
           schemas,
         });
 
+        const readableClusters = {
+          source: { client: source, readRange },
+          target: { client: session.client, readRange: createRangeReader(session.client) },
+        };
         for (const plan of plans) {
           const finalizeTopic = await prepareTargetTopic(plan, clusters);
           await copyTopic(
             session,
-            plan.topic.name,
-            readRange(plan),
+            plan,
+            readableClusters,
             copier,
             new MaskReport(plan.topic.name, fields),
           );
@@ -206,6 +212,11 @@ export const COPY_COMMAND = defineClientCommand({
         if (copier.unmappedSchemaIdCount > 0) {
           warn(
             `The schemas of ${copier.unmappedSchemaIdCount} keys and values were not copied, because ${schemas.unknownSchemaReason}; name the registry of the source with --from-schema-registry URL`,
+          );
+        }
+        if (copier.lookalikeCount > 0) {
+          warn(
+            `${copier.lookalikeCount} keys and values begin like the id of a schema, but it is not their topic's, and they do not match it, so they were copied unchanged; if they have no schema, use --key-format or --value-format`,
           );
         }
       } finally {
@@ -356,23 +367,25 @@ function rethrowUnlessUnmaskable(error: unknown): asserts error is Unmaskable {
 
 async function copyTopic(
   { client: target, output, isJson }: CommandSession,
-  topic: string,
-  records: ReturnType<RangeReader>,
+  plan: TopicCopyPlan,
+  clusters: ReadableClusters,
   copier: RecordCopier,
   report: MaskReport,
 ): Promise<void> {
+  const topic = plan.topic.name;
   const sender = await RecordSender.open(target, { topic, partition: undefined });
+  const keyPlacement = new KeyPlacement(plan, clusters);
   let copiedCount = 0;
   let skippedCount = 0;
   let firstMaskError = '';
 
   try {
-    for await (const batch of records) {
+    for await (const batch of clusters.source.readRange(plan)) {
       const copiedRecords: InputRecord[] = [];
       for (const topicRecord of batch) {
         try {
-          const { copy, maskingFindings } = await copier.copyRecord(topicRecord);
-          copiedRecords.push(copy);
+          const { copy, maskingFindings, hasNewKeyId } = await copier.copyRecord(topicRecord);
+          copiedRecords.push(await keyPlacement.place(copy, hasNewKeyId));
           report.add(maskingFindings);
         } catch (error) {
           // A record that cannot be masked is left out, because its copy would reveal the data.
@@ -396,13 +409,16 @@ async function copyTopic(
       copied: copiedCount,
       leftOut: skippedCount,
       ...report.toJsonCounts(),
+      ...keyPlacement.toJsonFields(),
     });
   } else {
     const summary = `Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`;
-    for (const line of [summary, ...report.formatLines()]) await output.writeLine(line);
+    const lines = [summary, ...report.formatLines(), ...keyPlacement.formatLines()];
+    for (const line of lines) await output.writeLine(line);
   }
 
-  for (const warning of report.formatWarnings()) warn(warning);
+  for (const warning of [...report.formatWarnings(), ...keyPlacement.formatWarnings()])
+    warn(warning);
   if (skippedCount > 0) {
     warn(
       `Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskError}`,

@@ -67,6 +67,14 @@ export interface TopicCopyPlan extends CopyRange {
   readonly hasRecords: boolean;
 }
 
+/** Only a topic without records gets the partitions that it lacks. */
+export const countPartitionsAfterCopy = ({
+  topic,
+  partitionCount,
+  hasRecords,
+}: TopicCopyPlan): number =>
+  hasRecords ? partitionCount : Math.max(partitionCount, topic.partitions.length);
+
 /** Changes nothing. Throws a Failure if the records cannot be copied to the target's topic. */
 export async function planTopicCopy(
   range: CopyRange,
@@ -149,7 +157,7 @@ export async function prepareTargetTopic(
     const topics = [{ name, partitions: partitions.length, configs: configsDuringCopy }];
     for (const result of await createTopics(topics, target)) throwOnError(result);
   } else {
-    if (!hasRecords && partitionCount < partitions.length) {
+    if (partitionCount < countPartitionsAfterCopy(plan)) {
       for (const result of await createPartitions([name], partitions.length, target)) {
         throwOnError(result);
       }

@@ -1,0 +1,158 @@
+/** Decides once for each topic in which partitions the keys with new schema ids belong. */
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import {
+  createKeyPartitioner,
+  findFittingHashes,
+  KEY_HASHES,
+  type KeyHash,
+} from '../../copy/key-hashes.ts';
+import type { CopiedRecord } from '../../copy/records.ts';
+import { warn } from '../warn.ts';
+import { type CopyRange, type CopyStart, type RangeReader, resolveCopyRanges } from './ranges.ts';
+import { countPartitionsAfterCopy, type TopicCopyPlan } from './topic.ts';
+
+/** The records of each partition that are read if the copied keys fit both hashes. */
+const SAMPLE_RECORD_COUNT = 100;
+
+const PRODUCER_NAMES = { java: 'Java', librdkafka: 'librdkafka' };
+
+interface ReadableCluster {
+  readonly client: KafkaClient;
+  readonly readRange: RangeReader;
+}
+
+export interface ReadableClusters {
+  readonly source: ReadableCluster;
+  readonly target: ReadableCluster;
+}
+
+interface Decision {
+  /** The keys stay if this is empty, and otherwise follow the first hash. */
+  readonly hashes: readonly KeyHash[];
+  /** Whose partitions have decided. */
+  readonly decidedBy: 'source' | 'target';
+}
+
+export class KeyPlacement {
+  readonly #plan: TopicCopyPlan;
+  readonly #source: ReadableCluster;
+  readonly #target: ReadableCluster;
+  readonly #targetPartitionCount: number;
+  #decision: Decision | undefined;
+  #choosePartition: ((key: Buffer) => number) | undefined;
+  #hasUnchangedKeys = false;
+
+  constructor(plan: TopicCopyPlan, { source, target }: ReadableClusters) {
+    this.#plan = plan;
+    this.#source = source;
+    this.#target = target;
+    this.#targetPartitionCount = countPartitionsAfterCopy(plan);
+  }
+
+  /**
+   * The first key with a new id starts a pass over all records, because a decision that changed
+   * later would split keys. Other topics are read only once.
+   */
+  async place(copy: CopiedRecord, hasNewKeyId: boolean): Promise<CopiedRecord> {
+    if (copy.key === null || copy.partition === undefined) return copy;
+
+    this.#hasUnchangedKeys ||= !hasNewKeyId;
+    if (!hasNewKeyId || this.#targetPartitionCount === 1) return copy;
+
+    if (this.#decision === undefined) {
+      this.#decision = await this.#decide();
+      const [hash] = this.#decision.hashes;
+      this.#choosePartition =
+        hash && createKeyPartitioner(hash, this.#targetPartitionCount, this.#target.client.random);
+    }
+
+    return { ...copy, partition: this.#choosePartition?.(copy.key) ?? copy.partition };
+  }
+
+  /** For `--json`. */
+  toJsonFields(): object {
+    return this.#decision ? { keyPartitioner: this.#decision.hashes[0] ?? 'none' } : {};
+  }
+
+  formatLines(): readonly string[] {
+    if (this.#decision === undefined) return [];
+
+    const { hashes, decidedBy } = this.#decision;
+    const [hash, otherHash] = hashes;
+    if (hash === undefined) {
+      return [
+        `  keys with new schema ids stay in their partitions, because neither Java's nor librdkafka's hash explains those of the ${decidedBy}; producers may choose others`,
+      ];
+    }
+
+    const placement = `  keys with new schema ids are in the partitions that a ${PRODUCER_NAMES[hash]} producer chooses for them`;
+    if (otherHash !== undefined)
+      return [`${placement}; ${PRODUCER_NAMES[otherHash]}'s hash fits, too`];
+    return [decidedBy === 'target' ? `${placement}, like the keys that the target had` : placement];
+  }
+
+  formatWarnings(): readonly string[] {
+    const { name, partitions } = this.#plan.topic;
+    if (!this.#hasUnchangedKeys || this.#targetPartitionCount === partitions.length) return [];
+
+    return [
+      `Topic ${name} has ${formatCountWithNoun(this.#targetPartitionCount, 'partition')} in the target, but ${partitions.length} in the source; unchanged keys stay in their partitions, and producers may choose others`,
+    ];
+  }
+
+  async #decide(): Promise<Decision> {
+    // The keys of an earlier copy come first, or their next records would go to other partitions.
+    const targetHashes = this.#plan.hasRecords ? await this.#findTargetHashes() : undefined;
+    if (targetHashes !== undefined && targetHashes.length < KEY_HASHES.length) {
+      return { hashes: targetHashes, decidedBy: 'target' };
+    }
+
+    const hashes = (await findHashes(this.#source, this.#plan)) ?? KEY_HASHES;
+    if (hashes.length === 0 && targetHashes !== undefined) {
+      warn(
+        `Topic ${this.#plan.topic.name} had keys with schema ids in the target; if an earlier copy has placed them by a hash, they may now be in two partitions`,
+      );
+    }
+    if (hashes.length < KEY_HASHES.length) return { hashes, decidedBy: 'source' };
+
+    // A few keys can fit both hashes by chance. Records that are not copied only choose between
+    // the two, because they may be older than some of the partitions.
+    const sampleHashes = await this.#findHashesSince(this.#source, {
+      offset: -SAMPLE_RECORD_COUNT,
+    });
+    return { hashes: sampleHashes?.length === 1 ? sampleHashes : hashes, decidedBy: 'source' };
+  }
+
+  async #findTargetHashes(): Promise<readonly KeyHash[] | undefined> {
+    try {
+      return await this.#findHashesSince(this.#target, 'earliest');
+    } catch (error) {
+      // Users may have the right to write to a topic, but not to read it.
+      warn(
+        `The keys of topic ${this.#plan.topic.name} in the target cannot be read, so their copies may go to other partitions: ${getErrorMessage(error)}`,
+      );
+      return undefined;
+    }
+  }
+
+  async #findHashesSince(
+    cluster: ReadableCluster,
+    start: CopyStart,
+  ): Promise<readonly KeyHash[] | undefined> {
+    const selector = { topic: this.#plan.topic.name, partitions: undefined };
+    const [range] = await resolveCopyRanges(cluster.client, [selector], start, cluster.readRange);
+    return range && findHashes(cluster, range);
+  }
+}
+
+async function findHashes(
+  { client, readRange }: ReadableCluster,
+  range: CopyRange,
+): Promise<readonly KeyHash[] | undefined> {
+  const partitionCount = range.topic.partitions.length;
+  // Every hash explains a single partition.
+  if (partitionCount === 1) return KEY_HASHES;
+  return findFittingHashes(readRange(range), partitionCount, client.random);
+}

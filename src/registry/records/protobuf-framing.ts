@@ -1,0 +1,46 @@
+/** What the bytes after the id of a Protobuf schema tell without the schema. */
+import protobuf from 'protobufjs/light.js';
+import { readProtobufFields } from '../../wire/protobuf-fields.ts';
+
+export const MISSING_INDEXES_REASON =
+  "has no message indexes after the schema's id; @kafkajs/confluent-schema-registry leaves them out, but Confluent's format needs them";
+
+/**
+ * Reads the number of indexes and the indexes, which are zigzag varints. A single zero means the
+ * first message.
+ */
+export function readMessageIndexes(bytes: Uint8Array): {
+  readonly indexes: readonly number[];
+  readonly position: number;
+} {
+  const reader = protobuf.Reader.create(bytes);
+  const count = reader.sint32();
+  if (count < 0 || count > bytes.length) {
+    throw new Error(`${count} is not a valid number of message indexes`);
+  }
+
+  const indexes = Array.from({ length: count }, () => reader.sint32());
+  return { indexes: count === 0 ? [0] : indexes, position: reader.pos };
+}
+
+/**
+ * Indexes are not mistaken for fields, unless their message is nested four levels deep: a smaller
+ * count would be a field with the number 0.
+ */
+export function isMessageWithoutIndexes(data: Uint8Array): boolean {
+  try {
+    Array.from(readProtobufFields(data));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function isMessageWithIndexes(data: Uint8Array): boolean {
+  try {
+    const { indexes, position } = readMessageIndexes(data);
+    return indexes.every((index) => index >= 0) && isMessageWithoutIndexes(data.subarray(position));
+  } catch {
+    return false;
+  }
+}
