@@ -387,6 +387,33 @@ describe('explain', function () {
       connection.close();
     });
 
+    for (const [fate, maxWaitMs] of [
+      ['still waits', 600_000],
+      ['starts after the fetch of the next one', FETCH_INTERVAL_MS - 100],
+    ] as const) {
+      it(`finds it if a fetch on a connection that the consumer has closed ${fate}`, async () => {
+        const { running } = await broker.laboratory;
+        const countOpenConnections = () =>
+          [...running.listConnections()].filter(({ clientId, isClosedByClient }) => clientId === 'till' && !isClosedByClient)
+            .length;
+
+        let connection = connect();
+        await fetch(connection, { topics: topicsAt(0) });
+        fetchTurns.add(async () => {
+          // franz-go may send a fetch behind the one that it cancels, before it closes the connection.
+          fetch(connection, { maxWaitMs, topics: topicsAt(1) }).catch(() => {});
+          fetch(connection, { topics: topicsAt(0) }).catch(() => {});
+          connection.close();
+          await broker.waitFor(() => countOpenConnections() === 1);
+
+          connection = connect();
+          await fetch(connection, { topics: topicsAt(0) });
+        });
+        expect(await first({ group: 'billing' })).to.match(REPEATED);
+        connection.close();
+      });
+    }
+
     it('finds it in a fetch session, whose requests leave out an unchanged offset', async () => {
       const { sessionId } = await fetch(member, { sessionEpoch: 0, topics: topicsAt(0) });
       let sessionEpoch = 0;

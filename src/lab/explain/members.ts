@@ -15,7 +15,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { INITIAL_SESSION_EPOCH } from '../../wire/special-values.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
-import type { RunningBroker } from '../broker-access.ts';
+import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
 import type {
   MemberFetchPosition,
@@ -106,7 +106,9 @@ export async function sampleGroupMemberActivity(
     if (header.servedApi.name === 'fetch' && isMember(header.clientId, connection.remoteHost)) {
       const request = decodeRequestBody(header);
       fetchingConnectionIds.add(connection.id);
-      if (!isInterBrokerRequest(header, request)) {
+      // A request behind a waiting fetch starts late, when the consumer may have a new connection.
+      const { isClosedByClient } = connection as ClientConnection;
+      if (!isClosedByClient && !isInterBrokerRequest(header, request)) {
         trackFetch(header.clientId, connection.id, request);
       }
     }
@@ -266,7 +268,12 @@ export async function sampleGroupMemberActivity(
   }
 
   function listPartitionsWithOpenFormerConnection(): readonly string[] {
-    const openIds = new Set([...listConnections()].map(({ id }) => id));
+    // The broker keeps a connection that its client has closed until the queued requests are done.
+    const openIds = new Set(
+      [...listConnections()]
+        .filter(({ isClosedByClient }) => !isClosedByClient)
+        .map(({ id }) => id),
+    );
     return [...formerConnectionIdsByPartition]
       .filter(
         ([key, ids]) => !ambiguousPartitions.has(key) && [...ids].some((id) => openIds.has(id)),
