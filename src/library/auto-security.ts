@@ -70,6 +70,8 @@ export async function createAutoSecurity(
   const values = buildSecurityOverrides(explicitSettings, {
     certificates,
     users: new Map(Object.entries(users)),
+    findWrittenName: (setting) =>
+      sources.findLast((source) => source.values.has(setting))?.written?.get(setting),
   });
 
   const emptyVariable = findEmptyVariable(sources, 'allow.everyone.if.no.acl.found');

@@ -27,6 +27,12 @@ describe('a command with --tls auto and --user', function () {
     expect(stdout).to.contain(`ssl.ca.location=${folder}/tls-ca.pem\n`);
   });
 
+  it('names the variable of a trust store that --tls auto cannot use', async () => {
+    const args = ['start', '--port', '0', '--data-dir', folder, '--tls', 'auto'];
+    const { stderr } = await runCommand(args, { KAFKA_SSL_TRUSTSTORE_LOCATION: 'own.p12' }).ended;
+    expect(stderr).to.contain('a trust store with only its CA, and KAFKA_SSL_TRUSTSTORE_LOCATION is set, too');
+  });
+
   it('passes the user name and password to the command of blumfeld run', async () => {
     const shown = `const { KAFKA_SECURITY_PROTOCOL: a, KAFKA_SASL_MECHANISM: b, KAFKA_SASL_USERNAME: c, KAFKA_SASL_PASSWORD: d } = process.env;
       console.log([a, b, c, d, require('fs').readFileSync(process.env.KAFKA_SSL_CA_LOCATION, 'latin1').slice(0, 27)].join());`;

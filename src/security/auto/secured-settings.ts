@@ -15,6 +15,8 @@ import type { StoredCertificates } from './stored-certificates.ts';
 export interface AutoSecurityOptions {
   readonly certificates: StoredCertificates | undefined;
   readonly users: ReadonlyMap<string, string>;
+  /** For messages: the name under which the user has written a setting, such as a variable. */
+  readonly findWrittenName?: (setting: string) => string | undefined;
 }
 
 /**
@@ -38,7 +40,7 @@ const CONFIGS_WITH_LISTENER_NAMES = [
 /** Returns the settings that override `settings`. Throws SettingsError. */
 export function buildSecurityOverrides(
   settings: ReadonlyMap<string, string>,
-  { certificates, users }: AutoSecurityOptions,
+  { certificates, users, findWrittenName }: AutoSecurityOptions,
 ): Map<string, string> {
   const overrides = new Map<string, string>();
   const protocolByListener = parseSecurityProtocolMap(settings);
@@ -57,9 +59,13 @@ export function buildSecurityOverrides(
 
     const addsTls = certificates !== undefined;
     const addsUsers = users.size > 0;
-    const securedProtocol = upgradeProtocol(name, protocol, addsTls, addsUsers);
+    if (addsTls) requireListenerWithoutTls(settings, name, protocol);
+    if (addsUsers) requireListenerWithoutSasl(name, protocol);
+
+    const securedProtocol = upgradeProtocol(protocol, addsTls, addsUsers);
     // If the listener's name is its protocol, the name changes together with the protocol.
     const newName = name === protocol ? securedProtocol : name;
+    if (addsTls) requireNoStoreFiles(settings, name, newName, findWrittenName);
     newNameByOldName.set(name, newName);
     protocolByListener.set(newName, securedProtocol);
 
@@ -110,28 +116,68 @@ export function buildSecurityOverrides(
   return overrides;
 }
 
-function upgradeProtocol(
+/** Returns the name under which a config is set for a listener with one of these names. */
+function findListenerSetting(
+  settings: ReadonlyMap<string, string>,
+  listenerNames: readonly string[],
+  config: string,
+): string | undefined {
+  const prefixedNames = listenerNames.map(
+    (name) => `listener.name.${name.toLowerCase()}.${config}`,
+  );
+  return [...prefixedNames, config].find((setting) => settings.has(setting));
+}
+
+function requireListenerWithoutTls(
+  settings: ReadonlyMap<string, string>,
   name: string,
   protocol: string,
-  addsTls: boolean,
-  addsUsers: boolean,
-): string {
-  const hadTls = protocol.endsWith('SSL');
-  const hadUsers = protocol.startsWith('SASL');
+): void {
+  if (!protocol.endsWith('SSL')) return;
 
-  if (addsTls && hadTls) {
+  const hasCertificate = ['ssl.keystore.location', 'ssl.keystore.key'].some(
+    (config) => findListenerSetting(settings, [name], config) !== undefined,
+  );
+  throw new SettingsError(
+    hasCertificate
+      ? `--tls auto makes certificates, and listener ${name} (${protocol}) has its own; leave out --tls auto`
+      : `--tls auto adds TLS to listeners, and listener ${name} (${protocol}) already uses it, but has no certificate; declare it as ${protocol.replace(/SSL$/, 'PLAINTEXT')}, or leave out --tls auto and set ssl.keystore.location`,
+  );
+}
+
+function requireListenerWithoutSasl(name: string, protocol: string): void {
+  if (!protocol.startsWith('SASL_')) return;
+
+  throw new SettingsError(
+    `--user adds SASL to listeners, and listener ${name} (${protocol}) already uses it; leave out --user and add the users to the listener's own settings, or declare it as ${protocol.replace('SASL_', '')}`,
+  );
+}
+
+const STORE_BY_LOCATION_CONFIG = {
+  'ssl.keystore.location': 'a key store with a certificate of its CA',
+  'ssl.truststore.location': 'a trust store with only its CA',
+};
+
+/** The listener would refuse two stores, too, but name a setting that the user has not written. */
+function requireNoStoreFiles(
+  settings: ReadonlyMap<string, string>,
+  name: string,
+  newName: string,
+  findWrittenName: AutoSecurityOptions['findWrittenName'],
+): void {
+  for (const [config, store] of Object.entries(STORE_BY_LOCATION_CONFIG)) {
+    const setting = findListenerSetting(settings, [name, newName], config);
+    if (setting === undefined) continue;
+
     throw new SettingsError(
-      `--tls auto makes certificates, and listener ${name} (${protocol}) has its own; leave out --tls auto`,
+      `--tls auto gives listener ${name} ${store}, and ${findWrittenName?.(setting) ?? setting} is set, too; remove that setting, or leave out --tls auto and declare the listener with TLS and your own stores`,
     );
   }
-  if (addsUsers && hadUsers) {
-    throw new SettingsError(
-      `--user names users, and listener ${name} (${protocol}) has its own; leave out --user, or add them there`,
-    );
-  }
+}
 
-  const transport = addsTls || hadTls ? 'SSL' : 'PLAINTEXT';
-  return addsUsers || hadUsers ? `SASL_${transport}` : transport;
+function upgradeProtocol(protocol: string, addsTls: boolean, addsUsers: boolean): string {
+  const transport = addsTls || protocol.endsWith('SSL') ? 'SSL' : 'PLAINTEXT';
+  return addsUsers || protocol.startsWith('SASL') ? `SASL_${transport}` : transport;
 }
 
 const toClientAuthConfig = (listenerName: string): string =>

@@ -62,8 +62,34 @@ describe('The settings of --tls auto and --user', () => {
     expect(secured(withSsl, false)).to.include({ listeners: 'SASL_SSL://:9092', 'security.inter.broker.protocol': 'SASL_SSL' });
     expect(() => secured(withSsl)).to.throw('listener SSL (SSL) has its own; leave out --tls auto');
     expect(() => secured({ listeners: 'SASL_PLAINTEXT://:9092' }, false)).to.throw(
-      'has its own; leave out --user, or add them there',
+      '--user adds SASL to listeners, and listener SASL_PLAINTEXT (SASL_PLAINTEXT) already uses it; ' +
+        "leave out --user and add the users to the listener's own settings, or declare it as PLAINTEXT",
     );
+  });
+
+  it('do not claim that a listener with TLS has a certificate that it lacks', () => {
+    expect(() => secured({ listeners: 'SSL://:9092', 'listener.name.other.ssl.keystore.key': 'KEY' })).to.throw(
+      '--tls auto adds TLS to listeners, and listener SSL (SSL) already uses it, but has no certificate; ' +
+        'declare it as PLAINTEXT, or leave out --tls auto and set ssl.keystore.location',
+    );
+    expect(() => secured({ listeners: 'SASL_SSL://:9092' }, true, none)).to.throw('declare it as SASL_PLAINTEXT, or');
+    expect(() => secured({ listeners: 'SSL://:9092', 'listener.name.ssl.ssl.keystore.key': 'KEY' })).to.throw('has its own');
+  });
+
+  for (const store of ['keystore', 'truststore']) {
+    for (const prefix of ['', 'listener.name.plaintext.', 'listener.name.sasl_ssl.']) {
+      const setting = `${prefix}ssl.${store}.location`;
+      it(`are refused beside ${setting}, which the message names`, () => {
+        const given = { listeners: 'PLAINTEXT://:9092', [setting]: 'own.p12' };
+        expect(() => secured(given)).to.throw(`and ${setting} is set, too; remove that setting, or leave out --tls auto`);
+        expect(secured(given, false)).to.include({ listeners: 'SASL_PLAINTEXT://:9092' });
+      });
+    }
+  }
+
+  it("accept the stores of the controller's listener", () => {
+    const given = { listeners: 'PLAINTEXT://:9092,CONTROLLER://:9093', 'listener.name.controller.ssl.truststore.location': 'a' };
+    expect(secured(given)).to.include({ 'listener.name.sasl_ssl.ssl.truststore.certificates': 'CA' });
   });
 
   it('quote names and passwords with special characters', () => {
