@@ -2,6 +2,8 @@
  * Prints the settings for clients of a secured broker, in the formats of several libraries. Never
  * shows a password.
  */
+import { pluralize } from '../../basics/plural.ts';
+import type { Listener } from '../../server/listener-config.ts';
 import {
   SecurityProtocol,
   type SecurityProtocolName,
@@ -15,6 +17,8 @@ export interface SecuredBroker {
   /** Undefined if there is no certificate, or if clients trust it already. */
   readonly caFile: string | undefined;
   readonly users: readonly string[];
+  /** In the order of `bootstrapServers`, if they may have other protocols. */
+  readonly listeners?: readonly Pick<Listener, 'name' | 'securityProtocol'>[];
 }
 
 const MECHANISM = 'SCRAM-SHA-512';
@@ -23,9 +27,7 @@ const PASSWORD_PLACEHOLDER = '...';
 
 export function formatClientSettings(broker: SecuredBroker): string {
   const { securityProtocol, caFile, users } = broker;
-  const [protocolName] = Object.entries(SecurityProtocol).find(
-    ([, id]) => id === securityProtocol,
-  ) as [SecurityProtocolName, number];
+  const { bootstrapServers, notes } = selectMatchingListeners(broker);
 
   const trustedCaFile = usesTls(securityProtocol) ? caFile : undefined;
   const user = usesSasl(securityProtocol) ? users[0] : undefined;
@@ -36,11 +38,11 @@ export function formatClientSettings(broker: SecuredBroker): string {
   }
 
   const commonLines = [
-    `bootstrap.servers=${broker.bootstrapServers}`,
-    `security.protocol=${protocolName}`,
+    `bootstrap.servers=${bootstrapServers}`,
+    `security.protocol=${toProtocolName(securityProtocol)}`,
   ];
   const sections = [
-    [`Clients ${hints.join(' and ')}:`],
+    [`Clients ${hints.join(' and ')}:`, ...notes],
     [
       '# Java and the tools of Apache Kafka',
       ...commonLines,
@@ -51,9 +53,45 @@ export function formatClientSettings(broker: SecuredBroker): string {
       ...commonLines,
       ...formatLibrdkafkaLines(trustedCaFile, user),
     ],
-    ['// kafkajs', ...formatKafkajsLines(broker.bootstrapServers, trustedCaFile, user)],
+    ['// kafkajs', ...formatKafkajsLines(bootstrapServers, trustedCaFile, user)],
   ];
   return sections.map((lines) => `${lines.join('\n')}\n`).join('\n');
+}
+
+function toProtocolName(securityProtocol: SecurityProtocol): SecurityProtocolName {
+  const [name] = Object.entries(SecurityProtocol).find(([, id]) => id === securityProtocol) as [
+    SecurityProtocolName,
+    number,
+  ];
+  return name;
+}
+
+/** A client would fail at a bootstrap server with another protocol, so notes name those instead. */
+function selectMatchingListeners({
+  bootstrapServers,
+  securityProtocol,
+  listeners = [],
+}: SecuredBroker): { readonly bootstrapServers: string; readonly notes: readonly string[] } {
+  const servers = bootstrapServers.split(',').flatMap((address, index) => {
+    const listener = listeners[index];
+    return listener === undefined ? [] : { ...listener, address };
+  });
+  const matchingServers = servers.filter((server) => server.securityProtocol === securityProtocol);
+  const otherServers = servers.filter((server) => !matchingServers.includes(server));
+  if (otherServers.length === 0) return { bootstrapServers, notes: [] };
+
+  const names = matchingServers.map(({ name }) => name);
+  const sentences = [
+    `These settings are for ${pluralize(names.length, 'listener')} ${names.join(', ')}.`,
+    ...otherServers.map(
+      (server) =>
+        `Listener ${server.name} on ${server.address} uses ${toProtocolName(server.securityProtocol)}.`,
+    ),
+  ];
+  return {
+    bootstrapServers: matchingServers.map(({ address }) => address).join(','),
+    notes: [`# ${sentences.join(' ')}`],
+  };
 }
 
 function formatJavaLines(caFile: string | undefined, user: string | undefined): string[] {
