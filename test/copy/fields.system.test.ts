@@ -1,7 +1,7 @@
 /** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
 import { expect } from 'chai';
 import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
-import { parseMaskedField } from '../../src/copy/masking/fields.ts';
+import { parseMaskedField, Unmaskable } from '../../src/copy/masking/fields.ts';
 import { ValueMasker } from '../../src/copy/masking/masks.ts';
 import { RecordCopier } from '../../src/copy/records.ts';
 import { MaskReport } from '../../src/copy/masking/report.ts';
@@ -252,6 +252,16 @@ describe('masks of data with a schema', () => {
       ),
       COUNTS,
     ],
+    'a $ref whose pointer exists in both subjects': [
+      jsonSchema(
+        { $ref: '#/$defs/c' },
+        { $defs: { c: { $ref: 'a.json#/$defs/c' } } },
+        { 'a.json': { $defs: { c: { $ref: '#/$defs/d' }, d: COUNTS_SCHEMA } } },
+      ),
+      COUNTS,
+    ],
+    'a $ref with an empty pointer': [jsonSchema({ $ref: 'a.json#' }, {}, { 'a.json': COUNTS_SCHEMA }), COUNTS],
+    'properties beside a $ref of draft 7': [jsonSchema({ $ref: '#/$defs/c', ...COUNTS_SCHEMA }, { $defs: { c: {} } }), COUNTS],
     'an $anchor': [jsonSchema({ $ref: '#c' }, { ...DRAFT_2020, $defs: { c: { $anchor: 'c', ...COUNTS_SCHEMA } } }), COUNTS],
     'a $dynamicRef': [
       jsonSchema({ $dynamicRef: '#c' }, { ...DRAFT_2020, $defs: { c: { $dynamicAnchor: 'c', ...COUNTS_SCHEMA } } }),
@@ -285,6 +295,13 @@ describe('masks of data with a schema', () => {
     it(`reach into ${title}`, async () => {
       expect(JSON.stringify(await maskSecret(schema, secret))).to.match(expected);
     });
+
+  it('refuse a record whose masked names the referenced subject forbids', async () => {
+    const references = { 'a.json': { $defs: { c: { propertyNames: { const: NAME } } } } };
+    const schema = jsonSchema({ $ref: 'a.json#/$defs/c' }, { $defs: { c: {} } }, references);
+    const error: unknown = await maskSecret(schema, BY_NAME).catch((thrown: unknown) => thrown);
+    expect(error).to.be.instanceOf(Unmaskable);
+  });
 
   it('hide a header that only has the name of a schema id', async () => {
     const given = { value: { id: 7 }, headerName: '__key_schema_id', header: NAME };

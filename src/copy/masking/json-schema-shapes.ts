@@ -1,6 +1,7 @@
 /** The shapes of values with a JSON schema. A name is data, unless the schema declares it. */
 import { NextStack, Resolve, Stack, type XStack } from 'typebox/schema';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
+import { IGNORED_SCHEMA_KEYWORD } from '../../registry/records/json-drafts.ts';
 import { compileSchemaPattern } from '../../registry/records/json-patterns.ts';
 import { prepareJsonSchema } from '../../registry/records/json-schema.ts';
 import type { ValueMasker } from './masks.ts';
@@ -45,8 +46,9 @@ function maskString(
   valueMasker: ValueMasker,
 ): string {
   // Such a constant is the only valid value, or it tells the type of its object.
-  if (subschemas.some(({ keywords, isChoice }) => !isChoice && keywords['const'] === text))
+  if (subschemas.some(({ keywords, isChoice }) => !isChoice && keywords['const'] === text)) {
     return text;
+  }
 
   const symbols = subschemas
     .flatMap(({ keywords, isChoice }) => [
@@ -105,6 +107,7 @@ function collectApplicableSchemas(declaredSchemas: readonly Subschema[]): readon
 
     const choices = [...toList(keywords['anyOf']), ...toList(keywords['oneOf'])];
     const conditionalSchemas = [
+      keywords[IGNORED_SCHEMA_KEYWORD],
       keywords['then'],
       keywords['else'],
       ...listMembers(keywords['dependencies']),

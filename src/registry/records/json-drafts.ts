@@ -107,7 +107,10 @@ const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSc
  * references may point into them.
  */
 const IGNORED_BESIDE_REF_PATTERN =
-  /^(?:\$?id|type|enum|const|format|pattern|required|not|if|(?:all|any|one|multiple)Of|(?:m|exclusiveM)(?:in|ax)[a-zA-Z]+|(?:additional|unique)Items|items|contains|(?:additionalP|patternP|p)roperties|propertyNames|dependencies)$/;
+  /^(?:\$?id|type|enum|const|format|pattern|required|not|if|(?:all|any|one|multiple)Of|(?:m|exclusiveM)(?:in|ax)[a-zA-Z]+|(?:additional|unique)Items|items|contains|(?:additional|pattern)Properties|propertyNames|dependencies)$/;
+
+/** The validator skips this member, which holds `properties` that have no effect beside `$ref`. */
+export const IGNORED_SCHEMA_KEYWORD = '~ignored';
 
 /** The members of these keywords have names that users chose. */
 const NAMED_MEMBERS_KEYWORD_PATTERN =
@@ -191,6 +194,9 @@ function listEffectiveKeywords(
     .flatMap(([name, value]): (readonly [string, Json])[] => {
       const [firstDraft, lastDraft] = DRAFT_RANGE_BY_KEYWORD.get(name) ?? [draft, draft];
       if (draft < firstDraft || draft > lastDraft) return [];
+      if (isReference && name === 'properties') {
+        return [[IGNORED_SCHEMA_KEYWORD, new Map([[name, value]])]];
+      }
       if (isReference && IGNORED_BESIDE_REF_PATTERN.test(name)) return [];
 
       if (draft === 4 && name === 'id' && typeof value === 'string') return [['$id', value]];

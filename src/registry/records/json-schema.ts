@@ -1,5 +1,5 @@
 /** Converts records with a JSON schema, and validates them before they are written. */
-import { Errors, Meta } from 'typebox/schema';
+import { Errors, Meta, Resolve, Stack, type XSchema as Schema } from 'typebox/schema';
 import { detectJsonSchemaDraft } from '../formats/json/documents.ts';
 import { parseJson, printJson } from '../../basics/json-text.ts';
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
@@ -12,7 +12,6 @@ const UTF8_ENCODER = new TextEncoder();
 /** Relative references need a base address, which schemas without `$id` do not have. */
 const DEFAULT_BASE_URI = 'https://schema/';
 
-type Schema = Parameters<typeof Errors>[0];
 type SchemaError = ReturnType<typeof Errors>[1][number];
 
 const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
@@ -47,6 +46,7 @@ export function prepareJsonSchema({ schema, references }: SchemaWithReferences) 
       }),
     );
   const validatorSchemasByAddress = indexSchemasByAddress(prepareSchema);
+  addFragmentsOfReferences(validatorSchemasByAddress, mainSchema, baseUri);
 
   return { mainSchema, validatorSchemasByAddress, substitutes, baseUri, indexSchemasByAddress };
 }
@@ -87,6 +87,44 @@ export function createJsonSchemaCodec(schemaWithReferences: SchemaWithReferences
       return JSON.stringify(buildJsonExample(rawSchema, resolve));
     },
   };
+}
+
+/**
+ * The validator looks for the fragment of `other.json#/definitions/Id` in the current document
+ * first, unless it knows the whole address.
+ */
+function addFragmentsOfReferences(
+  schemasByAddress: Record<string, Schema>,
+  mainSchema: Schema,
+  baseUri: string,
+): void {
+  const documents = new Map(Object.entries(schemasByAddress));
+
+  for (const reference of new Set([mainSchema, ...documents.values()].flatMap(listReferences))) {
+    const [, address, fragment] = /^([^#]+)(#.*)$/.exec(reference) ?? [];
+    if (address === undefined || fragment === undefined) continue;
+
+    try {
+      const document = documents.get(address) ?? documents.get(new URL(address, baseUri).href);
+      // With the same file name in two folders, the place of the reference decides.
+      const isAmbiguous = [...documents].some(
+        ([otherAddress, other]) => other !== document && otherAddress.endsWith(`/${address}`),
+      );
+      if (document === undefined || isAmbiguous) continue;
+
+      const target = Resolve.Ref(Stack({}, document), { $ref: fragment }).schema;
+      if (target !== undefined) schemasByAddress[reference] = target;
+    } catch {
+      // The validator reports a malformed reference when a record needs it.
+    }
+  }
+}
+
+function listReferences(schema: unknown): readonly string[] {
+  if (typeof schema !== 'object' || schema === null) return [];
+  return Object.entries(schema).flatMap(([name, value]) =>
+    name === '$ref' && typeof value === 'string' ? [value] : listReferences(value),
+  );
 }
 
 /** Beside `$ref`, the validator gets no `$id`. The names of references are still relative to it. */
