@@ -19,13 +19,9 @@ import {
 } from './permissions.ts';
 import { RawTextResponse, QueryParameters, type RegistryRoute } from './routes/route.ts';
 import { splitPath, findRegistryRoute } from './routes/table.ts';
+import { resolveAlias } from './schemas/look-ups.ts';
 import { RegistryState } from './state/registry-state.ts';
-import {
-  parseContextName,
-  normalizeSubject,
-  toContextPrefix,
-  resolveRelativeSubject,
-} from './subject.ts';
+import { parseContextName, normalizeSubject, toContextPrefix } from './subject.ts';
 
 export interface RegistryAuthenticator {
   /**
@@ -212,10 +208,7 @@ function findRouteWithContext(
 /** Replaces an alias by its subject, except in requests for settings. */
 function resolveSubject(state: RegistryState, path: string, rawSubject = ''): string {
   const subject = normalizeSubject(rawSubject);
-  const alias = path.includes('/subjects/{subject}')
-    ? state.getConfig(subject || undefined)?.alias
-    : undefined;
-  return alias ? resolveRelativeSubject(subject, alias) : subject;
+  return path.includes('/subjects/{subject}') ? resolveAlias(state, subject) : subject;
 }
 
 async function readJsonBody(request: HttpRequest): Promise<JsonRecord> {

@@ -3,7 +3,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { findSchemaById, findIdsByGuid } from '../schemas/look-ups.ts';
+import { findSchemaById, findIdsByGuid, resolveAlias } from '../schemas/look-ups.ts';
 import { collectTransitiveReferences } from '../schemas/parsing.ts';
 import { RegistryState } from '../state/registry-state.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../topic/schemas-topic.ts';
@@ -52,7 +52,10 @@ export class RegistrySchemas {
    * context.
    */
   find(id: number | string, subject: string): SchemaVersion | undefined {
-    if (typeof id === 'number') return findSchemaById(this.#state, id, subject);
+    if (typeof id === 'number') {
+      return findSchemaById(this.#state, id, resolveAlias(this.#state, subject));
+    }
+
     const [contextAndId] = findIdsByGuid(this.#state, id);
     return (
       contextAndId && this.#state.getSchemaIdIndex(contextAndId.context).resolve(contextAndId.id)

@@ -9,6 +9,7 @@ import {
   listVersionsSharingId,
   listSubjectsWithPrefix,
   requireSchemaById,
+  resolveAlias,
 } from '../schemas/look-ups.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { getSubjectContext, toContextPrefix, resolveRelativeSubject } from '../subject.ts';
@@ -21,6 +22,7 @@ import {
   type RegistryRoute,
   qualifyReferencesIfRequested,
 } from './route.ts';
+import { refuseTagSearch } from './tag-requests.ts';
 
 /** The most schemas in one response, as in Confluent's registry. */
 const MAX_SCHEMAS = 1000;
@@ -29,7 +31,9 @@ function findRequestedSchema(request: RouteRequest): SchemaVersion {
   const { state, parameters, query } = request;
   const id = asInteger(parameters['id']);
   if (id === undefined) throw schemaNotFoundError(parameters['id']);
-  return requireReadable(request, requireSchemaById(state, id, query.getString('subject')));
+
+  const subject = resolveAlias(state, query.getString('subject') ?? '');
+  return requireReadable(request, requireSchemaById(state, id, subject));
 }
 
 /** A client may read a schema if it may read one of the subjects that contain it. */
@@ -50,6 +54,8 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     method: 'GET',
     path: '/schemas',
     handle({ state, query, canRead }) {
+      if (requiresAssociation(query)) return [];
+
       const ruleType = query.getString('ruleType');
       const matchesFilters = ({ isDeleted, ruleSet }: SchemaVersion): boolean => {
         const rules = [
@@ -89,6 +95,8 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     async handle(request) {
       const { query, state } = request;
       const schemaVersion = findRequestedSchema(request);
+      refuseTagSearch(request, schemaVersion);
+
       const { subject, version } = schemaVersion;
       const hasSubjectParameter = query.getString('subject') !== undefined;
 
@@ -154,6 +162,11 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     handle: ({ state, parameters }) => findIdsByGuid(state, parameters['guid'] ?? ''),
   },
 ];
+
+/** No subject has an association, so of these filters only `lifecycle=NONE` matches any. */
+const requiresAssociation = (query: RouteRequest['query']): boolean =>
+  ['resourceType', 'associationType', 'lifecycle'].some((name) => query.getString(name)) &&
+  !query.getAll('lifecycle').some((lifecycle) => lifecycle.toUpperCase() === 'NONE');
 
 /** The names under which clients also find subjects, by subject. */
 function collectAliases(state: RouteRequest['state'], prefix: string): Map<string, string[]> {

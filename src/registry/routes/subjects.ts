@@ -1,7 +1,8 @@
 /** Routes of subjects and their versions. */
 import { parseSchemaMetadata, parseRuleSet, validateRuleSet } from '../contracts.ts';
-import type { SchemaContent } from '../entities.ts';
+import type { SchemaContent, SchemaVersion } from '../entities.ts';
 import {
+  invalidSchemaError,
   invalidSubjectError,
   RegistryError,
   schemaNotFoundError,
@@ -37,6 +38,7 @@ import {
   parseVersionParameter,
   qualifyReferencesIfRequested,
 } from './route.ts';
+import { refuseTagChanges, refuseTagSearch } from './tag-requests.ts';
 
 /**
  * The schema in the body of a request. The client must be able to read the schemas to which it
@@ -84,6 +86,20 @@ export const shouldNormalize = ({ query, state, subject }: RouteRequest): boolea
 
 const shouldIncludeDeleted = (request: RouteRequest): boolean =>
   request.query.getBoolean('deleted') || request.query.getBoolean('deletedOnly');
+
+function findRequestedVersion(request: RouteRequest): SchemaVersion {
+  const { state, subject, query } = request;
+  const version = parseVersionParameter(request);
+  const schemaVersion = requireVersion(state, subject, version, query.getBoolean('deleted'));
+
+  // Confluent's registry ignores unknown formats, but converts the schema to this one.
+  if (query.getString('format')?.toLowerCase() === 'logical') {
+    throw invalidSchemaError(
+      'This registry does not support format=logical; leave it out to get the schema as it was registered',
+    );
+  }
+  return schemaVersion;
+}
 
 export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
   {
@@ -176,6 +192,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const { registry, subject, query } = request;
       const content = parseSchemaRequest(request);
       if (!isValidSubject(subject)) throw invalidSubjectError(subject);
+      await refuseTagChanges(request, content);
 
       const id = readInt32Field(request, 'id');
       const registeredVersion = await registry.register({
@@ -204,12 +221,8 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     path: '/subjects/{subject}/versions/{version}',
     requiredPermission: 'read',
     async handle(request) {
-      const schemaVersion = requireVersion(
-        request.state,
-        request.subject,
-        parseVersionParameter(request),
-        request.query.getBoolean('deleted'),
-      );
+      const schemaVersion = findRequestedVersion(request);
+      refuseTagSearch(request, schemaVersion);
 
       return toVersionResponse(
         qualifyReferencesIfRequested(request, schemaVersion),
@@ -233,12 +246,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     path: '/subjects/{subject}/versions/{version}/schema',
     requiredPermission: 'read',
     async handle(request) {
-      const schemaVersion = requireVersion(
-        request.state,
-        request.subject,
-        parseVersionParameter(request),
-        request.query.getBoolean('deleted'),
-      );
+      const schemaVersion = findRequestedVersion(request);
       return new RawTextResponse(await formatSchemaText(request, schemaVersion));
     },
   },

@@ -11,6 +11,8 @@ import {
   ALL_CONTEXTS_PREFIX,
   parseSubject,
   formatSubject,
+  isContextOnlySubject,
+  resolveRelativeSubject,
 } from '../subject.ts';
 
 export const LATEST_VERSION = -1;
@@ -28,6 +30,12 @@ export function expandSubjectAcrossContexts(
     subject,
     ...state.listContexts().map((otherContext) => formatSubject({ context: otherContext, name })),
   ];
+}
+
+/** Returns the subject itself if it is no alias. */
+export function resolveAlias(state: RegistryState, subject: string): string {
+  const alias = isContextOnlySubject(subject) ? undefined : state.getConfig(subject)?.alias;
+  return alias ? resolveRelativeSubject(subject, alias) : subject;
 }
 
 export const hasVersions = (
