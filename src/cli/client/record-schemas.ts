@@ -21,6 +21,7 @@ import {
   findRecordSchemaId,
   type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
+import { DEFAULT_CONTEXT } from '../../registry/subject.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -74,6 +75,8 @@ export class RecordSchemas {
   readonly #advice: string;
   readonly #findClusterRegistry: typeof openRegistryUnlessOtherVendor;
   #registry: Promise<SchemaRegistry | undefined> | undefined;
+  #contexts: Promise<readonly string[]> | undefined;
+  #hasReportedAmbiguousId = false;
   /** By id or GUID, and by subject. */
   readonly #schemasByCacheKey = new Map<string, Promise<SchemaWithCodec | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
@@ -138,8 +141,19 @@ export class RecordSchemas {
         return registry.getSchemaById(Number(idOrSubject), signal, subject);
       }
 
-      const latestVersion = await registry.getVersion(idOrSubject, 'latest', signal);
-      return registry.getSchemaById(latestVersion.id, signal, idOrSubject);
+      const latestSchema = await registry.getSchemaByVersion(idOrSubject, 'latest', signal);
+      const { id, context } = latestSchema;
+      if (context !== (registry.context ?? DEFAULT_CONTEXT)) {
+        const readersSchema = await ignoreNotFound(() =>
+          registry.getSchemaById(id, signal, subject),
+        );
+        if (readersSchema?.schema !== latestSchema.schema) {
+          printWarning(
+            `Schema ${id} (${idOrSubject}) belongs to another context than ${subject}, so readers need a registry URL that ends in ${toContextPath(context)}`,
+          );
+        }
+      }
+      return latestSchema;
     });
     if (registeredSchema === undefined) return undefined;
 
@@ -222,9 +236,7 @@ export class RecordSchemas {
 
       const partitionName = formatPartitionName(topicRecord.topic, topicRecord.partition);
       const recordLocation = `offset ${topicRecord.record.offset} of ${partitionName}`;
-      process.stderr.write(
-        escapeMultilineText(`blumfeld: The record at ${recordLocation} ${problem}\n`),
-      );
+      printWarning(`The record at ${recordLocation} ${problem}`);
       return undefined;
     };
 
@@ -291,7 +303,28 @@ export class RecordSchemas {
         ? registry?.getSchemaById(id, signal, subject)
         : registry?.getSchemaByGuid(id, signal),
     );
-    return schema && { schema, codec: await loadSchemaCodecLazily(schema) };
+    if (registry === undefined || schema === undefined) return undefined;
+
+    if (typeof id === 'number') await this.#warnOfAmbiguousId(registry, id, subject);
+    return { schema, codec: await loadSchemaCodecLazily(schema) };
+  }
+
+  /** Nothing in a record names the context of its id, and the wrong schema may fit its bytes. */
+  async #warnOfAmbiguousId(registry: SchemaRegistry, id: number, subject: string): Promise<void> {
+    if (registry.context !== undefined || this.#hasReportedAmbiguousId) return;
+
+    const { signal } = new AbortController();
+    this.#contexts ??= registry.listContexts(signal);
+    const contexts = await this.#contexts;
+    if (contexts.length <= 1) return;
+
+    const otherContext = await registry.findConflictingContext(id, subject, contexts, signal);
+    if (otherContext === undefined) return;
+
+    this.#hasReportedAmbiguousId = true;
+    printWarning(
+      `Schema ${id} is taken from the default context, but context ${otherContext} has another schema with this id; to choose, name a registry URL that ends in ${toContextPath(otherContext)} or ${toContextPath(DEFAULT_CONTEXT)}`,
+    );
   }
 
   /** Returns undefined if the cluster has no schemas. */
@@ -319,11 +352,17 @@ export class RecordSchemas {
     } catch (error) {
       this.unknownSchemaReason = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;
       const problem = `The schemas of this cluster cannot be read (${getErrorMessage(error)})`;
-      process.stderr.write(escapeMultilineText(`blumfeld: ${problem}; ${this.#advice}\n`));
+      printWarning(`${problem}; ${this.#advice}`);
       return undefined;
     }
   }
 }
+
+function printWarning(text: string): void {
+  process.stderr.write(escapeMultilineText(`blumfeld: ${text}\n`));
+}
+
+const toContextPath = (context: string): string => `/contexts/${context.slice(1) || context}`;
 
 /** Most commands read and write no records with schemas, and start faster without this code. */
 async function loadSchemaCodecLazily(schema: SchemaWithReferences): Promise<RecordCodec> {

@@ -1,6 +1,10 @@
 /** `blumfeld schema`: shows, checks and changes the schemas of any registry. */
 import { ignoreNotFound, RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import type { NewSchema, RegisteredSchema } from '../../registry/client/schema-registry.ts';
+import {
+  mapInBatches,
+  type NewSchema,
+  type RegisteredSchema,
+} from '../../registry/client/schema-registry.ts';
 import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { defineClientCommand } from '../client/command.ts';
@@ -49,9 +53,6 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
     run: printSchemaDiff,
   },
 };
-
-/** Number of requests at the same time. */
-const MAX_CONCURRENT_REQUESTS = 8;
 
 export const SCHEMA_COMMAND = defineClientCommand({
   positionalChoices: [Object.keys(SUBCOMMANDS)],
@@ -141,19 +142,6 @@ async function listVersions(
 
 const formatReferences = (references: RegisteredSchema['references']): string =>
   references.map(({ name, subject, version }) => `${name}=${subject}:${version}`).join(' ');
-
-async function mapInBatches<T, R>(
-  items: readonly T[],
-  mapItem: (item: T) => Promise<R>,
-): Promise<readonly R[]> {
-  const results: R[] = [];
-  for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS) {
-    const batch = items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS);
-    const batchResults = await Promise.all(batch.map(mapItem));
-    results.push(...batchResults);
-  }
-  return results;
-}
 
 const toSchemaRow = ({ schemaType: type, registeredMs, ...schema }: RegisteredSchema) => ({
   ...schema,

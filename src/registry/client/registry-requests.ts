@@ -1,11 +1,13 @@
 /** Sends requests to a schema registry, repeats them if it is busy, and explains its errors. */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { tryParseJson } from '../../basics/json.ts';
+import { decodePathSegment } from '../../basics/router.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { HttpClient } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
+import { parseContextName } from '../subject.ts';
 
 /** Tells a missing schema from a missing topic. */
 export class RegistryRefusal extends Refusal {}
@@ -54,6 +56,8 @@ export class RegistryHttpClient {
   /** The URL without user and password. */
   readonly address: string;
   readonly hasLogin: boolean;
+  /** The context that the URL names, such as `.shop` for `/contexts/shop`. */
+  readonly context: string | undefined;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #callHttp: HttpClient;
   readonly #timeoutMs: number;
@@ -64,11 +68,14 @@ export class RegistryHttpClient {
     callHttp: HttpClient,
     { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions,
   ) {
-    const { protocol, host, pathname, username, password } = new URL(url);
+    // A URL would lose the dot that names the default context.
+    const fullUrl = url.replace(/\/contexts\/\.\/*$/, '/contexts/:.:');
+    const { protocol, host, pathname, username, password } = new URL(fullUrl);
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
 
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
     this.hasLogin = username !== '';
+    this.context = parseUrlContext(pathname);
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
       ...(username === ''
@@ -212,6 +219,14 @@ export class RegistryHttpClient {
         : `cannot connect to the schema registry at ${this.address}; start it, or check its address`,
     );
   }
+}
+
+function parseUrlContext(pathname: string): string | undefined {
+  const [, name] = /\/contexts\/([^/]+)\/*$/.exec(pathname) ?? [];
+  if (name === undefined) return undefined;
+
+  const createError = (message: string) => new RegistryRefusal('invalid', message);
+  return parseContextName(decodePathSegment(name, createError));
 }
 
 class LostConnection extends RegistryRefusal {}

@@ -10,9 +10,15 @@ import {
   type SchemaReference,
 } from '../entities.ts';
 import type { SchemaWithReferences } from '../records/codec.ts';
-import { resolveRelativeSubject } from '../subject.ts';
+import {
+  DEFAULT_CONTEXT,
+  getSubjectContext,
+  parseSubject,
+  resolveRelativeSubject,
+} from '../subject.ts';
 import type { HttpClient } from '../../world/http.ts';
 import {
+  ignoreNotFound,
   RegistryRefusal,
   RegistryHttpClient,
   type RegistryRequestOptions,
@@ -60,6 +66,11 @@ interface SchemaResponse extends Partial<SchemaWithMetadataAndRules>, SubjectVer
   readonly ts?: number;
 }
 
+interface IdInContext {
+  readonly context: string;
+  readonly id: number;
+}
+
 interface CompatibilityResponse {
   readonly is_compatible: boolean;
   readonly messages?: readonly string[];
@@ -74,6 +85,20 @@ interface SubjectLevel {
 
 /** Number of requests that are sent to the registry at the same time. */
 const MAX_CONCURRENT_REQUESTS = 8;
+
+/** Limits the number of requests that `mapItem` sends at the same time. */
+export async function mapInBatches<T, R>(
+  items: readonly T[],
+  mapItem: (item: T) => Promise<R>,
+): Promise<readonly R[]> {
+  const results: R[] = [];
+  for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS) {
+    const batch = items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS);
+    const batchResults = await Promise.all(batch.map(mapItem));
+    results.push(...batchResults);
+  }
+  return results;
+}
 
 export class SchemaRegistry {
   readonly #http: RegistryHttpClient;
@@ -92,32 +117,59 @@ export class SchemaRegistry {
     return this.#http.hasLogin;
   }
 
+  /** The context that the URL names, such as `.shop` for `/contexts/shop`. */
+  get context(): string | undefined {
+    return this.#http.context;
+  }
+
   /**
-   * Ids are unique within a context only. With `subject`, the registry looks in the context that
-   * has this subject.
+   * Ids are unique within a context only. If neither `subject` nor the URL names one, the registry
+   * looks in the context in which this subject has the id, and else in the default context.
    */
   async getSchemaById(id: number, signal: AbortSignal, subject?: string): Promise<SchemaWithId> {
-    const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
-    const schema = await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal);
-    return { id, ...schema };
+    const resourceLabel = `schema ${id}`;
+    const response = await this.#lookUpId(subject, (query) =>
+      this.#fetchSchema(`/schemas/ids/${id}${query}`, resourceLabel, signal),
+    );
+
+    const context = this.#getContextOf(response, subject);
+    return { id, ...(await this.#addReferences(response, context, resourceLabel, signal)) };
+  }
+
+  /** `context` is that of the id. An alias or a subject without a context may lead to any. */
+  async getSchemaByVersion(
+    subject: string,
+    version: number | 'latest',
+    signal: AbortSignal,
+  ): Promise<SchemaWithId & IdInContext> {
+    const response = await this.#fetchVersion(subject, version, signal);
+    const context = this.#getContextOf(response, subject);
+    const resourceLabel = describeVersion(subject, version);
+    const schema = await this.#addReferences(response, context, resourceLabel, signal);
+    return { id: response.id, context, ...schema };
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
-  getSchemaByGuid(guid: string, signal: AbortSignal): Promise<SchemaWithReferences> {
-    return this.#fetchWithReferences(`guids/${encodeURIComponent(guid)}`, `schema ${guid}`, signal);
+  async getSchemaByGuid(guid: string, signal: AbortSignal): Promise<SchemaWithReferences> {
+    const resourceLabel = `schema ${guid}`;
+    const path = `/schemas/guids/${encodeURIComponent(guid)}`;
+    const response = await this.#fetchSchema(path, resourceLabel, signal);
+
+    // The response does not name the context to which its references belong.
+    const ids = response.references?.length
+      ? await ignoreNotFound(() => this.#listIdsByGuid(guid, signal))
+      : undefined;
+    const context = ids?.[0]?.context ?? this.context ?? DEFAULT_CONTEXT;
+    return this.#addReferences(response, context, resourceLabel, signal);
   }
 
-  /**
-   * All versions with this schema. `subject` selects its context, because ids are unique within a
-   * context only.
-   */
+  /** All versions with this schema. Without `context`, the id belongs to the context of the URL. */
   listVersionsById(
     id: number,
     signal: AbortSignal,
-    subject = '',
+    context?: string,
   ): Promise<readonly SubjectVersion[]> {
-    const context = /^:\.[^:]*:/.exec(subject)?.[0];
-    const query = context === undefined ? '' : `?subject=${encodeURIComponent(context)}`;
+    const query = context === undefined ? '' : toContextQuery(context);
     return this.#http.request({
       path: `/schemas/ids/${id}/versions${query}`,
       resourceLabel: `schema ${id}`,
@@ -134,26 +186,35 @@ export class SchemaRegistry {
     subject: string,
     signal: AbortSignal,
   ): Promise<readonly SubjectVersion[]> {
-    const path = `/schemas/ids/${id}/versions?subject=${encodeURIComponent(subject)}&deleted=true`;
-    return this.#http.request({ path, resourceLabel: `schema ${id}`, signal });
+    return this.#lookUpId(subject, (query) => this.#listAllVersionsById(id, query, signal));
   }
 
-  /** All versions with this schema, in all contexts, also deleted ones. */
+  /**
+   * All versions with this schema, also deleted ones. Those in the context of the URL, or else in
+   * the default context, come first.
+   */
   async listVersionsByGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
-    const request = {
-      path: `/schemas/guids/${encodeURIComponent(guid)}/ids`,
-      resourceLabel: `schema ${guid}`,
-      signal,
-    };
-    const ids =
-      await this.#http.request<readonly { readonly context: string; readonly id: number }[]>(
-        request,
-      );
+    // Subjects of the default context have no prefix, so they would pass for those of the URL's.
+    const ids = (await this.#listIdsByGuid(guid, signal)).filter(
+      ({ context }) => context !== DEFAULT_CONTEXT || !this.#hidesDefaultContext,
+    );
 
     const versionLists = await Promise.all(
-      ids.map(({ context, id }) => this.listVersionsByRecordSchemaId(id, `:${context}:`, signal)),
+      ids.map(({ context, id }) => this.#listAllVersionsById(id, toContextQuery(context), signal)),
     );
     return versionLists.flat();
+  }
+
+  /** Returns only the default context if the registry has no contexts, or does not list them. */
+  async listContexts(signal: AbortSignal): Promise<readonly string[]> {
+    try {
+      const request = { path: '/contexts', resourceLabel: 'contexts', signal };
+      const contexts = await this.#http.request<unknown>(request);
+      return Array.isArray(contexts) ? (contexts as string[]) : [DEFAULT_CONTEXT];
+    } catch (error) {
+      if (error instanceof RegistryRefusal) return [DEFAULT_CONTEXT];
+      throw error;
+    }
   }
 
   /** With `includesDeleted`, also returns subjects that are deleted, but not permanently. */
@@ -230,17 +291,57 @@ export class SchemaRegistry {
     const resourceLabel = describeVersion(subject, version);
     const ids = await this.#http.request<readonly number[]>({ path, resourceLabel, signal });
 
-    const remainingIds = [...ids];
-    const referrers: SubjectVersion[] = [];
-    while (remainingIds.length > 0) {
-      const batchIds = remainingIds.splice(0, MAX_CONCURRENT_REQUESTS);
-      const versionLists = await Promise.all(
-        batchIds.map((id) => this.listVersionsById(id, signal, subject)),
-      );
-      referrers.push(...versionLists.flat());
+    if (ids.length === 0) return [];
+
+    // The registry returns the ids of referrers in all contexts, without their contexts.
+    const contexts = await this.listContexts(signal);
+    if (contexts.length === 1) {
+      const context = this.#findNamedContext(subject);
+      return (await mapInBatches(ids, (id) => this.listVersionsById(id, signal, context))).flat();
     }
 
-    return referrers;
+    const target = await this.#fetchVersion(subject, version, signal);
+    const candidates = contexts.flatMap((context) =>
+      [...new Set(ids)].map((id) => ({ context, id })),
+    );
+    const versionLists = await mapInBatches(candidates, async ({ context, id }) => {
+      const candidate = await this.#findSchemaInContext(id, context, signal);
+      const isReferrer = candidate?.references?.some(
+        (reference) =>
+          resolveRelativeSubject(`:${context}:`, reference.subject) === target.subject &&
+          reference.version === version,
+      );
+      return isReferrer ? this.listVersionsById(id, signal, context) : [];
+    });
+    return versionLists.flat();
+  }
+
+  /**
+   * Returns one of `contexts` in which the id means another schema than in the default context.
+   * Returns undefined also if `subject` has the id, because this selects its context.
+   */
+  async findConflictingContext(
+    id: number,
+    subject: string,
+    contexts: readonly string[],
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const versions = await ignoreNotFound(() =>
+      this.listVersionsByRecordSchemaId(id, subject, signal),
+    );
+    const isSelected = versions?.some(
+      (version) =>
+        version.subject === subject || getSubjectContext(version.subject) !== DEFAULT_CONTEXT,
+    );
+    if (isSelected) return undefined;
+
+    const defaultSchema = await this.#findSchemaInContext(id, DEFAULT_CONTEXT, signal);
+    for (const context of contexts) {
+      if (context === DEFAULT_CONTEXT) continue;
+      const otherSchema = await this.#findSchemaInContext(id, context, signal);
+      if (otherSchema !== undefined && otherSchema.schema !== defaultSchema?.schema) return context;
+    }
+    return undefined;
   }
 
   /** Without a subject, returns the default level. */
@@ -265,7 +366,9 @@ export class SchemaRegistry {
       subject === undefined
         ? undefined
         : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
-    const level = inheritedLevel ?? (await fetchLevel('/config')) ?? null;
+    // A context without a config of its own responds with 404.
+    const defaultPath = this.context === undefined ? '/config' : '/config?defaultToGlobal=true';
+    const level = inheritedLevel ?? (await fetchLevel(defaultPath)) ?? null;
     return { level, isDefault: true };
   }
 
@@ -406,13 +509,87 @@ export class SchemaRegistry {
     await this.#http.request({ ...request, path: `${path}?permanent=true` });
   }
 
-  async #fetchWithReferences(
-    path: string,
+  /** Whether subjects without a context mean those of another context than the default one. */
+  get #hidesDefaultContext(): boolean {
+    return this.context !== undefined && this.context !== DEFAULT_CONTEXT;
+  }
+
+  /** The context that the subject names, or else the URL. */
+  #findNamedContext(subject = ''): string | undefined {
+    return subject.startsWith(':.') ? getSubjectContext(subject) : this.context;
+  }
+
+  /** Older registries do not return the subject of an id. */
+  #getContextOf({ subject }: Partial<SchemaResponse>, requestedSubject?: string): string {
+    if (typeof subject === 'string') return getSubjectContext(subject);
+    return this.#findNamedContext(requestedSubject) ?? DEFAULT_CONTEXT;
+  }
+
+  /** Calls `request` with the query that selects the context of an id. */
+  async #lookUpId<T>(
+    subject: string | undefined,
+    request: (query: string) => Promise<T>,
+  ): Promise<T> {
+    if (subject === undefined) return request('');
+
+    const context = this.#findNamedContext(subject);
+    if (context === undefined) return request(toSubjectQuery(subject));
+
+    // With a subject of the default context, the registry would search all other contexts, too.
+    if (context === DEFAULT_CONTEXT || parseSubject(subject).name === '') {
+      return request(toContextQuery(context));
+    }
+
+    // In other contexts, it searches only the subject. That still comes first, since it may be an
+    // alias, and since permissions are granted by subject.
+    const result = await ignoreNotFound(() => request(toSubjectQuery(subject)));
+    return result ?? request(toContextQuery(context));
+  }
+
+  #listAllVersionsById(
+    id: number,
+    query: string,
+    signal: AbortSignal,
+  ): Promise<readonly SubjectVersion[]> {
+    const path = `/schemas/ids/${id}/versions${query}&deleted=true`;
+    return this.#http.request({ path, resourceLabel: `schema ${id}`, signal });
+  }
+
+  /** The id in the context of the URL, or else in the default context, comes first. */
+  async #listIdsByGuid(guid: string, signal: AbortSignal): Promise<readonly IdInContext[]> {
+    const ids = await this.#http.request<readonly IdInContext[]>({
+      path: `/schemas/guids/${encodeURIComponent(guid)}/ids`,
+      resourceLabel: `schema ${guid}`,
+      signal,
+    });
+
+    const rank = ({ context }: IdInContext) =>
+      context === (this.context ?? DEFAULT_CONTEXT) ? 0 : 1;
+    return ids.toSorted((a, b) => rank(a) - rank(b));
+  }
+
+  /** Returns undefined also if the client may not read the schema. */
+  async #findSchemaInContext(
+    id: number,
+    context: string,
+    signal: AbortSignal,
+  ): Promise<SchemaResponse | undefined> {
+    try {
+      const path = `/schemas/ids/${id}${toContextQuery(context)}`;
+      return await this.#fetchSchema(path, `schema ${id}`, signal);
+    } catch (error) {
+      if (error instanceof RegistryRefusal && error.kind !== 'unavailable') return undefined;
+      throw error;
+    }
+  }
+
+  /** `context` is that of the schema. */
+  async #addReferences(
+    response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'>,
+    context: string,
     resourceLabel: string,
     signal: AbortSignal,
   ): Promise<SchemaWithReferences> {
-    const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> =
-      await this.#fetchSchema(`/schemas/${path}`, resourceLabel, signal);
     const { schema, schemaType = 'AVRO', references = [] } = response;
 
     const textByName = new Map<string, string>();
@@ -433,14 +610,17 @@ export class SchemaRegistry {
         );
       }
 
-      const referencedSchema = await this.getVersion(subject, version, signal);
+      const needsPrefix =
+        this.#hidesDefaultContext && getSubjectContext(subject) === DEFAULT_CONTEXT;
+      const fullSubject = needsPrefix ? `:${DEFAULT_CONTEXT}:${subject}` : subject;
+      const referencedSchema = await this.getVersion(fullSubject, version, signal);
       for (const nestedReference of referencedSchema.references) {
         await addReference(subject, nestedReference);
       }
       textByName.set(name, referencedSchema.schema);
     };
 
-    for (const reference of references) await addReference(response.subject ?? '', reference);
+    for (const reference of references) await addReference(`:${context}:`, reference);
 
     return {
       schemaType,
@@ -449,14 +629,29 @@ export class SchemaRegistry {
     };
   }
 
-  #fetchVersion(
+  async #fetchVersion(
     subject: string,
     version: number | 'latest',
     signal: AbortSignal,
   ): Promise<SchemaResponse> {
     const query = version === 'latest' ? '' : '?deleted=true';
     const path = `${buildSubjectPath(subject)}/versions/${version}${query}`;
-    return this.#fetchSchema(path, describeVersion(subject, version), signal);
+    const resourceLabel = describeVersion(subject, version);
+    const response = await this.#fetchSchema(path, resourceLabel, signal);
+
+    // The registry also searches other contexts for a subject that the default context lacks.
+    const isFromOtherContext =
+      this.#findNamedContext(subject) === DEFAULT_CONTEXT &&
+      this.#getContextOf(response, subject) !== DEFAULT_CONTEXT &&
+      parseSubject(response.subject).name === parseSubject(subject).name;
+    if (isFromOtherContext) {
+      throw new RegistryRefusal(
+        'missing',
+        `the schema registry at ${this.address} has no ${resourceLabel} in the default context`,
+      );
+    }
+
+    return response;
   }
 
   async #fetchSchema(
@@ -476,6 +671,11 @@ export class SchemaRegistry {
     return response as SchemaResponse;
   }
 }
+
+const toSubjectQuery = (subject: string): string => `?subject=${encodeURIComponent(subject)}`;
+
+/** A subject without a name stands for its whole context, and overrides the context of the URL. */
+const toContextQuery = (context: string): string => toSubjectQuery(`:${context}:`);
 
 const describeSubject = (subject: string): string => `subject ${subject}`;
 
