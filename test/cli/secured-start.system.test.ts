@@ -27,6 +27,20 @@ describe('a command with --tls auto and --user', function () {
     expect(stdout).to.contain(`ssl.ca.location=${folder}/tls-ca.pem\n`);
   });
 
+  it('says which listener the client settings fit', async () => {
+    const settings = [
+      'listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0',
+      'sasl.enabled.mechanisms=PLAIN',
+      'listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";',
+    ];
+    const child = runCommand(['start', '--data-dir', folder, '--tls', 'auto', ...settings.flatMap((one) => ['--override', one])]);
+    const [, first, second] = /^blumfeld is ready on ([\d.:]+),([\d.:]+), /.exec(await child.ready) ?? [];
+    child.process.kill('SIGTERM');
+    const { stdout } = await child.ended;
+    expect(stdout).to.contain(`These settings are for listener SSL. Listener SASL_SSL on ${second} uses SASL_SSL.`);
+    expect(stdout).to.contain(`bootstrap.servers=${first}\nsecurity.protocol=SSL\n`);
+  });
+
   it('names the variable of a trust store that --tls auto cannot use', async () => {
     const args = ['start', '--port', '0', '--data-dir', folder, '--tls', 'auto'];
     const { stderr } = await runCommand(args, { KAFKA_SSL_TRUSTSTORE_LOCATION: 'own.p12' }).ended;

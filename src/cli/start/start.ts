@@ -221,15 +221,16 @@ async function formatBrokerClientSettings(
 ): Promise<string> {
   if (tls === undefined && users === undefined) return '';
   const { formatClientSettings } = await import('./client-settings.ts');
-  const [listener] = parseListenerConfigs(broker.settings).clientListeners;
+  const listeners = parseListenerConfigs(broker.settings).clientListeners;
   const { bootstrapServers, caFile } = broker;
-  const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
+  const securityProtocol = listeners[0]?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
   const userNames = Object.keys(users ?? {});
   const settingsText = formatClientSettings({
     bootstrapServers,
     securityProtocol,
     caFile,
     users: userNames,
+    listeners,
   });
   return `\n${settingsText}`;
 }
