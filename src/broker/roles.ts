@@ -2,6 +2,7 @@
  * The roles of this node: a combined broker and controller, which is the default; a broker with a
  * remote controller; or a dedicated controller. Also the settings that name the controllers.
  */
+import { splitAddress } from '../basics/host-and-port.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -128,9 +129,7 @@ function parseBootstrapServers(settings: BrokerConfigs): readonly Address[] {
 }
 
 export function parseHostAndPort(text: string): Address | undefined {
-  const [, ipv6Host, plainHost, port] = /^(?:\[([^\]]+)\]|([^\s@;]*)):(\d+)$/.exec(text) ?? [];
-  // Apache Kafka 3.9 resolves an empty host to the loopback address.
-  const host = plainHost === '' ? 'localhost' : (plainHost ?? ipv6Host);
-  if (host === undefined || Number(port) > 65535) return undefined;
-  return { host, port: Number(port) };
+  const { host, port } = splitAddress(text);
+  if (port === undefined || port > 65535 || /[\s@;]/.test(host)) return undefined;
+  return { host, port };
 }

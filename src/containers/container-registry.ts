@@ -1,6 +1,7 @@
 /** Serves a container of Confluent's schema registry with `blumfeld schema-registry`. */
 import { sleep } from '../basics/sleep.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
+import { formatHostAndPort, parseAddress } from '../basics/host-and-port.ts';
 import { splitCommaList } from '../config/list.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
 import { readTestNames } from '../broker/like/checked-profile.ts';
@@ -79,9 +80,10 @@ async function waitForRoutesToBroker(
   { variables, member, ports }: Container,
   { listContainers, signal }: ServerContext,
 ): Promise<Routes> {
-  const addresses = splitCommaList(variables[BROKERS_VARIABLE] ?? '').map((address) =>
-    address.replace(/^.*:\/\//, ''),
-  );
+  const addresses = splitCommaList(variables[BROKERS_VARIABLE] ?? '').map((text) => {
+    const address = parseAddress(text);
+    return address === undefined ? text : formatHostAndPort(address);
+  });
   if (addresses.length === 0) {
     throw createUnsupportedError(`serve a schema registry without ${BROKERS_VARIABLE}`);
   }

@@ -1,4 +1,5 @@
 /** `nc`, `curl` and `cub`, in the forms that wait for a broker or for the schema registry. */
+import { splitAddress } from '../basics/host-and-port.ts';
 import { splitCommaList } from '../config/list.ts';
 import { createHttpClient } from '../world/node/node-http-caller.ts';
 import type { ContainerPeers } from './container-peers.ts';
@@ -104,7 +105,8 @@ export async function runCub(
 
   const kind = { 'kafka-ready': 'broker', 'sr-ready': 'registry' }[command ?? ''] ?? 'zookeeper';
   const isReady = (address: string): boolean => {
-    const [, host = address, port] = /([\w.-]+):(\d+)/.exec(address) ?? [];
+    // A path may follow ZooKeeper's port.
+    const { host, port } = splitAddress(address.replace(/(?<=:\d+)\/.*/, ''));
     return machine.peers.findListener(host, Number(port))?.peer.kind === kind;
   };
   if (await machine.poll(() => splitCommaList(servers).some(isReady), seconds * 1000)) return 0;

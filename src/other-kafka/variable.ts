@@ -1,8 +1,8 @@
 /** Reads the addresses in the variable BLUMFELD_KAFKA. */
+import { parseAddress, splitAddress } from '../basics/host-and-port.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
-const ADDRESS_PATTERN = /^(?:(\w+):\/\/)?(?:\[([^\]]+)\]|([\w.-]+)):(\d+)\/?$/;
 const SECURE_LISTENER_PATTERN = /ssl|sasl|tls/i;
 const ADDRESS_FORMAT_HINT = 'write HOST:PORT, such as localhost:9092';
 
@@ -22,21 +22,19 @@ export function parseKafkaAddresses(variableValue: string): readonly Address[] {
   }
 
   return addressTexts.map((addressText) => {
-    const [, listener = '', ipv6Host, host = ipv6Host, port] =
-      ADDRESS_PATTERN.exec(addressText) ?? [];
-    const isPortValid = Number(port) >= 1 && Number(port) <= 65535;
+    const address = parseAddress(addressText.replace(/\/$/, ''));
     // A default port would lead to a broker that nobody has named.
-    if (host === undefined || !isPortValid) {
+    if (address === undefined) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, which is not the address of a broker; ${ADDRESS_FORMAT_HINT}`,
       );
     }
 
-    if (SECURE_LISTENER_PATTERN.test(listener)) {
+    if (SECURE_LISTENER_PATTERN.test(splitAddress(addressText).protocol)) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, but fixtures use neither TLS nor SASL; name a PLAINTEXT listener`,
       );
     }
-    return { host, port: Number(port) };
+    return address;
   });
 }

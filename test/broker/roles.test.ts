@@ -1,7 +1,7 @@
 /** The listeners that the roles of a node allow. */
 import { expect } from 'chai';
 import { parseListenerConfigs } from '../../src/server/listener-config.ts';
-import { findUnusedListenerWarnings } from '../../src/broker/roles.ts';
+import { findUnusedListenerWarnings, parseQuorumVoters } from '../../src/broker/roles.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 
 function warningsOf(roles: string): readonly string[] {
@@ -18,5 +18,17 @@ describe('A node with both kinds of listeners', () => {
     expect(warningsOf('broker').join()).to.match(/^process\.roles=broker has no use for the listener CONTROLLER, [^,]*$/);
     expect(warningsOf('controller').join()).to.match(/^process\.roles=controller has no use for the listener PLAINTEXT, [^,]*$/);
     expect(warningsOf('broker,controller')).to.deep.equal([]);
+  });
+});
+
+describe('controller.quorum.voters', () => {
+  it("takes Java's syntax of an address", () => {
+    const values = new Map([['controller.quorum.voters', '1@:1, 2@CONTROLLER://b:2,3@[::1]:3,4@::1:4']]);
+    expect(parseQuorumVoters(new Settings([{ origin: 'server.properties', values }]))).to.deep.equal([
+      { id: 1, host: 'localhost', port: 1 },
+      { id: 2, host: 'b', port: 2 },
+      { id: 3, host: '::1', port: 3 },
+      { id: 4, host: '::1', port: 4 },
+    ]);
   });
 });

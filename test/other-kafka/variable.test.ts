@@ -8,7 +8,11 @@ describe('A fixture for another Kafka', () => {
       { host: 'localhost', port: 9092 },
       { host: '::1', port: 9093 },
     ];
-    for (const text of ['PLAINTEXT://localhost:9092, plaintext://[::1]:9093,', ' "localhost:9092 [::1]:9093"\r'])
+    for (const text of [
+      'PLAINTEXT://localhost:9092, plaintext://[::1]:9093,',
+      ' "localhost:9092 [::1]:9093"\r',
+      ':9092/,::1:9093',
+    ])
       expect(parseKafkaAddresses(text)).to.deep.equal(both);
     for (const text of ['true', 'localhost', '9092', 'localhost:0', 'localhost:99999', ','])
       expect(() => parseKafkaAddresses(text)).to.throw('write HOST:PORT');
