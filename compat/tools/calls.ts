@@ -33,8 +33,10 @@ function comparable({ code, stdout, stderr }: Output, address: string): string[]
   const said = stdout.replaceAll(DEPRECATION, '');
   const text = (code === 0 || said.trim() !== '' ? said : (stderr.split('\n')[0] ?? ''))
     .replaceAll(address, 'ADDRESS')
+    // Without a terminal, Java's question ends with a NullPointerException. Blumfeld names the cause.
+    .replace(/(?<=\(y\/n\)\nError while executing ACL command:).*/s, '')
     .replaceAll(/TopicId: [\w-]{22}/g, 'TopicId: ID')
-    .replaceAll(/(?<=(?:Configs|options): ).*$/gm, (list) => list.split(/, ?/).toSorted().join())
+    .replaceAll(/(?<=(?:Configs|options|Valid \w+ are): ).*$/gm, (list) => list.split(/, ?/).toSorted().join())
     .replaceAll(/(?<=^Quota configs for .* are ).*$/gm, (list) => list.split(', ').toSorted().join())
     .replaceAll(/(?<=Cluster ?I[dD]: +|"directoryId": ")[\w-]{22}/g, 'ID')
     .replaceAll(/(?<=^\d+ *\t)[\w-]{22}.*(?=Leader)/gm, 'ID')

@@ -60,7 +60,11 @@ describe('the Kafka tools', function () {
     const producer = 'kafka-console-producer --topic x --property parse.key=true --property key.separator=:';
     expect(await tool(producer, 'k:v\n')).to.deep.equal([0, '', '']);
     const consumer = 'kafka-console-consumer --topic x --from-beginning --property print.key=true';
-    expect(await tool(`${consumer} --max-messages 1 --group g`)).to.deep.equal([0, 'k\tv\n', 'Processed a total of 1 messages']);
+    expect(await tool(`${consumer} --max-messages 1 --group g --consumer-property group.id=g`)).to.deep.equal([
+      0,
+      'k\tv\n',
+      'Processed a total of 1 messages',
+    ]);
     const args = `${consumer} --timeout-ms 500 --bootstrap-server ${broker.bootstrapServers}`.split(' ');
     const waiting = runCommand(args, {}, undefined, ['--import', CLOCK_WAITS]);
     waiting.process.stdout?.once('data', () => waiting.process.kill('SIGUSR2'));
@@ -79,7 +83,9 @@ describe('the Kafka tools', function () {
     const producer = 'kafka-console-producer --topic partly --property parse.key=true --property key.separator=:';
     const [code, , problem] = await tool(producer, `${lines}bad\nk:late\n`);
     expect([code, problem]).to.deep.equal([1, "No key separator found on line number 1001: 'bad'"]);
-    const written = await tool('kafka-console-consumer --topic partly --from-beginning --max-messages 1000');
+    const written = await tool(
+      'kafka-console-consumer --topic partly --partition 0 --offset earliest --from-beginning --max-messages 1000',
+    );
     expect(written[1]).to.equal(lines.replaceAll('k:', ''));
   });
 

@@ -1,6 +1,7 @@
 /** Shared functions of the tools for groups: tables, and the options for resetting offsets. */
 import type { NewOffset } from '../../admin/group-changes.ts';
 import type { Assigned, GroupDescription } from '../../admin/group-kinds.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
 import { formatCaughtErrorLikeJava } from './java-errors.ts';
@@ -178,13 +179,24 @@ export const parseToDatetimeOption = (options: ToolOptions): number | undefined 
     : parseTimeWithHint(parseDateTimeMs, date, '2026-01-31T12:00:00.000, in UTC');
 };
 
-/** Returns whether a group passes the filter `--state` or `--type`. */
-export function matchesListFilter(options: ToolOptions, option: string, value: string): boolean {
-  const filterText = options.value(option);
-  if (filterText === undefined) return true;
+/** Returns the test for the filter `--state` or `--type`. Throws UsageError. */
+export function parseListFilter(
+  options: ToolOptions,
+  option: 'state' | 'type',
+  validValues: readonly string[],
+): (value: string) => boolean {
+  const filterText = options.value(option) ?? '';
+  const acceptedValues = splitCommaList(filterText.toLowerCase()).filter((value) => value !== '');
 
-  const acceptedValues = filterText.toLowerCase().split(',');
-  return acceptedValues.some((acceptedValue) => acceptedValue.trim() === value.toLowerCase());
+  const lowerCaseValues = new Set(validValues.map((value) => value.toLowerCase()));
+  if (!acceptedValues.every((value) => lowerCaseValues.has(value))) {
+    const listName = option === 'type' ? 'types' : 'state';
+    throw new UsageError(
+      `Invalid ${listName} list '${filterText}'. Valid ${option}s are: ${validValues.join(', ')}`,
+    );
+  }
+
+  return (value) => acceptedValues.length === 0 || acceptedValues.includes(value.toLowerCase());
 }
 
 /** The actions that accept these options. */

@@ -126,12 +126,16 @@ function parseResources(options: ToolOptions): readonly Resource[] {
   );
 
   const hasCluster =
-    patternType === PatternType.LITERAL && (options.has('cluster') || options.has('idempotent'));
+    options.has('idempotent') || (options.has('cluster') && patternType === PatternType.LITERAL);
   if (!hasCluster) return namedResources;
 
   return [
     ...namedResources,
-    { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType },
+    {
+      resourceType: ResourceType.CLUSTER,
+      resourceName: CLUSTER_RESOURCE_NAME,
+      patternType: PatternType.LITERAL,
+    },
   ];
 }
 
@@ -297,31 +301,47 @@ async function runAdd({ client, options, output }: ToolInvocation): Promise<void
   }
 }
 
-async function runRemove(invocation: ToolInvocation): Promise<void> {
-  for (const [resource, entries] of parseRequestedAcls(invocation.options)) {
-    const filter = `resource filter \`${formatResource(resource)}\`? (y/n)`;
-    const question =
-      entries.length === 0
-        ? `Are you sure you want to delete all ACLs for ${filter}`
-        : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${filter}`;
-    if (!(await promptForConfirmation(question, invocation))) continue;
+async function runRemove({ client, options, output }: ToolInvocation): Promise<void> {
+  const requestedAcls = parseRequestedAcls(options);
+  // All questions share one reader, because a pipe delivers several answers at once.
+  const input = options.has('force') ? undefined : createInterface({ input: process.stdin });
+  const answers = input?.[Symbol.asyncIterator]();
 
-    // The resource alone is a filter that matches all of its ACLs, as the question has warned.
-    await deleteMatchingAcls(
-      entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })),
-      invocation.client,
-    );
+  try {
+    for (const [resource, entries] of requestedAcls) {
+      if (answers !== undefined) {
+        await output.write(`${formatRemovalQuestion(resource, entries)}\n`);
+        if (!(await readConfirmation(answers))) continue;
+      }
+
+      // The resource alone is a filter that matches all of its ACLs, as the question has warned.
+      await deleteMatchingAcls(
+        entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })),
+        client,
+      );
+    }
+  } finally {
+    input?.close();
   }
 }
 
-async function promptForConfirmation(
-  question: string,
-  { options, output }: ToolInvocation,
-): Promise<boolean> {
-  if (options.has('force')) return true;
+function formatRemovalQuestion(resource: Resource, entries: readonly AclEntry[]): string {
+  const filter = `resource filter \`${formatResource(resource)}\`? (y/n)`;
+  return entries.length === 0
+    ? `Are you sure you want to delete all ACLs for ${filter}`
+    : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${filter}`;
+}
 
-  await output.write(`${question}\n`);
-  const input = createInterface({ input: process.stdin });
-  for await (const line of input) return line.trim().toLowerCase() === 'y';
-  return false;
+/** Throws if nobody has answered, so that a script does not assume that the ACLs are gone. */
+async function readConfirmation(answers: AsyncIterator<string, undefined>): Promise<boolean> {
+  const { value: line } = await answers.next();
+  const answer = line?.trim().toLowerCase();
+  // Other lines in a pipe are no answers. They may be the rest of a script.
+  const isAnswered = answer !== undefined && (process.stdin.isTTY || /^(?:y|n|no)$/.test(answer));
+  if (!isAnswered) {
+    throw new Error(
+      'These ACLs were not removed, because standard input has neither y nor n; add --force to remove them without a question',
+    );
+  }
+  return answer === 'y';
 }

@@ -153,7 +153,24 @@ function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigE
   }
 
   for (const entity of entities) checkEntity(entity, options);
+
+  const lastName = entities.at(-1)?.name;
+  const extraNames = names.slice(entities.length).filter((name) => name !== lastName);
+  if (extraNames.length > 0) reportExtraNames(firstEntity, options);
   return entities;
+}
+
+/** Each type takes one name. Throws where Apache Kafka does, and warns where it ignores the others. */
+function reportExtraNames({ type, name }: ConfigEntity, options: ToolOptions): void {
+  if (options.has('alter')) {
+    throw new Error('An entity name must be specified for every entity type');
+  }
+  if (QUOTA_ENTITY_TYPES.includes(type)) {
+    throw new Error('More entity names specified than entity types');
+  }
+  printToStderr(
+    `WARN Only ${name || 'the default'} is described; run the command once for each entity\n`,
+  );
 }
 
 function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {

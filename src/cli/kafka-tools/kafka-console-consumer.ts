@@ -31,25 +31,18 @@ const TOPIC_POLL_INTERVAL_MS = 100;
 /** The signals that end the command. Each one has its own exit code. */
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
+const PROPERTY_OPTIONS = ['consumer-property', 'command-property'];
+
 const warn = (text: string): void => printToStderr(`WARN ${text}\n`);
 
 export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
   configOptions: ['consumer.config', 'command-config'],
-  propertyOptions: ['consumer-property', 'command-property'],
+  propertyOptions: PROPERTY_OPTIONS,
   configByOption: { 'isolation-level': 'isolation.level' },
   async run(invocation) {
     const { options, client, output } = invocation;
     const includePattern = options.value('include') ?? options.value('whitelist');
-    const hasIncludePattern = includePattern !== undefined;
-    if (hasIncludePattern === options.has('topic')) {
-      throw new UsageError('Exactly one of --include/--topic is required. ');
-    }
-    if (!options.has('bootstrap-server')) {
-      throw new UsageError('Missing required argument "[bootstrap-server]"');
-    }
-    if (options.has('offset') && !options.has('partition')) {
-      throw new UsageError('The partition is required when offset is specified.');
-    }
+    checkOptions(options, includePattern !== undefined);
 
     const offsetResetPolicy = client.config.properties.get('auto.offset.reset');
     const hasOtherResetPolicy = offsetResetPolicy !== undefined && offsetResetPolicy !== 'earliest';
@@ -94,6 +87,35 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
     return printer.exitCode;
   },
 };
+
+function checkOptions(options: ToolOptions, hasIncludePattern: boolean): void {
+  if (hasIncludePattern === options.has('topic')) {
+    throw new UsageError('Exactly one of --include/--topic is required. ');
+  }
+  if (!options.has('bootstrap-server')) {
+    throw new UsageError('Missing required argument "[bootstrap-server]"');
+  }
+
+  if (options.has('partition') && hasIncludePattern) {
+    throw new UsageError('The topic is required when partition is specified.');
+  }
+  if (options.has('offset') && !options.has('partition')) {
+    throw new UsageError('The partition is required when offset is specified.');
+  }
+  const startsLater = !/^(?:earliest|0+)$/i.test(options.value('offset') ?? 'earliest');
+  if (options.has('from-beginning') && startsLater) {
+    throw new UsageError('Options from-beginning and offset cannot be specified together.');
+  }
+
+  // Unlike in Apache Kafka, the command line may override the group of a shared file.
+  const group = options.value('group');
+  const propertyGroup = options.getKeyValuePairs(...PROPERTY_OPTIONS).get('group.id');
+  if (group !== undefined && propertyGroup !== undefined && group !== propertyGroup) {
+    throw new UsageError(
+      `The group ids provided in different places (directly using '--group', via '--consumer-property', or via '--consumer.config') do not match. Detected group ids: '${group}', '${propertyGroup}'`,
+    );
+  }
+}
 
 function createFormatter(options: ToolOptions): Promise<RecordFormatter> {
   const deserializerEntries = (['key', 'value'] as const).flatMap((part) => {

@@ -41,7 +41,7 @@ import {
   printGroupState,
   GROUP_LEVEL_ERROR_CODES,
   formatGroupTable,
-  matchesListFilter,
+  parseListFilter,
   MISSING_CELL,
   requireSingleAction,
   parseTopicOption,
@@ -55,6 +55,17 @@ import { padColumn, printToStderr, type KafkaTool, type ToolInvocation } from '.
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'];
+
+const GROUP_TYPES = ['Classic', 'Consumer'];
+const GROUP_STATES = [
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Stable',
+  'Dead',
+  'Empty',
+  'Assigning',
+  'Reconciling',
+];
 
 const RESET_SCENARIOS = [
   'to-offset',
@@ -142,9 +153,10 @@ const listConsumerGroups = async (kafka: Kafka) =>
   );
 
 async function runList({ client, options, output }: ToolInvocation): Promise<void> {
+  const matchesType = parseListFilter(options, 'type', GROUP_TYPES);
+  const matchesState = parseListFilter(options, 'state', GROUP_STATES);
   const groups = (await listConsumerGroups(client)).filter(
-    ({ type, state }) =>
-      matchesListFilter(options, 'type', type) && matchesListFilter(options, 'state', state),
+    ({ type, state }) => matchesType(type) && matchesState(state),
   );
   if (!options.has('type') && !options.has('state')) {
     await output.write(groups.map(({ groupId }) => `${groupId}\n`).join(''));

@@ -43,6 +43,10 @@ function formatLevelCell(feature: string, level: number): string {
 
 async function describeFeatures({ client, options, output }: ToolInvocation): Promise<void> {
   const nodeId = options.getInt('node-id');
+  if (nodeId !== undefined && nodeId < 0) {
+    throw new Error(`Invalid node id ${nodeId}: must be non-negative.`);
+  }
+
   const pendingResponse =
     nodeId === undefined
       ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)

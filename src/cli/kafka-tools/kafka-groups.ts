@@ -5,14 +5,11 @@ import { padColumn, type KafkaTool } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const GROUP_TYPE_FLAGS = ['consumer', 'share', 'streams'];
+const GROUP_TYPES = ['classic', ...GROUP_TYPE_FLAGS];
 
 export const KAFKA_GROUPS: KafkaTool = {
   async run({ client, options, output }) {
-    if (!options.has('list')) {
-      throw new UsageError('Command must include exactly one action: --list');
-    }
-    options.forbidTogether('consumer', 'group-type', 'protocol', 'share', 'streams');
-    options.forbidTogether('share', 'consumer', 'group-type', 'protocol', 'streams');
+    checkOptions(options);
 
     const groups = await listGroups(client);
     const rows = groups
@@ -30,6 +27,20 @@ export const KAFKA_GROUPS: KafkaTool = {
   },
   errorFormat: { prefix: 'Error while executing groups command :', exitCode: 1 },
 };
+
+function checkOptions(options: ToolOptions): void {
+  if (!options.has('list')) throw new UsageError('Command must include exactly one action: --list');
+
+  const requestedType = options.value('group-type')?.toLowerCase();
+  if (requestedType !== undefined && !GROUP_TYPES.includes(requestedType)) {
+    throw new UsageError('--group-type must be a valid group type.');
+  }
+
+  options.forbidTogether('consumer', 'group-type', 'protocol', 'share', 'streams');
+  options.forbidTogether('share', 'consumer', 'group-type', 'protocol', 'streams');
+  const selectsStreamsGroups = (requestedType ?? options.value('protocol')) === 'streams';
+  if (!selectsStreamsGroups) options.forbidTogether('streams', 'group-type', 'protocol');
+}
 
 function matchesFilters({ type, protocolType }: ListedGroup, options: ToolOptions): boolean {
   const requestedType = options.value('group-type')?.toLowerCase();

@@ -19,7 +19,7 @@ import {
   printGroupState,
   GROUP_LEVEL_ERROR_CODES,
   formatGroupTable,
-  matchesListFilter,
+  parseListFilter,
   requireSingleAction,
   parseTopicOption,
   formatResetTable,
@@ -29,6 +29,7 @@ import { padColumn, printToStderr, type KafkaTool, type ToolInvocation } from '.
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
+const GROUP_STATES = ['Stable', 'Dead', 'Empty'];
 
 export const KAFKA_SHARE_GROUPS: KafkaTool = {
   shouldPrintBrokerErrorsAsJavaExceptions: true,
@@ -65,6 +66,7 @@ function checkResetOptions(options: ToolOptions): void {
   requireOneOf(['execute', 'dry-run'], 'the option: [execute] or [dry-run]');
   requireOneOf(['group'], 'the option: [group]');
   requireOneOf(['topic', 'all-topics'], 'one of these options: [all-topics], [topic]');
+  options.forbidTogether('topic', 'all-topics');
 
   const scenarios = ['to-earliest', 'to-latest', 'to-datetime'];
   for (const scenario of scenarios) {
@@ -78,9 +80,8 @@ const listShareGroups = async ({ client }: ToolInvocation) =>
 
 async function runList(call: ToolInvocation): Promise<void> {
   const { options, output } = call;
-  const groups = (await listShareGroups(call)).filter(({ state }) =>
-    matchesListFilter(options, 'state', state),
-  );
+  const matchesState = parseListFilter(options, 'state', GROUP_STATES);
+  const groups = (await listShareGroups(call)).filter(({ state }) => matchesState(state));
 
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length));
   const rows = options.has('state')

@@ -1,5 +1,6 @@
 /** `kafka-topics`: Apache Kafka's TopicCommand. */
 import { describeConfigs } from '../../admin/configs.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { ApiResponse } from '../../client/kafka.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, fetchTopics } from '../../client/metadata.ts';
@@ -28,6 +29,13 @@ const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   'unavailable-partitions': ['describe'],
   'under-min-isr-partitions': ['describe'],
 };
+
+const PARTITION_FILTERS = [
+  'under-replicated-partitions',
+  'under-min-isr-partitions',
+  'at-min-isr-partitions',
+  'unavailable-partitions',
+];
 
 const DEFAULT_PARTITIONS_PER_RESPONSE = 2000;
 
@@ -77,18 +85,19 @@ function checkOptions(options: ToolOptions): void {
   if (options.has('create')) {
     options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
   }
+  for (const filter of PARTITION_FILTERS) options.forbidTogether(filter, 'topics-with-overrides');
 }
 
-/**
- * Returns the topics whose whole name matches `--topic`, a comma-separated list of regular
- * expressions.
- */
 /** As in Apache Kafka, an id outranks `--topic`, unless it is zero. */
 function getRequestedTopicId(options: ToolOptions): string | undefined {
   const topicId = options.value('topic-id');
   return options.has('describe') && topicId !== ZERO_UUID ? topicId : undefined;
 }
 
+/**
+ * Returns the topics whose whole name matches `--topic`, a comma-separated list of regular
+ * expressions.
+ */
 async function findMatchingTopics({ client, options }: ToolInvocation): Promise<Topic[]> {
   const pattern = options
     .value('topic')
@@ -122,7 +131,7 @@ async function requireMatchingTopics(invocation: ToolInvocation): Promise<Topic[
 /** Parses replica assignments: `1:2,2:1` lists the brokers of each partition. */
 function parseReplicaAssignments(options: ToolOptions) {
   const text = options.value('replica-assignment') ?? '';
-  if (!/^(?:\d+(?:[:,]\d+)*)?$/.test(text)) {
+  if (!/^(?:\s*\d+\s*(?:[:,]\s*\d+\s*)*)?$/.test(text)) {
     throw new Error(`Invalid replica assignment '${text}'; write 1:2,2:1`);
   }
 
@@ -178,10 +187,24 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
 
 async function runAlter(invocation: ToolInvocation): Promise<void> {
   const partitionCount = invocation.options.getInt('partitions') ?? 0;
-  const names = (await requireMatchingTopics(invocation)).map(({ name }) => name);
+  const topics = await requireMatchingTopics(invocation);
   const assignments = parseReplicaAssignments(invocation.options);
 
-  const results = await createPartitions(names, partitionCount, invocation.client, assignments);
+  // Apache Kafka's tool takes the replicas of all partitions, but the request only the new ones.
+  const listsAllPartitions = assignments.length === partitionCount;
+  const topicsBySkippedCount = groupBy(topics, ({ partitions }) =>
+    listsAllPartitions ? partitions.length : 0,
+  );
+
+  const results = [];
+  for (const [skippedCount, similarTopics] of topicsBySkippedCount) {
+    const names = similarTopics.map(({ name }) => name);
+    const newAssignments = assignments.slice(skippedCount);
+    results.push(
+      ...(await createPartitions(names, partitionCount, invocation.client, newAssignments)),
+    );
+  }
+
   for (const { name, errorCode, errorMessage } of results) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
@@ -217,9 +240,7 @@ async function runDescribe(invocation: ToolInvocation): Promise<void> {
   const { brokers } = await client.getClusterMetadata();
 
   const hasOption = (name: string): boolean => options.has(name);
-  const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some(
-    (name) => hasOption(`${name}-partitions`),
-  );
+  const isUnfiltered = !PARTITION_FILTERS.some(hasOption);
 
   for (const topic of topics) {
     const { configs } = await describeConfigs(

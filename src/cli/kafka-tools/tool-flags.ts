@@ -29,6 +29,8 @@ export interface ToolFlags {
   readonly commands?: Readonly<Record<string, readonly string[]>>;
   /** Required options. */
   readonly requiredOptions?: readonly string[];
+  /** Whether other words, and values of flags, are errors. Tools with subcommands refuse them anyway. */
+  readonly refusesExtraArguments?: boolean;
 }
 
 /** Returns the full names of the supported options. */
@@ -307,6 +309,7 @@ const TOOLS = {
       'transaction-duration-ms': UNSUPPORTED_TRANSACTION_OPTION,
     },
     requiredOptions: ['topic', 'num-records', 'throughput'],
+    refusesExtraArguments: true,
   },
 } satisfies Record<string, ToolFlags>;
 

@@ -13,6 +13,8 @@ export class UsageError extends Error {
 export class ToolOptions {
   /** Positional arguments. */
   readonly positionals: readonly string[];
+  /** The values that were given to options without a value, as in `--force=false`. */
+  readonly valuesByFlag = new Map<string, string>();
   readonly #valuesByOption = new Map<string, string[]>();
   /** Options and their values, in the given order. */
   readonly #orderedOptions: (readonly [name: string, value: string])[] = [];
@@ -39,7 +41,10 @@ export class ToolOptions {
           : undefined;
       const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNextValue());
       this.#orderedOptions.push([name, optionValue ?? '']);
-      if (kind === 'flag') continue;
+      if (kind === 'flag') {
+        if (inlineValue !== undefined) this.valuesByFlag.set(name, inlineValue);
+        continue;
+      }
 
       if (optionValue !== undefined) {
         values.push(optionValue);

@@ -22,7 +22,7 @@ import {
 import { ToolOptions, UsageError } from './tool-options.ts';
 
 export interface KafkaTool {
-  /** Options that name a client's properties file. If several are given, the last one applies. */
+  /** Options that name a client's properties file. Together, they must name the same file. */
   readonly configOptions?: readonly string[];
   /** Options that set client properties. */
   readonly propertyOptions?: readonly string[];
@@ -75,12 +75,7 @@ export async function runTool(
     }
 
     if (args.length === 0 || options.has('help')) throw new UsageError(flags.description);
-    if (flags.commands !== undefined) checkCommand(name, flags.commands, options);
-    for (const optionName of flags.requiredOptions ?? []) {
-      if (!options.has(optionName)) {
-        throw new UsageError(`Missing required argument "[${optionName}]"`);
-      }
-    }
+    checkArguments(name, tool, options);
 
     client = createToolClient(name, tool, options);
     const invocation = { options, client, output, args };
@@ -152,6 +147,37 @@ function createToolClient(toolName: string, tool: KafkaTool, options: ToolOption
   return createKafkaClient({ ...config, ...timeouts });
 }
 
+/** The checks that all tools share. Throws UsageError. */
+export function checkArguments(name: string, tool: KafkaTool, options: ToolOptions): void {
+  const flags = TOOL_FLAGS[name] as ToolFlags;
+  if (flags.commands !== undefined) {
+    checkCommand(name, flags.commands, options);
+  } else if (flags.refusesExtraArguments === true) {
+    // `--payload-monotonic true` means what the flag alone means.
+    refuseUnrecognizedArguments(options.positionals.filter((word) => word !== 'true'));
+  }
+
+  if (flags.commands !== undefined || flags.refusesExtraArguments === true) {
+    for (const [flag, value] of options.valuesByFlag) {
+      if (value.toLowerCase() === 'true') continue;
+      throw new UsageError(`argument --${flag}: ignore implicit argument '${value}'`);
+    }
+  }
+
+  for (const optionName of flags.requiredOptions ?? []) {
+    if (!options.has(optionName)) {
+      throw new UsageError(`Missing required argument "[${optionName}]"`);
+    }
+  }
+
+  const { configOptions = [] } = tool;
+  const configFiles = new Set(configOptions.flatMap((optionName) => options.values(optionName)));
+  if (configFiles.size > 1) {
+    const optionList = configOptions.map((optionName) => `--${optionName}`).join(' and ');
+    throw new UsageError(`Options ${optionList} cannot be specified together.`);
+  }
+}
+
 function checkCommand(
   name: string,
   commands: NonNullable<ToolFlags['commands']>,
@@ -170,9 +196,11 @@ function checkCommand(
       unrecognizedArgs.push(`--${option}`);
     }
   }
-  if (unrecognizedArgs.length > 0) {
-    throw new UsageError(`unrecognized arguments: '${unrecognizedArgs.join(' ')}'`);
-  }
+  refuseUnrecognizedArguments(unrecognizedArgs);
+}
+
+function refuseUnrecognizedArguments(args: readonly string[]): void {
+  if (args.length > 0) throw new UsageError(`unrecognized arguments: '${args.join(' ')}'`);
 }
 
 const VALUE_HINT_BY_KIND: Readonly<Record<string, string>> = { flag: '', values: ' <value>...' };

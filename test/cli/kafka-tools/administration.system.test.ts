@@ -74,6 +74,21 @@ describe('the Kafka tools for administration', function () {
     });
   });
 
+  it('remove an ACL for each answer, and fail if an answer is missing', async () => {
+    const runAcls = async (line: string, input = '') => {
+      const args = ['kafka-acls', '--bootstrap-server', broker.bootstrapServers, ...line.split(' ')];
+      const { code, stdout } = await runClient('127.0.0.1:1', args, input);
+      return { code, text: stdout.toString() };
+    };
+    const resources = '--resource-pattern-type prefixed --topic a --topic b --topic c --topic d';
+    await runAcls(`--add --allow-principal User:ann --producer --idempotent ${resources}`);
+
+    const removal = await runAcls(`--remove ${resources}`, 'y\nn\ny\n');
+    expect(removal.text).to.include('add --force');
+    expect(removal.code).to.equal(1);
+    expect((await runAcls('--list')).text.match(/(?<=name=)[\w-]+/g)).to.have.members(['b', 'd', 'kafka-cluster']);
+  });
+
   it('read the offsets of a group from a file, export them and delete them', async () => {
     const plan = join(folder, 'plan.csv');
     writeFileSync(plan, '"p",1,5\n');

@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import type { CommandOutput } from '../../../src/cli/client/output.ts';
+import { checkArguments, type KafkaTool } from '../../../src/cli/kafka-tools/tool.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../../../src/cli/kafka-tools/tool-options.ts';
 import { NodeRandom } from '../../../src/world/node/node-random.ts';
@@ -32,13 +33,16 @@ async function ran(line: string, answers: Readonly<Record<string, unknown>> = {}
     sendToBroker: toNode,
     sendToCoordinator: toNode,
     random: new NodeRandom(),
+    supportsApi: () => Promise.resolve(true),
     listBrokerIds: () => Promise.resolve([1]),
   } as unknown as KafkaClient;
   const out = { write: (text: string) => Promise.resolve(void (printed += text)) } as unknown as CommandOutput;
   let problem = '';
   try {
     const options = new ToolOptions(args, TOOL_FLAGS[name]?.options ?? {});
-    await TOOLS[name]?.run({ options, client, output: out, args });
+    const tool = TOOLS[name] as KafkaTool;
+    checkArguments(name, tool, options);
+    await tool.run({ options, client, output: out, args });
   } catch (error) {
     problem = (error as Error).message;
   }
@@ -77,6 +81,8 @@ describe('the Kafka tools', () => {
   const TWICE = (name: string): string => `Found multiple arguments for option ${name}, but you asked for only one`;
   const UNAVAILABLE = (name: string): string => `Option(s) [${name}] are unavailable given other options on the command line`;
   const groups = 'kafka-consumer-groups';
+  const consumer = 'kafka-console-consumer';
+  const alterTopicA = 'kafka-configs --alter --add-config x=1 --entity-type topics --entity-name a';
   for (const [line, problem] of [
     [`${groups} --delete --group g --topic a`, 'The consumer does not support topic-specific offset deletion'],
     [`${groups} --delete --all-groups --state Empty`, UNAVAILABLE('state')],
@@ -104,12 +110,56 @@ describe('the Kafka tools', () => {
     ],
     ['kafka-configs --alter --entity-type brokers --entity-name 1 --entity-name 2 --add-config x=1', TWICE('entity-name')],
     ['kafka-leader-election --election-type unclean --topic a --topic b --partition 0', TWICE('topic')],
+    [`${alterTopicA} --entity-name b`, 'An entity name must be specified for every entity type'],
+    [`${alterTopicA} --entity-default`, 'An entity name must be specified for every entity type'],
+    ['kafka-configs --describe --entity-type users --entity-name a --entity-name b', 'More entity names specified than'],
+    [
+      'kafka-topics --describe --topics-with-overrides --unavailable-partitions',
+      `Option "[unavailable-partitions]" can't be used with option "[topics-with-overrides]"`,
+    ],
+    [`${groups} --list --state Empty,Stabel`, "Invalid state list 'Empty,Stabel'. Valid states are: "],
+    [`${groups} --list --type share`, "Invalid types list 'share'. Valid types are: "],
+    ['kafka-share-groups --list --state Assigning', "Invalid state list 'Assigning'. Valid states are: "],
+    [
+      'kafka-share-groups --reset-offsets --group g --topic a --all-topics --to-latest --execute',
+      `Option "[topic]" can't be used with option "[all-topics]"`,
+    ],
+    ['kafka-groups --list --group-type clasic', '--group-type must be a valid group type.'],
+    ['kafka-groups --list --streams --protocol consumer', `Option "[streams]" can't be used with option "[protocol]"`],
+    [`${consumer} --include a.* --partition 0`, 'The topic is required when partition is specified.'],
+    [`${consumer} --topic a --partition 0 --offset 5 --from-beginning`, 'Options from-beginning and offset cannot be'],
+    [`${consumer} --topic a --group g --consumer-property group.id=h`, "do not match. Detected group ids: 'g', 'h'"],
+    [`${consumer} --topic a --consumer.config x --command-config y`, 'Options --consumer.config and --command-config cannot'],
+    ['kafka-cluster cluster-id --config x --command-config y', 'Options --config and --command-config cannot'],
+    ['kafka-features downgrade --feature share.version=0 --unsafe=false', "argument --unsafe: ignore implicit argument 'false'"],
+    ['kafka-features describe --node-id -1', 'Invalid node id -1: must be non-negative.'],
+    ['kafka-producer-perf-test --topic a b --num-records 1 --throughput -1 --record-size 1', "unrecognized arguments: 'b'"],
   ] as const)
     it(`refuse ${line}`, async () => {
       const { problem: found, requests } = await ran(line);
       expect(found).to.include(problem);
       expect(requests).to.deep.equal([]);
     });
+
+  for (const line of [
+    `${alterTopicA} --entity-name a`,
+    `${groups} --list --state empty,STABLE, --type Classic`,
+    'kafka-groups --list --streams --group-type Streams',
+    'kafka-cluster cluster-id --config x --command-config x',
+    'kafka-features downgrade --feature share.version=0 --unsafe=true',
+  ])
+    it(`accept options that agree: ${line}`, async () => {
+      expect((await ran(line)).problem).to.match(/^no response to /);
+    });
+
+  it('assign only the new partitions if --replica-assignment lists all', async () => {
+    for (const assignment of ['2,3,4', '3,4']) {
+      const line = `kafka-topics --alter --topic a --partitions 3 --replica-assignment ${assignment}`;
+      const { requests } = await ran(line, { metadata: metadata('a') });
+      expect(requests.at(-1)).to.have.nested.property('[1].topics[0].assignments').with.length(2);
+      expect(requests.at(-1)).to.have.nested.property('[1].topics[0].assignments[0].brokerIds').that.deep.equals([3]);
+    }
+  });
 
   it('refuse to delete records without a valid offset and partition', async () => {
     for (const partition of [
