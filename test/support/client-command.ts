@@ -30,9 +30,20 @@ export function startClient(
   staysOpen = false,
   main = MAIN,
 ): ClientCommand {
-  const child = endsWithThis(
-    spawn(process.execPath, [main, ...args], { env: { ...process.env, KAFKA_BOOTSTRAP_SERVERS: servers } }),
-  );
+  return startClientWith({ KAFKA_BOOTSTRAP_SERVERS: servers }, [main, ...args], input, staysOpen);
+}
+
+type Variables = Readonly<Record<string, string>>;
+
+function startClientWith(
+  variables: Variables,
+  args: readonly string[],
+  input: Buffer | string,
+  staysOpen = false,
+): ClientCommand {
+  // A developer's variable would lead the tests to a real cluster.
+  const env = { ...process.env, BLUMFELD_COMMAND_CONFIG: undefined, ...variables };
+  const child = endsWithThis(spawn(process.execPath, args, { env }));
   const stdout: Buffer[] = [];
   let stderr = '';
   child.stdout.on('data', (chunk: Buffer) => void stdout.push(chunk));
@@ -58,3 +69,7 @@ export function startClient(
 
 export const runClient = (servers: string, args: readonly string[], input?: Buffer | string): Promise<Done> =>
   startClient(servers, args, input).done;
+
+/** Runs a command with further environment variables. */
+export const runClientWith = (variables: Variables, args: readonly string[], input = ''): Promise<Done> =>
+  startClientWith(variables, [MAIN, ...args], input).done;

@@ -39,6 +39,7 @@ export const CONNECTION_FLAGS = {
   'command-config': valueFlag(
     'FILE',
     'properties file of a Java client, for example with `security.protocol`',
+    { defaultDescription: '`BLUMFELD_COMMAND_CONFIG`' },
   ),
 };
 

@@ -8,7 +8,12 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ParsedArguments, CommandSyntax } from '../arguments.ts';
 import { type Command, defineCommand } from '../command.ts';
 import { type Flags, booleanFlag, type FlagValues } from '../flags.ts';
-import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client-config.ts';
+import { CONNECTION_FLAGS, createKafkaClient } from './client-config.ts';
+import {
+  COMMAND_CONFIG_VARIABLE,
+  loadCommandConfig,
+  readConfigVariable,
+} from './config-variable.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from './failure.ts';
 import { suggestForUnknownFlag } from './flag-suggestions.ts';
 import { CommandOutput } from './output.ts';
@@ -67,7 +72,10 @@ function checkSubcommand(
   const isGiven = (flag: string): boolean =>
     givenFlags.some((givenFlag) => givenFlag.name === flag);
   const misplacedFlags = Object.entries(declaration.flags)
-    .filter(([, { onlyForSubcommand = subcommand }]) => onlyForSubcommand !== subcommand)
+    .filter(
+      ([, { onlyForSubcommand = subcommand }]) =>
+        !onlyForSubcommand.split('|').includes(subcommand),
+    )
     .filter(([flag]) => isGiven(flag))
     .map(([flag, { onlyForSubcommand }]) => ({
       flag,
@@ -130,9 +138,9 @@ export function defineClientCommand<F extends Flags>(
       const action = declaration.createAction(values, args.positionals);
 
       const properties = declaration.readEnvProperties?.(process.env) ?? new Map<string, string>();
-      const config = loadClientConfig(
+      const { config, variableFile } = loadCommandConfig(
         { servers: values['bootstrap-server'], file: values['command-config'], properties },
-        process.env,
+        selectEnvironment(name, args.values),
       );
 
       const session = {
@@ -140,15 +148,35 @@ export function defineClientCommand<F extends Flags>(
         output: new CommandOutput(process.stdout),
         isJson: values.json,
       };
-      return runAction(action, session, declaration.warnsOfUnreachableBrokers);
+      return runAction(action, session, variableFile, declaration.warnsOfUnreachableBrokers);
     },
   });
+}
+
+/**
+ * A command with several clusters does not read the variable for `--command-config`. The variable
+ * does not say which one it means, and the wrong one would get its login or the copied records.
+ */
+function selectEnvironment(name: string, values: Readonly<Record<string, unknown>>): Environment {
+  const { env } = process;
+  const hasSourceCluster = 'from-command-config' in values;
+  const hasSeveralClusters = hasSourceCluster || values['clusters'] !== undefined;
+  if (!hasSeveralClusters || readConfigVariable(env) === undefined) return env;
+
+  const hasFile = (values['from-command-config'] ?? values['command-config']) !== undefined;
+  if (hasSourceCluster && !hasFile) {
+    warn(
+      `${name} does not read ${COMMAND_CONFIG_VARIABLE}; write --from-command-config for the source, or --command-config for the target`,
+    );
+  }
+  return { ...env, [COMMAND_CONFIG_VARIABLE]: undefined };
 }
 
 /** Returns the exit code. */
 async function runAction(
   action: CommandAction,
   session: CommandSession,
+  variableFile: string | undefined,
   warnsOfUnreachableBrokers = false,
 ): Promise<number> {
   try {
@@ -160,6 +188,9 @@ async function runAction(
     const exitCode = error instanceof Failure ? error.exitCode : EXIT_CODE.failed;
     if (exitCode !== EXIT_CODE.success) {
       process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
+    }
+    if (exitCode === EXIT_CODE.unreachable && variableFile !== undefined) {
+      warn(`The connection has used ${variableFile}, which ${COMMAND_CONFIG_VARIABLE} names`);
     }
     return exitCode;
   } finally {

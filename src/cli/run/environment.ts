@@ -18,8 +18,11 @@ export function buildCommandEnvironment(
   { addressVariables, broker: { users } }: Pick<RunOptions, 'addressVariables' | 'broker'>,
   environment: Environment,
 ): Environment {
-  if (addressVariables.length === 0) return environment;
-  return buildClientVariables(broker, addressVariables, users, environment);
+  // The file has the address and the login of another cluster, which the tests must not reach.
+  const inheritedVariables = { ...environment, BLUMFELD_COMMAND_CONFIG: undefined };
+
+  if (addressVariables.length === 0) return inheritedVariables;
+  return buildClientVariables(broker, addressVariables, users, inheritedVariables);
 }
 
 /** The variables for the brokers that the command's fixtures start. */

@@ -1,0 +1,92 @@
+/**
+ * Applies the variable that supplies `--command-config`. It stays set while people work with other
+ * clusters, so its login must reach only the cluster for which it was meant.
+ */
+import type { Environment } from '../../basics/environment.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { ClientConfig } from '../../client/kafka-client.ts';
+import { warn } from '../warn.ts';
+import { loadClientConfig, parseBootstrapServers } from './client-config.ts';
+import type { Properties } from './client-file.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
+
+/** A broker would take a variable `KAFKA_...` for one of its settings. */
+export const COMMAND_CONFIG_VARIABLE = 'BLUMFELD_COMMAND_CONFIG';
+
+interface ConnectionSources {
+  readonly servers: string | undefined;
+  readonly file: string | undefined;
+  /** From the command's own variables. */
+  readonly properties?: Properties;
+}
+
+interface CommandConfig {
+  readonly config: ClientConfig;
+  /** The variable's file, if it was applied. */
+  readonly variableFile?: string;
+}
+
+export const readConfigVariable = (environment: Environment): string | undefined =>
+  environment[COMMAND_CONFIG_VARIABLE]?.trim() || undefined;
+
+/** Like `loadClientConfig`, but uses the variable's file if the flag names none. */
+export function loadCommandConfig(
+  sources: ConnectionSources,
+  environment: Environment,
+): CommandConfig {
+  const { servers, file, properties } = sources;
+  const variableFile = readConfigVariable(environment);
+  const hasOwnConnection = file !== undefined || properties?.has('bootstrap.servers') === true;
+  if (variableFile === undefined || hasOwnConnection) {
+    return { config: loadClientConfig(sources, environment) };
+  }
+
+  // A mistake in the flag must not be blamed on the variable.
+  if (servers !== undefined) parseBootstrapServers(servers);
+  const config = blameVariable(() =>
+    loadClientConfig({ ...sources, file: variableFile }, environment),
+  );
+
+  const defaultServers = environment['KAFKA_BOOTSTRAP_SERVERS'] || undefined;
+  const intendedServers = config.properties.get('bootstrap.servers') ?? defaultServers;
+  const requestedServers = servers ?? defaultServers;
+  const isSameCluster =
+    intendedServers === undefined ||
+    requestedServers === undefined ||
+    blameVariable(() => haveCommonBroker(intendedServers, requestedServers));
+  if (isSameCluster) return { config, variableFile };
+
+  // Fixtures set KAFKA_BOOTSTRAP_SERVERS. If the file won, a test could delete production's topics.
+  if (servers === undefined) {
+    throw new Failure(
+      `The file of ${COMMAND_CONFIG_VARIABLE} names ${intendedServers}, but KAFKA_BOOTSTRAP_SERVERS names ${requestedServers}; unset one of them, or choose with --bootstrap-server`,
+      EXIT_CODE.usageError,
+    );
+  }
+
+  warn(
+    `${COMMAND_CONFIG_VARIABLE} is for ${intendedServers}, so it is not used for ${servers}; to use it, add --command-config ${variableFile}`,
+  );
+  return { config: loadClientConfig(sources, environment) };
+}
+
+/** The command line does not show the file, so an error has to say where it comes from. */
+function blameVariable<T>(load: () => T): T {
+  try {
+    return load();
+  } catch (error) {
+    throw new Failure(
+      `${COMMAND_CONFIG_VARIABLE}: ${getErrorMessage(error)}`,
+      EXIT_CODE.usageError,
+    );
+  }
+}
+
+function haveCommonBroker(servers: string, otherServers: string): boolean {
+  const listAddresses = (text: string): string[] =>
+    parseBootstrapServers(text).map((address) => formatHostAndPort(address).toLowerCase());
+
+  const addresses = listAddresses(servers);
+  return listAddresses(otherServers).some((address) => addresses.includes(address));
+}
