@@ -1,13 +1,13 @@
 /**
- * `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or
+ * `blumfeld consume`: prints the records of topics in any Kafka cluster, up to their ends or
  * continuously.
  */
 import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
-import { fetchTopic } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
+import type { ConsumeFilter } from './client/consume-filter.ts';
 import {
   FORMAT_FLAGS,
   FormatDecoder,
@@ -30,7 +30,8 @@ import {
   parseStartPosition,
   type StartPosition,
 } from './client/start-position.ts';
-import { readTopicRange, type TopicRange } from './client/topic-range.ts';
+import { isTopicPattern, isTopicSelected, type TopicIdentity } from './client/topic-pattern.ts';
+import { fetchSelectedTopics, readTopicRange, type TopicRange } from './client/topic-range.ts';
 import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from './flags.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../wire/special-values.ts';
 
@@ -39,20 +40,27 @@ const FORMAT_HELP_TEXT =
   '`%S` and `%K` lengths (-1 for null), `%R` length in four bytes';
 
 export const CONSUME_COMMAND = defineClientCommand({
-  usage: 'TOPIC',
-  description: 'prints the records of a topic in any Kafka cluster, from beginning to end',
-  commonFlags: ['bootstrap-server', 'from', 'follow', 'max', 'format', 'json'],
+  usage: 'TOPIC...',
+  description:
+    "prints the records of topics in any Kafka cluster, from beginning to end; `'orders-*'` is a pattern",
+  commonFlags: ['bootstrap-server', 'from', 'follow', 'filter', 'max', 'format', 'json'],
   flags: {
     from: valueFlag('POSITION', POSITION_HELP_TEXT, { default: 'beginning' }),
     until: valueFlag('POSITION', 'stops before this position, which is written as for `--from`'),
     follow: booleanFlag(
       'waits for new records, instead of stopping at the end offset that the topic had at the start',
     ),
-    max: valueFlag('N', 'stops after N records', { parse: createIntegerParser() }),
+    filter: repeatableFlag(
+      'EXPRESSION',
+      'prints only records that match [an expression](console.md#search), such as `value.total > 100` or `key contains "alice"`',
+    ),
+    max: valueFlag('N', 'stops after N printed records', { parse: createIntegerParser() }),
     partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', {
       defaultDescription: 'all',
     }),
-    format: valueFlag('FORMAT', FORMAT_HELP_TEXT, { default: '%s\\n' }),
+    format: valueFlag('FORMAT', FORMAT_HELP_TEXT, {
+      defaultDescription: '`%s\\n`, or `%t %s\\n` for several topics or a pattern',
+    }),
     group: valueFlag(
       'NAME',
       'joins this group, continues at its committed offsets, and runs until it is stopped',
@@ -64,16 +72,21 @@ export const CONSUME_COMMAND = defineClientCommand({
     ...FORMAT_FLAGS,
     ...SCHEMA_FLAGS,
   },
-  createAction(values, topics) {
-    const [topic, ...extraArgs] = topics;
-    if (topic === undefined || extraArgs.length > 0) {
-      throw new Error('Which topic? Write blumfeld consume TOPIC');
+  createAction(values, positionals) {
+    const topics = [...new Set(positionals)];
+    if (topics.length === 0) throw new Error('Which topic? Write blumfeld consume TOPIC');
+    const commaList = topics.find((text) => text.includes(','));
+    if (commaList !== undefined) {
+      throw new Error(`${commaList} is not a topic; separate several topics with spaces`);
     }
 
-    const format = compileRecordFormat(values.format);
-    if (/^\w{2,}$/.test(values.format)) {
+    // The form must not depend on how many topics a pattern happens to match.
+    const showsTopic = topics.length > 1 || topics.some(isTopicPattern);
+    const formatText = values.format ?? (showsTopic ? '%t %s\\n' : '%s\\n');
+    const format = compileRecordFormat(formatText);
+    if (/^\w{2,}$/.test(formatText)) {
       warn(
-        `--format ${values.format} prints only this word for each record; write --format '%k %s\\n' for keys and values, or --json`,
+        `--format ${formatText} prints only this word for each record; write --format '%k %s\\n' for keys and values, or --json`,
       );
     }
 
@@ -99,8 +112,18 @@ export const CONSUME_COMMAND = defineClientCommand({
         const { isTerminal } = session.output;
         const isReadable = values.readable || (isTerminal && !session.isJson);
         const schemas = createRecordSchemas(session.client);
-        const decoder = new FormatDecoder(await loadKeyAndValueFormats(formats), { isReadable });
-        const printer = new Printer(session.output, maxRecords, async (topicRecord) => {
+        const loadedFormats = await loadKeyAndValueFormats(formats);
+        const decoder = new FormatDecoder(loadedFormats, { isReadable });
+
+        let filter: ConsumeFilter | undefined;
+        if (values.filter.length > 0) {
+          const filterModule = await import('./client/consume-filter.ts');
+          filter = new filterModule.ConsumeFilter(values.filter, loadedFormats, schemas);
+        }
+
+        const isEndless = values.follow || values.group !== undefined;
+        const selection = { maxRecords, filter, isEndless };
+        const printer = new Printer(session.output, selection, async (topicRecord) => {
           const schemaDecodedRecord = await schemas?.decode(topicRecord, partsWithoutFormat, {
             isReadable,
           });
@@ -112,6 +135,8 @@ export const CONSUME_COMMAND = defineClientCommand({
         });
 
         await readRecords(session, printer);
+        filter?.warnAboutMissingFields();
+        filter?.throwIfAnyRecordFailed();
         decoder.throwIfAnyRecordFailed();
       };
 
@@ -137,7 +162,7 @@ export const CONSUME_COMMAND = defineClientCommand({
         warn,
       } as const;
       return withPrinter((session, printer) =>
-        consumeAsMember(session, topic, group, readerOptions, printer),
+        consumeAsMember(session, topics, group, readerOptions, printer),
       );
     }
 
@@ -149,7 +174,7 @@ export const CONSUME_COMMAND = defineClientCommand({
       isFollowing: values.follow,
       isolationLevel,
     };
-    return withPrinter((session, printer) => consume(session, topic, range, printer));
+    return withPrinter((session, printer) => consume(session, topics, range, printer));
   },
 });
 
@@ -171,19 +196,29 @@ const buildIgnoredConsumerConfigs = (
   }),
 });
 
+interface RecordSelection {
+  /** Counts only the records that match the filter. */
+  readonly maxRecords: number;
+  readonly filter: ConsumeFilter | undefined;
+  /** True if the command waits for records, so that a warning cannot wait for its end. */
+  readonly isEndless: boolean;
+}
+
 /** Prints records, up to the last one that the user wants. */
 class Printer {
   readonly #output: CommandOutput;
+  readonly #selection: RecordSelection;
   readonly #formatRecord: (record: TopicRecord) => Promise<Buffer>;
   #remainingRecords: number;
 
   constructor(
     output: CommandOutput,
-    maxRecords: number,
+    selection: RecordSelection,
     formatRecord: (record: TopicRecord) => Promise<Buffer>,
   ) {
     this.#output = output;
-    this.#remainingRecords = maxRecords;
+    this.#selection = selection;
+    this.#remainingRecords = selection.maxRecords;
     this.#formatRecord = formatRecord;
   }
 
@@ -192,22 +227,32 @@ class Printer {
   }
 
   /**
-   * Calls `onPrinted` with the number of printed records, also if a later record cannot be decoded.
+   * Calls `onHandled` with the number of records that were printed or filtered out, also if a later
+   * record cannot be decoded. Records after the last printed one of `--max` are not handled, so that
+   * a group reads them the next time.
    */
-  async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
+  async print(records: readonly TopicRecord[], onHandled?: (count: number) => void): Promise<void> {
+    const { filter, isEndless } = this.#selection;
     const chunks: Buffer[] = [];
+    let handledCount = 0;
     try {
       // One after another, so that only the first record requests its schema.
-      for (const record of records.slice(0, this.#remainingRecords)) {
-        chunks.push(await this.#formatRecord(record));
+      for (const record of records) {
+        if (chunks.length === this.#remainingRecords) break;
+        if (filter === undefined || (await filter.matches(record))) {
+          chunks.push(await this.#formatRecord(record));
+        }
+        handledCount++;
       }
     } finally {
       // Records count only once they are written. Otherwise, a group could commit offsets of
       // records that nobody has seen.
       await this.#output.write(Buffer.concat(chunks));
       this.#remainingRecords -= chunks.length;
-      onPrinted?.(chunks.length);
+      onHandled?.(handledCount);
     }
+
+    if (isEndless) filter?.warnAboutMissingFields();
   }
 }
 
@@ -218,11 +263,11 @@ function parsePartition(text: string): number {
 
 async function consume(
   { client }: CommandSession,
-  name: string,
+  namesAndPatterns: readonly string[],
   range: TopicRange,
   printer: Printer,
 ): Promise<void> {
-  for await (const records of readTopicRange(client, await fetchTopic(client, name), range)) {
+  for await (const records of readTopicRange(client, namesAndPatterns, range)) {
     if (records.length > 0) await printer.print(records);
     if (printer.hasReachedLimit) return;
   }
@@ -230,19 +275,21 @@ async function consume(
 
 async function consumeAsMember(
   { client, output }: CommandSession,
-  topic: string,
+  namesAndPatterns: readonly string[],
   groupId: string,
   readerOptions: ReaderOptions,
   printer: Printer,
 ): Promise<void> {
-  // Fails if the topic does not exist.
-  await fetchTopic(client, topic);
+  // Fails if a named topic does not exist. `true`: a member waits for the topics of a pattern.
+  await fetchSelectedTopics(client, namesAndPatterns, true);
+  const isSelected = (topic: TopicIdentity): boolean =>
+    namesAndPatterns.some((text) => isTopicSelected(topic, text));
 
   const { properties: configs, timeoutMs } = client.config;
   const member = new GroupMember(client, {
     ...parseGroupMemberLimits(configs),
     groupId,
-    topics: [topic],
+    topics: namesAndPatterns.some(isTopicPattern) ? isSelected : namesAndPatterns,
     reader: { ...parseFetchLimits(configs), ...readerOptions },
     timeoutMs,
     warn,

@@ -10,7 +10,7 @@ type FlagParser<T> = (text: string, flag: string) => T;
 interface FlagDetails {
   /** Describes what applies without the flag, if that is not a fixed value. */
   readonly defaultDescription?: string;
-  /** The only subcommand on which the flag has an effect. */
+  /** The only subcommand on which the flag has an effect, or several with `|` between them. */
   readonly onlyForSubcommand?: string;
   /** One letter, which stands for the flag after a single dash. */
   readonly short?: string;

@@ -1,9 +1,11 @@
-/** `blumfeld topic`: lists, creates, describes, clears and deletes topics in any Kafka cluster. */
+/** `blumfeld topic`: lists, creates, describes, alters, clears and deletes topics in any cluster. */
 import { describeConfigs } from '../admin/configs.ts';
 import { findLostReplicas } from '../admin/lost-replicas.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
+import { matchesWildcard } from '../lab/faults/pattern.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../client/partition-offsets.ts';
-import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
+import { addPartitions, createTopics, deleteTopics } from '../admin/topic-changes.ts';
 import { clearTopic } from '../admin/topic-clearing.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, parseTopicSpec } from '../broker/settings/environment.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
@@ -12,7 +14,13 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
-import { Failure } from './client/failure.ts';
+import { askForConfirmation, canAskUser } from './client/confirmation.ts';
+import { EXIT_CODE, Failure } from './client/failure.ts';
+import {
+  describeUnmatchedPattern,
+  isTopicPattern,
+  isTopicSelected,
+} from './client/topic-pattern.ts';
 import { warn } from './warn.ts';
 import { warnAboutConfigUnits } from './client/unit-mistakes.ts';
 import {
@@ -33,6 +41,7 @@ const FLAGS = {
   internal: booleanFlag('includes internal topics', { onlyForSubcommand: 'list' }),
   partitions: valueFlag('N', 'partitions of each topic; `orders:3` sets those of one topic', {
     ...CREATE_FLAG_DETAILS,
+    onlyForSubcommand: 'create|alter',
     parse: createIntegerParser(1, MAX_PARTITIONS),
   }),
   replicas: valueFlag('N', 'replicas of each partition', {
@@ -45,52 +54,74 @@ const FLAGS = {
   }),
   'if-not-exists': booleanFlag('ignores topics that exist', { onlyForSubcommand: 'create' }),
   'if-exists': booleanFlag('ignores topics that do not exist', { onlyForSubcommand: 'delete' }),
+  yes: booleanFlag("deletes the topics of a pattern, such as `'test-*'`, without asking", {
+    onlyForSubcommand: 'delete',
+  }),
 };
 
 /**
  * These flags name a part of a topic. If `clear` or `delete` ignored them, it would delete more
- * than the user named.
+ * than the user named. If `alter` ignored them, it would change less.
  */
-const FLAGS_REJECTED_BY_DELETIONS: readonly (keyof typeof FLAGS)[] = [
-  'partitions',
-  'replicas',
-  'config',
-];
+const TOPIC_SHAPE_FLAGS: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
 
 export const TOPIC_COMMAND = defineClientCommand({
-  positionalChoices: [['list', 'create', 'describe', 'clear', 'delete']],
+  positionalChoices: [['list', 'create', 'describe', 'alter', 'clear', 'delete']],
   usage: '[NAME...]',
   description:
-    'manages topics of any Kafka cluster; `clear` deletes their records, for which a compacted topic briefly gets another cleanup.policy',
+    'manages topics of any Kafka cluster; `list` and `delete` take patterns, `alter` adds partitions, and `clear` deletes the records, for which a compacted topic briefly gets another cleanup.policy',
   commonFlags: ['bootstrap-server', 'partitions', 'config', 'json'],
   flags: FLAGS,
   rejectsOtherSubcommandFlag: (subcommand, flag) =>
-    ['clear', 'delete'].includes(subcommand) && FLAGS_REJECTED_BY_DELETIONS.includes(flag),
+    ['alter', 'clear', 'delete'].includes(subcommand) && TOPIC_SHAPE_FLAGS.includes(flag),
   warnsOfUnreachableBrokers: true,
   createAction(values, [subcommand, ...names]) {
-    if (subcommand === 'list' && names.length === 0) {
-      return (session) => printTopicList(session, values.internal);
-    }
+    if (subcommand === 'list') return (session) => printTopicList(session, names, values.internal);
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
     if (subcommand === 'create') return buildCreateAction(values, names);
+    if (subcommand === 'delete') return buildDeleteAction(values, names);
+
+    const pattern = names.find(isTopicPattern);
+    if (pattern !== undefined) {
+      throw new Error(
+        `blumfeld topic ${subcommand} takes no pattern; write the names, which blumfeld topic list '${pattern}' shows`,
+      );
+    }
+    if (subcommand === 'alter') return buildAlterAction(values, names);
     if (subcommand === 'clear') return (session) => runClear(session, names);
-    if (subcommand === 'delete') return (session) => runDelete(session, names, values['if-exists']);
-    if (subcommand === 'describe') return (session) => runDescribe(session, names);
-    throw new Error('blumfeld topic list takes no names');
+    return (session) => runDescribe(session, names);
   },
 });
 
+function selectListedTopics(
+  allTopics: readonly Topic[],
+  namesAndPatterns: readonly string[],
+  includesInternal: boolean,
+): readonly Topic[] {
+  if (namesAndPatterns.length === 0) {
+    return allTopics.filter(({ isInternal }) => includesInternal || !isInternal);
+  }
+
+  const isListed = (topic: Topic, text: string): boolean =>
+    includesInternal ? matchesWildcard(text, topic.name) : isTopicSelected(topic, text);
+  for (const text of namesAndPatterns) {
+    const hasMatch = allTopics.some((topic) => isListed(topic, text));
+    if (!hasMatch) warn(describeUnmatchedPattern(text, allTopics));
+  }
+  return allTopics.filter((topic) => namesAndPatterns.some((text) => isListed(topic, text)));
+}
+
 async function printTopicList(
   { client, output, isJson }: CommandSession,
+  namesAndPatterns: readonly string[],
   includesInternal: boolean,
 ): Promise<void> {
-  const rows = (await fetchTopics(client))
-    .filter(({ isInternal }) => includesInternal || !isInternal)
-    .map(({ name, partitions }) => ({
-      topic: name,
-      partitions: partitions.length,
-      replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
-    }));
+  const topics = selectListedTopics(await fetchTopics(client), namesAndPatterns, includesInternal);
+  const rows = topics.map(({ name, partitions }) => ({
+    topic: name,
+    partitions: partitions.length,
+    replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
+  }));
 
   if (isJson) {
     for (const row of rows) await output.writeJson(row);
@@ -141,6 +172,70 @@ function buildCreateAction(
       else await output.writeLine(exists ? `Topic ${name} exists` : `Created topic ${name}`);
     }
   };
+}
+
+function buildAlterAction(
+  values: FlagValues<typeof FLAGS>,
+  specs: readonly string[],
+): CommandAction {
+  const countByTopic = new Map(
+    specs.map((text) => parseNewPartitionCount(text, values.partitions)),
+  );
+
+  return async ({ client, output, isJson }) => {
+    // Partitions cannot be removed again, so a wrong name or count must fail before the first change.
+    const topics = await fetchTopics(client, [...countByTopic.keys()]);
+    const changes = topics.map(({ name, isInternal, partitions: { length: oldCount } }) => {
+      const newCount = countByTopic.get(name) ?? oldCount;
+      if (isInternal || name === SCHEMAS_TOPIC) {
+        throw new Failure(
+          `Topic ${name} gets no more partitions, because its readers would no longer find their records`,
+        );
+      }
+      if (newCount < oldCount) {
+        throw new Failure(
+          `Topic ${name} has ${oldCount} partitions, and Kafka cannot remove any; to add ${newCount}, write ${name}:${oldCount + newCount}`,
+        );
+      }
+      return { name, oldCount, newCount };
+    });
+
+    for (const { name, oldCount, newCount } of changes) {
+      const added = newCount - oldCount;
+      if (added > 0) {
+        await addPartitions(name, newCount, client);
+        warn(
+          `Keys of topic ${name} may now go to other partitions than their earlier records, so consumers may read them out of order`,
+        );
+      }
+
+      const countText = formatCountWithNoun(newCount, 'partition');
+      const line =
+        added > 0
+          ? `Topic ${name} now has ${countText}, instead of ${oldCount}`
+          : `Topic ${name} already has ${countText}`;
+      if (isJson) await output.writeJson({ topic: name, partitions: newCount, added });
+      else await output.writeLine(line);
+    }
+  };
+}
+
+/** Parses `NAME` or `NAME:PARTITIONS`. */
+function parseNewPartitionCount(text: string, defaultCount: number | undefined): [string, number] {
+  const { name, partitions } = parseTopicSpec(text, 'blumfeld topic alter');
+  if (text.split(':').length > 2) {
+    throw new Error(
+      `blumfeld topic alter changes only the partitions, but ${text} names more; write ${name}:N`,
+    );
+  }
+
+  const count = partitions > 0 ? partitions : defaultCount;
+  if (count === undefined) {
+    throw new Error(
+      `How many partitions in total? Write blumfeld topic alter ${name} --partitions N`,
+    );
+  }
+  return [name, count];
 }
 
 /** Parses `name=value`. The value may be a secret, so an error shows only the name. */
@@ -197,23 +292,95 @@ function warnIfSchemasWereDeleted(topic: string | null): void {
   );
 }
 
+function buildDeleteAction(
+  { 'if-exists': ifExists, yes: isConfirmed }: FlagValues<typeof FLAGS>,
+  namesAndPatterns: readonly string[],
+): CommandAction {
+  return async (session) => {
+    if (!namesAndPatterns.some(isTopicPattern)) {
+      return runDelete(session, namesAndPatterns, ifExists);
+    }
+
+    const names = resolveNamesToDelete(
+      await fetchTopics(session.client),
+      namesAndPatterns,
+      ifExists,
+    );
+    if (names.length === 0) return;
+    if (!isConfirmed) await confirmDeletion(session, names);
+    // Only the listed names are deleted, even if more topics match by now.
+    await runDelete(session, names, ifExists);
+  };
+}
+
+function resolveNamesToDelete(
+  allTopics: readonly Topic[],
+  namesAndPatterns: readonly string[],
+  ifExists: boolean,
+): string[] {
+  // `_*` would take all schemas with it, so that topic has to be named.
+  const deletableTopics = allTopics.filter(({ name }) => name !== SCHEMAS_TOPIC);
+
+  const names = namesAndPatterns.flatMap((text) => {
+    if (!isTopicPattern(text)) return [text];
+
+    const topics = deletableTopics.filter((topic) => isTopicSelected(topic, text));
+    if (topics.length === 0) {
+      const problem = describeUnmatchedPattern(text, allTopics);
+      if (!ifExists) throw new Failure(problem, EXIT_CODE.notFound);
+      warn(problem);
+    }
+    return topics.map(({ name }) => name);
+  });
+  return [...new Set(names)];
+}
+
+/** Throws a Failure unless the user agrees. */
+async function confirmDeletion(
+  { client }: CommandSession,
+  names: readonly string[],
+): Promise<void> {
+  const topicsText = formatCountWithNoun(names.length, 'topic');
+  const nameLines = names.map((name) => `\n  ${name}`).join('');
+  warn(`This selects ${topicsText} of ${client.bootstrapServers}:${nameLines}`);
+
+  if (!canAskUser()) {
+    throw new Failure(
+      'No topic was deleted, because there is no terminal to confirm it; add --yes',
+    );
+  }
+  if (!(await askForConfirmation(`Delete ${topicsText} with all records?`))) {
+    throw new Failure('No topic was deleted');
+  }
+}
+
 async function runDelete(
   { client, output, isJson }: CommandSession,
   names: readonly string[],
   ifExists: boolean,
 ): Promise<void> {
-  for (const { name, errorCode, errorMessage } of await deleteTopics(names, client)) {
-    const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (!(isMissing && ifExists)) {
-      throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
-      warnIfSchemasWereDeleted(name);
-    }
+  const results = await deleteTopics(names, client);
+  const hasFailed = ({ errorCode }: { readonly errorCode: number }): boolean =>
+    errorCode !== ErrorCode.NONE &&
+    !(ifExists && errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
-    if (isJson) {
-      await output.writeJson({ topic: name, deleted: !isMissing });
-    } else {
-      await output.writeLine(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
+  // The other topics are gone even if one has failed, so they are reported first.
+  for (const { name, errorCode } of results.filter((result) => !hasFailed(result))) {
+    const isDeleted = errorCode === ErrorCode.NONE;
+    if (isDeleted) warnIfSchemasWereDeleted(name);
+
+    if (isJson) await output.writeJson({ topic: name, deleted: isDeleted });
+    else {
+      await output.writeLine(isDeleted ? `Deleted topic ${name}` : `Topic ${name} does not exist`);
     }
+  }
+
+  const failures = results.filter(hasFailed);
+  if (failures.length > 1) {
+    warn(`These topics were not deleted: ${failures.map(({ name }) => name).join(', ')}`);
+  }
+  for (const { name, errorCode, errorMessage } of failures) {
+    throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
   }
 }
 

@@ -74,11 +74,10 @@ describe('the declaration of a command', () => {
 
   it('assigns flags only to subcommands that exist', async () => {
     const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, positionalChoices }]) =>
-      Object.values(flags).flatMap(({ onlyForSubcommand }) =>
-        onlyForSubcommand === undefined || positionalChoices?.[0]?.includes(onlyForSubcommand) === true
-          ? []
-          : [`${name} ${onlyForSubcommand}`],
-      ),
+      Object.values(flags)
+        .flatMap(({ onlyForSubcommand }) => onlyForSubcommand?.split('|') ?? [])
+        .filter((subcommand) => positionalChoices?.[0]?.includes(subcommand) !== true)
+        .map((subcommand) => `${name} ${subcommand}`),
     );
     expect(unknown).to.deep.equal([]);
   });

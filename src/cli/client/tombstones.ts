@@ -72,7 +72,9 @@ async function visitKeys(
   name: string,
   visit: (key: Buffer, partition: number) => void,
 ): Promise<void> {
-  const chunks = readTopicRange(client, await fetchTopic(client, name), {
+  // This refuses a name with `*`, which would be read as a pattern.
+  const topic = await fetchTopic(client, name);
+  const chunks = readTopicRange(client, [topic.name], {
     partitions: [],
     startPosition: 'earliest',
     isFollowing: false,

@@ -1,6 +1,8 @@
-/** Reads the records of a topic between the positions of `--from` and `--until`, without a group. */
+/** Reads the records of topics between the positions of `--from` and `--until`, without a group. */
+import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { fetchTopic, type Topic } from '../../client/metadata.ts';
+import { fetchTopics, type Topic } from '../../client/metadata.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import type { ConsumerRecord } from '../../client/reader/fetched-records.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
@@ -12,9 +14,13 @@ import {
   suggestTimeForOffset,
   warnIfOutsideLog,
 } from './start-position.ts';
+import { describeUnmatchedPattern, isTopicPattern, isTopicSelected } from './topic-pattern.ts';
 
 /** The machine's time may jump, and timers cannot wait for months. */
 const END_TIME_CHECK_INTERVAL_MS = 250;
+
+/** A pattern may match thousands of topics, whose requests would time out in one queue. */
+const MAX_CONCURRENT_TOPICS = 16;
 
 export interface TopicRange {
   /** Empty means all partitions. */
@@ -26,16 +32,62 @@ export interface TopicRange {
   readonly isolationLevel: number;
 }
 
-type OffsetByPartition = ReadonlyMap<number, number>;
+interface PartitionOffset extends TopicPartition {
+  readonly topicId: string;
+  readonly offset: number;
+}
+
+/** By the key of the partition. */
+type PartitionOffsets = ReadonlyMap<string, PartitionOffset>;
 type RecordChunks = AsyncGenerator<readonly ConsumerRecord[], void>;
 
 /** Returns 0 if the position is not a time. */
 const getTimeMs = (position: StartPosition | undefined): number =>
   typeof position === 'object' && 'timeMs' in position ? position.timeMs : 0;
 
+/**
+ * Throws if a named topic does not exist. A pattern without a match is an error, too, unless the
+ * caller waits for new topics.
+ */
+export async function fetchSelectedTopics(
+  client: KafkaClient,
+  namesAndPatterns: readonly string[],
+  waitsForTopics: boolean,
+): Promise<Topic[]> {
+  const patterns = namesAndPatterns.filter(isTopicPattern);
+  const names = namesAndPatterns.filter((text) => !isTopicPattern(text));
+  const namedTopics = names.length === 0 ? [] : await fetchTopics(client, names);
+  if (patterns.length === 0) return namedTopics;
+
+  const allTopics = await fetchTopics(client);
+  for (const pattern of patterns) {
+    if (allTopics.some((topic) => isTopicSelected(topic, pattern))) continue;
+
+    const problem = describeUnmatchedPattern(pattern, allTopics);
+    if (!waitsForTopics) throw new Failure(problem, EXIT_CODE.notFound);
+    warn(`${problem} (waiting for new topics)`);
+  }
+
+  const otherTopics = allTopics.filter(({ name }) => !names.includes(name));
+  return [...namedTopics, ...selectTopics(otherTopics, patterns)];
+}
+
+const selectTopics = (topics: readonly Topic[], namesAndPatterns: readonly string[]): Topic[] =>
+  topics.filter((topic) => namesAndPatterns.some((text) => isTopicSelected(topic, text)));
+
+/** For later look-ups, in which a pattern may match other topics than at first, or none. */
+async function refetchTopics(
+  client: KafkaClient,
+  namesAndPatterns: readonly string[],
+): Promise<Topic[]> {
+  const names = namesAndPatterns.some(isTopicPattern) ? undefined : namesAndPatterns;
+  return selectTopics(await fetchTopics(client, names), namesAndPatterns);
+}
+
+/** One reader serves all topics, because a broker answers the fetches of a connection in turn. */
 export async function* readTopicRange(
   client: KafkaClient,
-  topic: Topic,
+  namesAndPatterns: readonly string[],
   range: TopicRange,
 ): RecordChunks {
   const { startPosition, endPosition, isFollowing, isolationLevel } = range;
@@ -43,23 +95,29 @@ export async function* readTopicRange(
   const endTimeMs = getTimeMs(endPosition);
   const waitsForEndTime = isFollowing && endTimeMs > nowMs;
 
+  const waitsForTopics = waitsForEndTime || (isFollowing && endPosition === undefined);
+  const topics = await fetchSelectedTopics(client, namesAndPatterns, waitsForTopics);
+  for (const topic of topics) requirePartitions(topic, range);
+
   // Only the last records depend on the isolation level: `end` lies behind open transactions.
   const isRelativeToEnd =
     typeof startPosition === 'object' && 'offset' in startPosition && startPosition.offset < 0;
   const [startOffsets, endOffsets] = await Promise.all([
-    resolvePositionOffsets(
+    resolveOffsets(
       client,
-      topic,
-      selectPartitions(topic, range),
+      topics,
+      range,
       startPosition,
       isRelativeToEnd ? isolationLevel : undefined,
     ),
-    waitsForEndTime ? undefined : resolveEndOffsets(client, topic, range),
+    waitsForTopics ? undefined : resolveEndOffsets(client, topics, range),
   ]);
 
-  warnIfOutsideLog('--from', startPosition, [...startOffsets.values()], nowMs);
+  if (topics.length > 0) {
+    warnIfOutsideLog('--from', startPosition, listOffsets(startOffsets), nowMs);
+  }
   const lengths = [...startOffsets].map(
-    ([partition, offset]) => (endOffsets?.get(partition) ?? Infinity) - offset,
+    ([key, { offset }]) => (endOffsets?.get(key)?.offset ?? Infinity) - offset,
   );
   const areOffsetsSwapped =
     endPosition !== undefined && Math.max(...lengths) <= 0 && Math.min(...lengths) < 0;
@@ -68,80 +126,152 @@ export async function* readTopicRange(
   }
 
   if (waitsForEndTime) {
-    yield* followUntilTime(client, topic, range, startOffsets, endTimeMs);
-  } else {
-    const reader = openReader(client, topic, range, startOffsets, endOffsets);
-    for await (const { records } of reader) yield records;
+    yield* followUntilTime(client, namesAndPatterns, range, startOffsets, endTimeMs);
+    return;
   }
+
+  const reader =
+    endOffsets === undefined
+      ? openEndlessReader(client, namesAndPatterns, range, startOffsets)
+      : openBoundedReader(client, range, startOffsets, endOffsets);
+  for await (const { records } of reader) yield records;
 }
 
-function selectPartitions(topic: Topic, { partitions }: TopicRange): readonly number[] {
-  const existingPartitions = topic.partitions.map(({ partitionIndex }) => partitionIndex);
-  const missingPartition = partitions.find((partition) => !existingPartitions.includes(partition));
+function requirePartitions(topic: Topic, range: TopicRange): void {
+  const selectedPartitions = selectPartitions(topic, range);
+  const missingPartition = range.partitions.find(
+    (partition) => !selectedPartitions.includes(partition),
+  );
   if (missingPartition !== undefined) {
     throw new Failure(
       `Topic ${topic.name} has no partition ${missingPartition}`,
       EXIT_CODE.notFound,
     );
   }
-  return partitions.length > 0 ? partitions : existingPartitions;
 }
 
-/** Returns undefined if the range has no end. */
+function selectPartitions(topic: Topic, { partitions }: TopicRange): readonly number[] {
+  const existingPartitions = topic.partitions.map(({ partitionIndex }) => partitionIndex);
+  return partitions.length === 0
+    ? existingPartitions
+    : partitions.filter((partition) => existingPartitions.includes(partition));
+}
+
+const listPartitions = (topics: readonly Topic[], range: TopicRange) =>
+  topics.flatMap((topic) =>
+    selectPartitions(topic, range).map((partition) => ({
+      topic: topic.name,
+      topicId: topic.topicId,
+      partition,
+    })),
+  );
+
+const indexByPartition = (entries: readonly PartitionOffset[]): PartitionOffsets =>
+  new Map(entries.map((entry) => [toPartitionKey(entry), entry]));
+
+const listOffsets = (offsets: PartitionOffsets): number[] =>
+  [...offsets.values()].map(({ offset }) => offset);
+
+async function resolveOffsets(
+  client: KafkaClient,
+  topics: readonly Topic[],
+  range: TopicRange,
+  position: StartPosition,
+  isolationLevel: number | undefined,
+): Promise<PartitionOffsets> {
+  const resolveTopicOffsets = async (topic: Topic): Promise<PartitionOffset[]> => {
+    const { name, topicId } = topic;
+    const partitions = selectPartitions(topic, range);
+    const offsets = await resolvePositionOffsets(
+      client,
+      topic,
+      partitions,
+      position,
+      isolationLevel,
+    );
+    return [...offsets].map(([partition, offset]) => ({ topic: name, topicId, partition, offset }));
+  };
+
+  const offsetsOfTopics: PartitionOffset[][] = [];
+  for (const someTopics of chunkBySize(topics, MAX_CONCURRENT_TOPICS, () => 1)) {
+    offsetsOfTopics.push(...(await Promise.all(someTopics.map(resolveTopicOffsets))));
+  }
+  return indexByPartition(offsetsOfTopics.flat());
+}
+
 async function resolveEndOffsets(
   client: KafkaClient,
-  topic: Topic,
+  topics: readonly Topic[],
   range: TopicRange,
-): Promise<OffsetByPartition | undefined> {
-  if (range.isFollowing && range.endPosition === undefined) return undefined;
-
+): Promise<PartitionOffsets> {
   const { endPosition: position = 'latest', isFollowing, isolationLevel } = range;
-  const partitions = selectPartitions(topic, range);
   if (isFollowing && typeof position === 'object' && 'offset' in position && position.offset >= 0) {
-    const advice = suggestTimeForOffset('--until', position.offset);
-    if (advice !== undefined) warn(`--until ${position.offset} is read as an offset; ${advice}`);
-    return new Map(partitions.map((partition) => [partition, position.offset]));
+    const { offset } = position;
+    const advice = suggestTimeForOffset('--until', offset);
+    if (advice !== undefined) warn(`--until ${offset} is read as an offset; ${advice}`);
+    return indexByPartition(listPartitions(topics, range).map((entry) => ({ ...entry, offset })));
   }
   if (isFollowing) warn('--follow waits for no records, because --until is not in the future');
 
-  const offsets = await resolvePositionOffsets(client, topic, partitions, position, isolationLevel);
+  const offsets = await resolveOffsets(client, topics, range, position, isolationLevel);
   warnIfOutsideLog(
     '--until',
     position,
-    [...offsets.values()],
+    listOffsets(offsets),
     client.clock.now(),
     'add --follow to wait for it',
   );
   return offsets;
 }
 
-function openReader(
+const createReader = (
   client: KafkaClient,
-  topic: Topic,
-  { partitions, isFollowing, isolationLevel }: TopicRange,
-  startOffsets: OffsetByPartition,
-  endOffsets?: OffsetByPartition,
-): PartitionReader {
-  const reader = new PartitionReader(client, {
+  { isFollowing, isolationLevel }: TopicRange,
+  failsIfTopicIsDeleted: boolean,
+): PartitionReader =>
+  new PartitionReader(client, {
     ...parseFetchLimits(client.config.properties),
     isolationLevel,
     autoOffsetReset: 'earliest',
     timeoutMs: isFollowing ? Infinity : client.config.timeoutMs,
-    failsIfTopicIsDeleted: true,
+    failsIfTopicIsDeleted,
     warn,
   });
 
-  for (const partition of (endOffsets ?? startOffsets).keys()) {
+function openBoundedReader(
+  client: KafkaClient,
+  range: TopicRange,
+  startOffsets: ReadonlyMap<string, { readonly offset: number }>,
+  endOffsets: PartitionOffsets,
+): PartitionReader {
+  const reader = createReader(client, range, true);
+  for (const [key, { offset: endOffset, ...partition }] of endOffsets) {
     reader.assign({
-      topic: topic.name,
-      topicId: topic.topicId,
-      partition,
-      start: { offset: startOffsets.get(partition) ?? 0 },
-      endOffset: endOffsets?.get(partition),
+      ...partition,
+      start: { offset: startOffsets.get(key)?.offset ?? 0 },
+      endOffset,
     });
   }
-  if (endOffsets === undefined && partitions.length === 0) {
-    reader.watchForNewPartitions(topic.name, topic.partitions.length);
+  return reader;
+}
+
+function openEndlessReader(
+  client: KafkaClient,
+  namesAndPatterns: readonly string[],
+  range: TopicRange,
+  startOffsets: PartitionOffsets,
+): PartitionReader {
+  // The topics of a pattern come and go.
+  const hasPattern = namesAndPatterns.some(isTopicPattern);
+  const reader = createReader(client, range, !hasPattern);
+  for (const { offset, ...partition } of startOffsets.values()) {
+    reader.assign({ ...partition, start: { offset } });
+  }
+
+  if (hasPattern || range.partitions.length === 0) {
+    reader.watchPartitionList([...startOffsets.values()], async () =>
+      listPartitions(await refetchTopics(client, namesAndPatterns), range),
+    );
   }
   return reader;
 }
@@ -149,14 +279,14 @@ function openReader(
 /** An idle partition never shows that the time has come, so the clock ends the wait. */
 async function* followUntilTime(
   client: KafkaClient,
-  topic: Topic,
+  namesAndPatterns: readonly string[],
   range: TopicRange,
-  startOffsets: OffsetByPartition,
+  startOffsets: PartitionOffsets,
   timeMs: number,
 ): RecordChunks {
   const { clock } = client;
-  const nextOffsets = new Map(startOffsets);
-  const reader = openReader(client, topic, range, startOffsets);
+  const nextOffsets = new Map<string, { readonly offset: number }>(startOffsets);
+  const reader = openEndlessReader(client, namesAndPatterns, range, startOffsets);
   const closeAtEndTime = (): void => {
     if (clock.now() >= timeMs) reader.close();
     else timer = clock.after(END_TIME_CHECK_INTERVAL_MS, closeAtEndTime);
@@ -168,23 +298,21 @@ async function* followUntilTime(
       const endIndex = chunk.records.findIndex(({ record }) => record.timestamp >= timeMs);
       if (endIndex >= 0) reader.unassign(chunk);
 
-      nextOffsets.set(chunk.partition, endIndex < 0 ? chunk.nextPosition.offset : Infinity);
+      const offset = endIndex < 0 ? chunk.nextPosition.offset : Infinity;
+      nextOffsets.set(toPartitionKey(chunk), { offset });
       yield endIndex < 0 ? chunk.records : chunk.records.slice(0, endIndex);
     }
   } finally {
     timer.cancel();
   }
 
-  // The reader may be behind, or may not have found an added partition yet.
-  const partitions = selectPartitions(await fetchTopic(client, topic.name), range);
-  const endOffsets = await resolvePositionOffsets(
-    client,
-    topic,
-    partitions,
-    { timeMs },
-    range.isolationLevel,
-  );
-  for await (const { records } of openReader(client, topic, range, nextOffsets, endOffsets)) {
+  // The reader may be behind, or may not have found an added topic or partition yet.
+  const topics = await refetchTopics(client, namesAndPatterns);
+  const endOffsets = await resolveOffsets(client, topics, range, { timeMs }, range.isolationLevel);
+  // A reader without partitions would wait forever.
+  if (endOffsets.size === 0) return;
+
+  for await (const { records } of openBoundedReader(client, range, nextOffsets, endOffsets)) {
     yield records;
   }
 }

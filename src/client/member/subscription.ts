@@ -11,9 +11,11 @@ import { WakeableSleeper } from './wakeable-sleeper.ts';
 import type { PartitionCounts } from './assignors.ts';
 import type { GroupContext } from './group.ts';
 
+type TopicPredicate = (topic: { readonly name: string; readonly isInternal: boolean }) => boolean;
+
 export interface SubscriptionOptions {
-  /** Names, or a pattern for the names. */
-  readonly topics: readonly string[] | RegExp;
+  /** Names, a pattern for the names, or a function that selects among all topics. */
+  readonly topics: readonly string[] | RegExp | TopicPredicate;
   /** Whether a pattern also matches internal topics. */
   readonly includesInternalTopics?: boolean | undefined;
   readonly metadataMaxAgeMs?: number | undefined;
@@ -23,6 +25,9 @@ export interface SubscriptionOptions {
  * The interval while a topic is missing. Java's consumer reaches it with `retry.backoff.max.ms`.
  */
 const MISSING_TOPIC_REFRESH_MS = 1000;
+
+const isNameList = (topics: SubscriptionOptions['topics']): topics is readonly string[] =>
+  Array.isArray(topics);
 
 export class Subscription {
   readonly #group: GroupContext;
@@ -46,10 +51,12 @@ export class Subscription {
 
   get topics(): readonly string[] {
     const { topics, includesInternalTopics } = this.#options;
-    if (!(topics instanceof RegExp)) return topics;
+    if (isNameList(topics)) return topics;
 
-    const matchingTopics = this.#knownTopics.filter(
-      ({ name, isInternal }) => topics.test(name) && (includesInternalTopics || !isInternal),
+    const matchingTopics = this.#knownTopics.filter((topic) =>
+      topics instanceof RegExp
+        ? topics.test(topic.name) && (includesInternalTopics || !topic.isInternal)
+        : topics(topic),
     );
     return matchingTopics.map(({ name }) => name).toSorted();
   }
@@ -87,7 +94,7 @@ export class Subscription {
   /** Calls `onMetadata` after each periodic refresh, until the group's signal aborts. */
   async watch(onMetadata: () => void): Promise<void> {
     const { signal } = this.#group;
-    // A pattern needs the metadata of all topics, which can be large.
+    // The metadata of all topics can be large, so a regular expression keeps Java's default.
     const defaultMaxAgeMs =
       this.#options.topics instanceof RegExp
         ? METADATA_MAX_AGE_MS
@@ -117,8 +124,9 @@ export class Subscription {
   }
 
   async #fetchMetadata(): Promise<void> {
-    const requestedTopics =
-      this.#options.topics instanceof RegExp ? null : this.#watchedTopics.map((name) => ({ name }));
+    const requestedTopics = isNameList(this.#options.topics)
+      ? this.#watchedTopics.map((name) => ({ name }))
+      : null;
     const { topics } = await this.#group.kafka.sendToAnyBroker('metadata', {
       topics: requestedTopics,
       allowAutoTopicCreation: false,

@@ -100,22 +100,46 @@ export class PartitionReader {
    * beginning. For one topic.
    */
   watchForNewPartitions(topic: string, knownCount: number): void {
-    const checkPartitionCount = async (): Promise<void> => {
+    const knownPartitions = Array.from({ length: knownCount }, (_, partition) => ({
+      topic,
+      partition,
+    }));
+    this.watchPartitionList(knownPartitions, async () => {
+      const { partitions } = await fetchTopic(this.#kafka, topic);
+      return partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
+    });
+  }
+
+  /**
+   * Calls `listPartitions` periodically, and reads each partition that is new in the list from its
+   * beginning. A reader watches one list.
+   */
+  watchPartitionList(
+    knownPartitions: readonly TopicPartition[],
+    listPartitions: () => Promise<readonly TopicPartition[]>,
+  ): void {
+    const knownKeys = new Set(knownPartitions.map(toPartitionKey));
+
+    const assignNewPartitions = async (): Promise<void> => {
       // The requests for the other partitions report what is wrong.
-      const topicMetadata = await fetchTopic(this.#kafka, topic).catch(() => undefined);
-      const currentCount = topicMetadata?.partitions.length ?? 0;
+      const partitions = await listPartitions().catch(() => []);
       if (this.#closeController.signal.aborted) return;
 
-      for (let partition = knownCount; partition < currentCount; partition++) {
-        this.assign({ topic, partition, start: 'earliest' });
+      for (const partition of partitions) {
+        const key = toPartitionKey(partition);
+        if (!knownKeys.has(key)) this.assign({ ...partition, start: 'earliest' });
+        knownKeys.add(key);
       }
-      this.watchForNewPartitions(topic, Math.max(knownCount, currentCount));
+      scheduleCheck();
     };
 
-    this.#partitionDiscoveryTimer = this.#kafka.clock.after(
-      this.#getMetadataMaxAgeMs(PARTITION_DISCOVERY_INTERVAL_MS),
-      () => void checkPartitionCount(),
-    );
+    const scheduleCheck = (): void => {
+      this.#partitionDiscoveryTimer = this.#kafka.clock.after(
+        this.#getMetadataMaxAgeMs(PARTITION_DISCOVERY_INTERVAL_MS),
+        () => void assignNewPartitions(),
+      );
+    };
+    scheduleCheck();
   }
 
   #getMetadataMaxAgeMs(defaultMs: number): number {

@@ -1,0 +1,185 @@
+/**
+ * Selects the records of `consume --filter`. As in the console, an expression sees the readable form
+ * of keys and values, so that the form of the output does not change what matches.
+ */
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { InvalidExpression } from '../../inspect/filter/expression.ts';
+import { MissingFieldTracker } from '../../inspect/filter/field-paths.ts';
+import {
+  createMessagePredicate,
+  extractFieldPaths,
+  type FilterableMessage,
+  toMessageFields,
+} from '../../inspect/filter/message-filter.ts';
+import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
+import type { FieldAndJsonNamePairs, RecordCodec } from '../../registry/records/codec.ts';
+import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
+import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
+import { findRecordSchemaId, type RecordPart } from '../../registry/records/schema-id.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+import { warn } from '../warn.ts';
+import type { ByRecordPart, LoadedFormat } from './data-formats.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
+import type { TopicRecord } from './record-format.ts';
+import type { RecordSchemas } from './record-schemas.ts';
+
+interface DecodedPart {
+  readonly text?: string | undefined;
+  readonly jsonNames?: FieldAndJsonNamePairs | undefined;
+  /** Why the part cannot be decoded. */
+  readonly problem?: string;
+}
+
+const READABLE_FORM = { isReadable: true };
+
+export class ConsumeFilter {
+  readonly #formats: ByRecordPart<LoadedFormat>;
+  readonly #schemas: RecordSchemas | undefined;
+  readonly #predicates: readonly ((message: FilterableMessage) => boolean)[];
+  readonly #namedRoots: ReadonlySet<string>;
+  readonly #fieldTracker: MissingFieldTracker;
+  readonly #jsonNamesByCodec = new Map<RecordCodec, FieldAndJsonNamePairs>();
+  #hasReportedFields = false;
+  #undecodableCount = 0;
+
+  /** A record has to match all expressions. Throws a Failure if one is not valid. */
+  constructor(
+    expressions: readonly string[],
+    formats: ByRecordPart<LoadedFormat>,
+    schemas: RecordSchemas | undefined,
+  ) {
+    const paths = expressions.flatMap(parseFieldPaths);
+    this.#formats = formats;
+    this.#schemas = schemas;
+    this.#predicates = expressions.map((where) => createMessagePredicate({ where }));
+    this.#namedRoots = new Set(paths.map(({ root }) => root));
+    this.#fieldTracker = new MissingFieldTracker(paths);
+  }
+
+  async matches(topicRecord: TopicRecord): Promise<boolean> {
+    const { partition, record } = topicRecord;
+    const key = await this.#decodePart(topicRecord, 'key');
+    const value = await this.#decodePart(topicRecord, 'value');
+
+    // A part that cannot be decoded matters only if an expression comes to read it.
+    let problem: string | undefined;
+    const readText = (part: DecodedPart): string | null => {
+      problem ??= part.problem;
+      return part.text ?? null;
+    };
+    const message: FilterableMessage = {
+      partition,
+      offset: record.offset,
+      timestamp: record.timestamp,
+      jsonNames: { key: key.jsonNames, value: value.jsonNames },
+      get key() {
+        return readText(key);
+      },
+      get value() {
+        return readText(value);
+      },
+      get headers() {
+        return record.headers.map(({ key: name, value: bytes }) => ({
+          key: name,
+          value: bytes && (decodeNumericHeader(name, bytes) ?? bytes.toString()),
+        }));
+      },
+    };
+
+    const isMatching = this.#predicates.every((predicate) => predicate(message));
+    if (problem !== undefined) {
+      this.#countUndecodable(topicRecord, problem);
+      return false;
+    }
+
+    if ((key.problem ?? value.problem) === undefined) {
+      this.#fieldTracker.observe(toMessageFields(message));
+    }
+    return isMatching;
+  }
+
+  /** A misspelt field equals null, so it would silently match nothing or everything. Warns once. */
+  warnAboutMissingFields(): void {
+    if (this.#hasReportedFields) return;
+    const { missingFields } = this.#fieldTracker;
+    if (missingFields === undefined) return;
+
+    this.#hasReportedFields = true;
+    for (const { field, nearest } of missingFields) {
+      const suggestion = nearest === undefined ? '' : `; the nearest one is ${nearest}`;
+      warn(`No record that --filter has read so far has the field ${field}${suggestion}`);
+    }
+  }
+
+  /** Throws a Failure if the output may lack records that match. */
+  throwIfAnyRecordFailed(): void {
+    if (this.#undecodableCount === 0) return;
+    const records = formatCountWithNoun(this.#undecodableCount, 'record');
+    throw new Failure(`--filter has left out ${records} that it could not decode`);
+  }
+
+  #countUndecodable({ topic, partition, record }: TopicRecord, problem: string): void {
+    this.#undecodableCount++;
+    if (this.#undecodableCount > 1) return;
+
+    const location = `offset ${record.offset} of ${formatPartitionName(topic, partition)}`;
+    warn(`--filter leaves out records that it cannot decode, first at ${location}: ${problem}`);
+  }
+
+  async #decodePart({ topic, record }: TopicRecord, part: RecordPart): Promise<DecodedPart> {
+    const bytes = record[part];
+    if (bytes === null || !this.#namedRoots.has(part)) return {};
+
+    const loadedFormat = this.#formats[part];
+    if (loadedFormat !== undefined) {
+      const { codec, format, flag } = loadedFormat;
+      try {
+        const text = jsonToDisplayText(format, codec.decode(bytes, READABLE_FORM));
+        return { text, jsonNames: this.#getJsonNames(codec) };
+      } catch (error) {
+        return { problem: `its ${part} does not fit ${flag}: ${getErrorMessage(error)}` };
+      }
+    }
+
+    const schemas = this.#schemas;
+    const schemaReference = findRecordSchemaId(record, part);
+    if (schemas === undefined || schemaReference === undefined) return { text: bytes.toString() };
+
+    const subject = `its ${part} names schema ${schemaReference.id}`;
+    try {
+      const { codec } = (await schemas.findSchema(schemaReference.id, `${topic}-${part}`)) ?? {};
+      if (codec === undefined) {
+        const advice = `use --schema-registry URL, --${part}-format or --raw`;
+        return { problem: `${subject}, but ${schemas.unknownSchemaReason}; ${advice}` };
+      }
+
+      const text = codec.decode(schemaReference.data, READABLE_FORM);
+      return { text, jsonNames: this.#getJsonNames(codec) };
+    } catch (error) {
+      // Otherwise, a group would commit past all records of an outage.
+      const isRegistryDown = error instanceof RegistryRefusal && error.kind === 'unavailable';
+      if (isRegistryDown || error instanceof RejectedLogin) throw error;
+      return { problem: `${subject}, which cannot decode it: ${getErrorMessage(error)}` };
+    }
+  }
+
+  #getJsonNames(codec: RecordCodec): FieldAndJsonNamePairs {
+    return getOrAdd(this.#jsonNamesByCodec, codec, () => codec.listJsonNames?.() ?? []);
+  }
+}
+
+function parseFieldPaths(expression: string) {
+  try {
+    return extractFieldPaths(expression);
+  } catch (error) {
+    if (!(error instanceof InvalidExpression)) throw error;
+
+    const isPlainText = /^[\p{L}\p{N}_ @.:-]+$/u.test(expression);
+    const advice = isPlainText
+      ? `; to search for this text, write --filter 'value contains "${expression}"'`
+      : '';
+    throw new Failure(`--filter '${expression}': ${error.message}${advice}`, EXIT_CODE.usageError);
+  }
+}

@@ -1,0 +1,39 @@
+/** Selects topics by names and patterns. In a pattern, `*` stands for any text. */
+import type { Topic } from '../../client/metadata.ts';
+import { matchesWildcard } from '../../lab/faults/pattern.ts';
+
+export type TopicIdentity = Pick<Topic, 'name' | 'isInternal'>;
+
+/** The name of a topic cannot contain a `*`. */
+export const isTopicPattern = (text: string): boolean => text.includes('*');
+
+/**
+ * As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka
+ * and its tools.
+ */
+export function isTopicSelected(
+  { name, isInternal }: TopicIdentity,
+  nameOrPattern: string,
+): boolean {
+  if (!isTopicPattern(nameOrPattern)) return name === nameOrPattern;
+
+  const isHidden = isInternal || (name.startsWith('_') && !nameOrPattern.startsWith('_'));
+  return !isHidden && matchesWildcard(nameOrPattern, name);
+}
+
+/** For a pattern that selects none of `allTopics`. Names the likely cause. */
+export function describeUnmatchedPattern(
+  pattern: string,
+  allTopics: readonly TopicIdentity[],
+): string {
+  const problem = `No topic matches ${pattern}`;
+  const hiddenTopic = allTopics.find(({ name }) => matchesWildcard(pattern, name));
+  if (hiddenTopic !== undefined) {
+    return `${problem}; the pattern leaves out ${hiddenTopic.name}, so write its whole name`;
+  }
+
+  const resemblesRegex = /\.\*|[^\w.*-]/.test(pattern);
+  return resemblesRegex
+    ? `${problem}; a pattern is not a regular expression, and only * stands for any text`
+    : problem;
+}
