@@ -87,6 +87,14 @@ describe('kafka-storage format', () => {
       expect(stdout).to.contain('Formatting metadata directory');
     });
 
+    it('refuses a value that belongs to no option, without showing it', async () => {
+      const args = ['kafka-storage', ...listArguments(), '--feature', 'group.version=1', 'share.version=0'];
+      const { code, stderr } = await runCommand(args).ended;
+
+      expect([code, hasCheckpoint()]).to.deep.equal([1, false]);
+      expect(stderr).to.include('a value belongs to no option').and.not.include('share.version');
+    });
+
     it('keeps the levels that a flag has chosen', async () => {
       await runKafkaStorage([...listArguments(), '-r', '3.9']);
       expect(await startLikeOlderRelease()).to.include({ level: 21 });

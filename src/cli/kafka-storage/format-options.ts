@@ -51,6 +51,14 @@ export function buildStorageFormatOptions(
   warn: (message: string) => void,
   imitatedLevels?: ReadonlyMap<string, number>,
 ): FormatPlan {
+  // `--standalone true` means what the flag alone means.
+  if (options.positionals.some((word) => word !== 'true' && word !== '')) {
+    // The values are not shown, since they may be a part of a password.
+    throw new Error(
+      'a value belongs to no option; put values with spaces in quotes, and repeat the option for each value',
+    );
+  }
+
   const { levels, version } = computeInitialFeatureLevels({
     imitatedLevels,
     release: options.value('release-version'),

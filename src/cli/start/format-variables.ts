@@ -29,13 +29,8 @@ export function readStorageFormatOptionsFromEnv(
     );
 
     try {
-      const options = parseStorageOptions(args);
-      // The arguments are not shown, since they may be a part of a password.
-      if (options.positionals.length > 0) {
-        throw new Error('a value belongs to no option; put values with spaces in quotes');
-      }
       return buildStorageFormatOptions(
-        options,
+        parseStorageOptions(args),
         settings,
         (message) => warn(`${variable}: ${message}`),
         imitatedFeatureLevels,
