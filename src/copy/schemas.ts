@@ -1,7 +1,7 @@
 /** Registers the schemas of copied records in the registry of the target. */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry, SubjectVersion } from '../registry/client/schema-registry.ts';
-import { parseSubject, resolveRelativeSubject } from '../registry/subject.ts';
+import { formatSubject, parseSubject, resolveRelativeSubject } from '../registry/subject.ts';
 import { ignoreNotFound } from '../registry/client/registry-requests.ts';
 
 interface RegisteredVersion {
@@ -9,9 +9,17 @@ interface RegisteredVersion {
   readonly version: number;
 }
 
+/** The two names differ if the URL of the target names a context. */
+interface CopiedSubject {
+  readonly source: string;
+  readonly target: string;
+}
+
 const { signal } = new AbortController();
 
 const toVersionKey = (subject: string, version: number): string => `${version} ${subject}`;
+
+const toSubjectKey = ({ source, target }: CopiedSubject): string => `${source}\n${target}`;
 
 /** Finds the ids and GUIDs of schemas in the target. */
 export interface TargetSchemas {
@@ -68,7 +76,7 @@ export class SchemaCopier implements TargetSchemas {
   /** The live versions of each subject in the source. */
   readonly #liveVersionsBySubject = new Map<string, Promise<readonly number[]>>();
   /** Subjects that the target did not have before. */
-  readonly #createdSubjects: string[] = [];
+  readonly #createdSubjects: CopiedSubject[] = [];
   /**
    * Versions in the target that stay: it had them before, they are live in the source, or a schema
    * refers to them.
@@ -104,9 +112,9 @@ export class SchemaCopier implements TargetSchemas {
       }
     }
 
-    for (const subject of this.#createdSubjects) {
-      const { level } = await this.#sourceRegistry.getCompatibilityLevel(subject, signal);
-      await this.#targetRegistry.setCompatibilityLevel(subject, level, signal);
+    for (const { source, target } of this.#createdSubjects) {
+      const { level } = await this.#sourceRegistry.getCompatibilityLevel(source, signal);
+      await this.#targetRegistry.setCompatibilityLevel(target, level, signal);
     }
   }
 
@@ -116,57 +124,72 @@ export class SchemaCopier implements TargetSchemas {
       findSubjectVersion(subjectVersions, preferredSubject) ?? subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
 
-    const liveVersions = await this.#getLiveVersions(chosenVersion.subject);
+    // Readers of the target look for the id in the context of its URL.
+    const { context, name } = parseSubject(chosenVersion.subject);
+    const subject = {
+      source: chosenVersion.subject,
+      target: formatSubject({ context: this.#targetRegistry.context ?? context, name }),
+    };
+
+    const liveVersions = await this.#getLiveVersions(subject);
     const latestVersion = liveVersions.at(-1);
     if (latestVersion !== undefined) {
-      await this.#ensureRegistered(chosenVersion.subject, latestVersion);
+      await this.#ensureRegistered(subject, latestVersion);
     }
 
-    const copy = await this.#ensureRegistered(chosenVersion.subject, chosenVersion.version);
+    const copy = await this.#ensureRegistered(subject, chosenVersion.version);
     if (typeof id === 'number') return copy.id;
 
-    const targetVersion = { subject: chosenVersion.subject, version: copy.version };
+    const targetVersion = { subject: subject.target, version: copy.version };
     return this.#targetRegistry.getGuid(targetVersion, signal);
   }
 
-  #ensureRegistered(subject: string, version: number): Promise<RegisteredVersion> {
-    const versionKey = toVersionKey(subject, version);
+  #ensureRegistered(subject: CopiedSubject, version: number): Promise<RegisteredVersion> {
+    const versionKey = toVersionKey(toSubjectKey(subject), version);
     const registration = this.#copyByVersionKey.get(versionKey) ?? this.#register(subject, version);
     this.#copyByVersionKey.set(versionKey, registration);
     return registration;
   }
 
   /** Registers the earlier versions and the references first. */
-  async #register(subject: string, version: number): Promise<RegisteredVersion> {
+  async #register(subject: CopiedSubject, version: number): Promise<RegisteredVersion> {
     const liveVersions = await this.#getLiveVersions(subject);
     const previousVersion = liveVersions.findLast((candidate) => candidate < version);
     if (previousVersion !== undefined) await this.#ensureRegistered(subject, previousVersion);
 
-    const content = await this.#sourceRegistry.getContent({ subject, version }, signal);
+    const content = await this.#sourceRegistry.getContent(
+      { subject: subject.source, version },
+      signal,
+    );
     const references = [];
     for (const reference of content.references) {
-      const referencedSubject = resolveRelativeSubject(subject, reference.subject);
+      const referencedSubject = {
+        source: resolveRelativeSubject(subject.source, reference.subject),
+        target: resolveRelativeSubject(subject.target, reference.subject),
+      };
       const referencedCopy = await this.#ensureRegistered(referencedSubject, reference.version);
-      this.#retainedVersionKeys.add(toVersionKey(referencedSubject, referencedCopy.version));
+      this.#retainedVersionKeys.add(toVersionKey(referencedSubject.target, referencedCopy.version));
       references.push({ ...reference, version: referencedCopy.version });
     }
 
     const copy = await this.#targetRegistry.registerCopy(
-      subject,
+      subject.target,
       { ...content, references },
       signal,
     );
     const isLiveInSource = (await this.#getLiveVersions(subject)).includes(version);
-    const copyKey = toVersionKey(subject, copy.version);
+    const copyKey = toVersionKey(subject.target, copy.version);
     if (isLiveInSource) this.#retainedVersionKeys.add(copyKey);
-    else this.#softDeletedVersions.set(copyKey, { subject, version: copy.version });
+    else this.#softDeletedVersions.set(copyKey, { subject: subject.target, version: copy.version });
 
     return copy;
   }
 
-  #getLiveVersions(subject: string): Promise<readonly number[]> {
-    const liveVersions = this.#liveVersionsBySubject.get(subject) ?? this.#prepareSubject(subject);
-    this.#liveVersionsBySubject.set(subject, liveVersions);
+  #getLiveVersions(subject: CopiedSubject): Promise<readonly number[]> {
+    const subjectKey = toSubjectKey(subject);
+    const liveVersions =
+      this.#liveVersionsBySubject.get(subjectKey) ?? this.#prepareSubject(subject);
+    this.#liveVersionsBySubject.set(subjectKey, liveVersions);
     return liveVersions;
   }
 
@@ -174,17 +197,17 @@ export class SchemaCopier implements TargetSchemas {
    * The level of a new subject is NONE at first, because its versions may have been registered at
    * different levels.
    */
-  async #prepareSubject(subject: string): Promise<readonly number[]> {
-    const versions = await this.#sourceRegistry.listVersions(subject, signal);
+  async #prepareSubject(subject: CopiedSubject): Promise<readonly number[]> {
+    const versions = await this.#sourceRegistry.listVersions(subject.source, signal);
     const targetVersions = await ignoreNotFound(() =>
-      this.#targetRegistry.listVersions(subject, signal),
+      this.#targetRegistry.listVersions(subject.target, signal),
     );
     for (const { version } of targetVersions ?? []) {
-      this.#retainedVersionKeys.add(toVersionKey(subject, version));
+      this.#retainedVersionKeys.add(toVersionKey(subject.target, version));
     }
 
     if (targetVersions === undefined) {
-      await this.#targetRegistry.setCompatibilityLevel(subject, 'NONE', signal);
+      await this.#targetRegistry.setCompatibilityLevel(subject.target, 'NONE', signal);
       this.#createdSubjects.push(subject);
     }
 

@@ -285,9 +285,8 @@ async function fetchVersions(
   const versionInfos = (await ignoreNotFound(() => registry.listVersions(subject, signal))) ?? [];
   return Promise.all(
     versionInfos.toReversed().map(async ({ version }) => {
-      const { id } = await registry.getVersion(subject, version, signal);
-      const schema = await registry.getSchemaById(id, signal, subject);
-      return { subject, version, id, codec: await loadSchemaCodec(schema) };
+      const schema = await registry.getSchemaByVersion(subject, version, signal);
+      return { subject, version, id: schema.id, codec: await loadSchemaCodec(schema) };
     }),
   );
 }

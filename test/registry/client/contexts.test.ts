@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { RecordSchemas } from '../../../src/cli/client/record-schemas.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
+import { SchemaCopier } from '../../../src/copy/schemas.ts';
 import { createInProcessHttpCaller } from '../../../src/library/registry/in-process-http.ts';
 import { ignoreNotFound } from '../../../src/registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
@@ -96,6 +97,26 @@ describe('the client for a schema registry with contexts', () => {
       { subject: ':.shop:orders-value', version: 1 },
       { subject: ':.bank:Invoice', version: 1 },
     ]);
+  });
+
+  it("copies a schema and its references into the context of the target's URL", async () => {
+    const targetServer = await smallRegistry();
+    try {
+      const { registry } = registryOver(targetServer.broker.registryHost, SCHEMA_FORMATS);
+      const callHttp = createInProcessHttpCaller(createRegistryHandler({ registry, log: () => undefined }));
+      const target = new SchemaRegistry('http://localhost/contexts/stage', callHttp);
+      const copier = new SchemaCopier(connect('/contexts/shop'), target);
+      const id = await copier.resolveTargetId(2, 'dead-letters-value');
+      await copier.finish();
+
+      expect(await target.getSchemaById(Number(id), signal, 'dead-letters-value')).to.deep.include({
+        schema: ORDER,
+        references: [{ name: 'Money', schema: SHOP_MONEY }],
+      });
+      expect(await target.listContexts(signal)).to.deep.equal(['.', '.stage']);
+    } finally {
+      await targetServer.stop();
+    }
   });
 
   it('returns the level that a context inherits', async () => {
