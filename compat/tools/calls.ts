@@ -58,8 +58,8 @@ function comparable({ code, stdout, stderr }: Output, address: string): string[]
 }
 
 /** Returns the arguments of a call. The tool ClusterTool expects its options after the command. */
-function argumentsOf({ tool, args }: Scenario, address: string): string[] {
-  const at = ['--bootstrap-server', address];
+function argumentsOf({ tool, args, host }: Scenario, address: string): string[] {
+  const at = ['--bootstrap-server', host === undefined ? address : address.replace(/^.*(?=:)/, host)];
   const words = args === '' ? [] : args.split(' ');
   return tool === 'cluster' ? [...words, ...at] : [...at, ...words];
 }

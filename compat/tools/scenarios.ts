@@ -7,6 +7,8 @@ export interface Scenario {
   readonly tool: keyof typeof TOOLS;
   readonly args: string;
   readonly input?: string;
+  /** Replaces the host in `--bootstrap-server`. */
+  readonly host?: string;
 }
 
 /** The class names of Apache Kafka's tools. */
@@ -76,6 +78,8 @@ export const SCENARIOS: readonly Scenario[] = [
     '--list --describe',
     '--create --topic y --partitons 3',
   ),
+  { tool: 'topics', args: '--list --topic x', host: '' },
+  { tool: 'topics', args: '--list --topic x', host: 'PLAINTEXT://' },
   producer('--topic p', 'x1:a:b\nx2:c\n'),
   producer('--topic p --property parse.key=true --property key.separator=:', 'k1:v1\nk2:v2\n'),
   producer('--topic p --property parse.key=true --property key.separator=:', 'nokey\n'),

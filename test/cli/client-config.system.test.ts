@@ -53,7 +53,13 @@ describe('a client configuration', () => {
       { host: '::1', port: 2 },
       { host: 'c', port: 3 },
     ]);
-    for (const wrong of ['a:b', 'a:0', 'a:99999', 'http://a/b'])
+    expect(parseBootstrapServers(':1,,PLAINTEXT://:2 , ::1:3,my.listener://[fe80::1%lo]:4')).to.deep.equal([
+      { host: 'localhost', port: 1 },
+      { host: 'localhost', port: 2 },
+      { host: '::1', port: 3 },
+      { host: 'fe80::1%lo', port: 4 },
+    ]);
+    for (const wrong of [':', '::1', 'PLAINTEXT://', 'a:1:2', 'a:1 b:2', 'a:b', 'a:0', 'a:99999', 'http://a/b'])
       expect(() => parseBootstrapServers(wrong)).to.throw('is not a broker address');
     for (const empty of ['', ' ', ',']) expect(() => parseBootstrapServers(empty)).to.throw('The list of brokers is empty');
   });

@@ -15,6 +15,7 @@ import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { parseSystemProperties } from '../../security/java-options.ts';
 import { loadTlsOptions, TlsConfigError } from '../../security/tls-configs.ts';
+import { parseAddress } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
@@ -61,9 +62,6 @@ const CERTIFICATE_CHAIN_CONFIG = 'ssl.keystore.certificate.chain';
 const TLS_CLASS_CONFIGS = ['ssl.engine.factory.class'];
 
 const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
-
-/** Matches `[PROTOCOL://]HOST[:PORT]`. Captures an IPv6 host, any other host, and the port. */
-const BROKER_ADDRESS_PATTERN = /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i;
 
 export const warnOnStandardError = (warning: string): void =>
   void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
@@ -217,17 +215,15 @@ export function parseBootstrapServers(servers: string): Address[] {
   }
 
   return addresses.map((address) => {
-    const [, ipv6Host, host = ipv6Host, portText] = BROKER_ADDRESS_PATTERN.exec(address) ?? [];
-    const port = Number(portText ?? DEFAULT_PORT);
-    const isValidPort = port >= 1 && port <= 65535;
-    if (host === undefined || !isValidPort) {
+    const broker = parseAddress(address, DEFAULT_PORT);
+    if (broker === undefined) {
       throw new Failure(
         `${address} is not a broker address; write HOST:PORT`,
         EXIT_CODE.usageError,
       );
     }
 
-    return { host, port };
+    return broker;
   });
 }
 
