@@ -37,7 +37,9 @@ import { READ_COMMITTED, READ_UNCOMMITTED } from '../wire/special-values.ts';
 
 const FORMAT_HELP_TEXT =
   "kcat's format: `%s` or `%v` value, `%k` key, `%t` topic, `%p` partition, `%o` offset, `%T` timestamp, `%h` headers, " +
-  '`%S` and `%K` lengths (-1 for null), `%R` length in four bytes';
+  '`%S` and `%K` lengths (-1 for null), `%R` length in four bytes. With several topics or a pattern, the default begins with `%t`';
+
+const DEFAULT_FORMAT = '%s\\n';
 
 export const CONSUME_COMMAND = defineClientCommand({
   usage: 'TOPIC...',
@@ -58,9 +60,8 @@ export const CONSUME_COMMAND = defineClientCommand({
     partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', {
       defaultDescription: 'all',
     }),
-    format: valueFlag('FORMAT', FORMAT_HELP_TEXT, {
-      defaultDescription: '`%s\\n`, or `%t %s\\n` for several topics or a pattern',
-    }),
+    // The flag reads as undefined if it is left out, because several topics change the default.
+    format: { ...valueFlag('FORMAT', FORMAT_HELP_TEXT), default: DEFAULT_FORMAT },
     group: valueFlag(
       'NAME',
       'joins this group, continues at its committed offsets, and runs until it is stopped',
@@ -82,7 +83,7 @@ export const CONSUME_COMMAND = defineClientCommand({
 
     // The form must not depend on how many topics a pattern happens to match.
     const showsTopic = topics.length > 1 || topics.some(isTopicPattern);
-    const formatText = values.format ?? (showsTopic ? '%t %s\\n' : '%s\\n');
+    const formatText = values.format ?? (showsTopic ? `%t ${DEFAULT_FORMAT}` : DEFAULT_FORMAT);
     const format = compileRecordFormat(formatText);
     if (/^\w{2,}$/.test(formatText)) {
       warn(
