@@ -17,7 +17,8 @@ import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { NodeDocumentFetcher } from '../world/node/node-documents.ts';
 import { defineCommand } from './command.ts';
-import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client/client-config.ts';
+import { CONNECTION_FLAGS, createKafkaClient } from './client/client-config.ts';
+import { loadCommandConfig, readConfigVariable } from './client/config-variable.ts';
 import { toCommandFailure } from './client/failure.ts';
 import { valueFlag, booleanFlag, type FlagValues } from './flags.ts';
 import { getOwnValue } from '../basics/own-value.ts';
@@ -89,9 +90,12 @@ async function fetchExplanation(
   const { env } = process;
   const controlUrl =
     flagValues.control ?? (servers === undefined ? env[CONTROL_URL_VARIABLE] : undefined);
-  const isClusterSpecified = [servers, file, env['KAFKA_BOOTSTRAP_SERVERS'] || undefined].some(
-    (setting) => setting !== undefined,
-  );
+  const isClusterSpecified = [
+    servers,
+    file,
+    readConfigVariable(env),
+    env['KAFKA_BOOTSTRAP_SERVERS'] || undefined,
+  ].some((setting) => setting !== undefined);
 
   // If a control interface or its token is given but no Kafka cluster, asks only the control
   // interface.
@@ -99,12 +103,18 @@ async function fetchExplanation(
     return fetchControlExplanation(controlUrl ?? DEFAULT_CONTROL_URL, question);
   }
 
-  const client = createKafkaClient(loadClientConfig({ servers, file }, env));
+  const { config, variableFile } = loadCommandConfig({ servers, file }, env);
+  const client = createKafkaClient(config);
   try {
     const { clusterId } = await client.getClusterMetadata();
     const queriedServer = `${client.bootstrapServers}, cluster ${clusterId}`;
     if (controlUrl === undefined) {
-      const explanation = await explainViaKafkaProtocol(question, client, undefined, file);
+      const explanation = await explainViaKafkaProtocol(
+        question,
+        client,
+        undefined,
+        file ?? variableFile,
+      );
       return { ...explanation, asked: queriedServer };
     }
 

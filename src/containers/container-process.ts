@@ -11,7 +11,8 @@ import type { StreamName } from './output.ts';
 import type { Routes } from './routed-network.ts';
 
 /** The tests' own variables must not reach into a container. */
-const CLIENT_VARIABLE_PATTERN = /^(?:KAFKA_|SCHEMA_REGISTRY_|BLUMFELD_SCHEMA_|NODE_OPTIONS$)/;
+const CLIENT_VARIABLE_PATTERN =
+  /^(?:KAFKA_|SCHEMA_REGISTRY_|BLUMFELD_SCHEMA_|BLUMFELD_COMMAND_CONFIG$|NODE_OPTIONS$)/;
 
 export interface ContainerMachine {
   readonly routes: Routes;

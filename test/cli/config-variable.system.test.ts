@@ -43,6 +43,10 @@ describe('BLUMFELD_COMMAND_CONFIG', function () {
     expect((await run(['topic', 'list', '--bootstrap-server', secured.bootstrapServers])).stdout).to.include('payments');
   });
 
+  it('is read by explain', async () => {
+    expect((await run(['explain', 'topic', 'payments'])).stdout).to.include(`Asked ${secured.bootstrapServers}`);
+  });
+
   it('is named in errors, loses against the flag, and is unset if it is empty', async () => {
     const missingFile = { BLUMFELD_COMMAND_CONFIG: join(directory, 'missing'), KAFKA_BOOTSTRAP_SERVERS: open.bootstrapServers };
     const { code, stderr } = await run(['topic', 'list'], missingFile);

@@ -21,6 +21,9 @@ const RUNS_ALONE = process.env['MOCHA_WORKER_ID'] === undefined;
 // which doubles the CPU time of the many short commands that tests run.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
+// This variable may name a real cluster and its login, which the commands of the tests would use.
+delete process.env['BLUMFELD_COMMAND_CONFIG'];
+
 // On another Node.js than that of the build, commands would store code caches in the user's real cache folder.
 process.env['NODE_DISABLE_COMPILE_CACHE'] = '1';
 

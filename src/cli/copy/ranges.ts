@@ -1,7 +1,6 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, fetchTopic, fetchTopics } from '../../client/metadata.ts';
-import { matchesWildcard } from '../../lab/faults/pattern.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
 import { warn } from '../warn.ts';
 import type { TopicRecord } from '../client/record-format.ts';
@@ -12,6 +11,7 @@ import {
   warnIfOutsideLog,
 } from '../client/start-position.ts';
 import type { TopicPartitions } from '../client/topic-partitions.ts';
+import { isTopicPattern, isTopicSelected } from '../client/topic-pattern.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 
 /** `lastCount`: the newest records of each topic. */
@@ -85,7 +85,7 @@ async function resolveTopicPartitions(
   source: KafkaClient,
   selectors: readonly TopicPartitions[],
 ): Promise<Map<Topic, readonly number[]>> {
-  const isPattern = ({ topic }: TopicPartitions): boolean => topic.includes('*');
+  const isPattern = ({ topic }: TopicPartitions): boolean => isTopicPattern(topic);
   const allTopics = selectors.some(isPattern) ? await fetchTopics(source) : [];
   const selectionByTopic = new Map<
     string,
@@ -94,7 +94,7 @@ async function resolveTopicPartitions(
 
   for (const selector of selectors) {
     const topics = isPattern(selector)
-      ? allTopics.filter((topic) => isSelected(topic, selector.topic))
+      ? allTopics.filter((topic) => isTopicSelected(topic, selector.topic))
       : [await fetchTopic(source, selector.topic)];
     if (topics.length === 0) {
       throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.notFound);
@@ -116,15 +116,6 @@ async function resolveTopicPartitions(
     ]),
   );
 }
-
-/**
- * As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka
- * and its tools.
- */
-const isSelected = ({ name, isInternal }: Topic, pattern: string): boolean =>
-  !isInternal &&
-  (!name.startsWith('_') || pattern.startsWith('_')) &&
-  matchesWildcard(pattern, name);
 
 function selectPartitions(
   { name, partitions }: Topic,
