@@ -165,8 +165,9 @@ export class RecordCopier {
     if (targetId === undefined) this.unmappedSchemaIdCount++;
 
     const copy = replaceSchemaIdAndData(record, part, schemaReference, targetId, data);
-    if (hasIdInHeader)
+    if (hasIdInHeader) {
       headers[headerIndex] = [Buffer.from(getSchemaIdHeaderName(part)), copy.header];
+    }
     return copy.bytes;
   }
 

@@ -417,8 +417,9 @@ async function copyTopic(
     for (const line of lines) await output.writeLine(line);
   }
 
-  for (const warning of [...report.formatWarnings(), ...keyPlacement.formatWarnings()])
+  for (const warning of [...report.formatWarnings(), ...keyPlacement.formatWarnings()]) {
     warn(warning);
+  }
   if (skippedCount > 0) {
     warn(
       `Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskError}`,

@@ -2,12 +2,7 @@
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import {
-  createKeyPartitioner,
-  findFittingHashes,
-  KEY_HASHES,
-  type KeyHash,
-} from '../../copy/key-hashes.ts';
+import { createKeyPartitioner, findFittingHashes, KEY_HASHES, type KeyHash } from './key-hashes.ts';
 import type { CopiedRecord } from '../../copy/records.ts';
 import { warn } from '../warn.ts';
 import { type CopyRange, type CopyStart, type RangeReader, resolveCopyRanges } from './ranges.ts';
@@ -88,8 +83,9 @@ export class KeyPlacement {
     }
 
     const placement = `  keys with new schema ids are in the partitions that a ${PRODUCER_NAMES[hash]} producer chooses for them`;
-    if (otherHash !== undefined)
+    if (otherHash !== undefined) {
       return [`${placement}; ${PRODUCER_NAMES[otherHash]}'s hash fits, too`];
+    }
     return [decidedBy === 'target' ? `${placement}, like the keys that the target had` : placement];
   }
 

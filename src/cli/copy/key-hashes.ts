@@ -2,10 +2,10 @@
  * Finds the hash by which producers have placed the keys of a topic. A key that begins with the id
  * of a schema has other bytes in the target, and so belongs in another partition.
  */
-import { Partitioner } from '../client/partitioner.ts';
-import { parseSchemaIdPrefix } from '../registry/records/schema-id.ts';
-import type { KafkaRecord } from '../wire/record.ts';
-import type { Random } from '../world/random.ts';
+import { Partitioner } from '../../client/partitioner.ts';
+import { parseSchemaIdPrefix } from '../../registry/records/schema-id.ts';
+import type { KafkaRecord } from '../../wire/record.ts';
+import type { Random } from '../../world/random.ts';
 
 /** The default hashes of the clients: murmur2 and CRC-32. The first one is preferred. */
 export const KEY_HASHES = ['java', 'librdkafka'] as const;
