@@ -296,6 +296,45 @@ describe('masks of data with a schema', () => {
       expect(JSON.stringify(await maskSecret(schema, secret))).to.match(expected);
     });
 
+  /** Twenty numbers up to `max`, whose plain masks would often be larger. */
+  const listUpTo = (max: number, step = 1): number[] => Array.from({ length: 20 }, (_, index) => max - index * step);
+
+  for (const [type, numbers] of [
+    ['double', listUpTo(1.7e308, 1e305)],
+    ['float', listUpTo(3.4e38, 1.2e37)],
+  ] as const)
+    it(`keep the largest numbers of the type ${type} finite`, async () => {
+      for (const schema of [avro({ type: 'array', items: type }), protobuf(`repeated ${type} secret = 2;`)]) {
+        const masks = (await maskSecret(schema, numbers)) as number[];
+        expect(masks.filter((mask) => Number.isFinite(mask))).to.have.length(numbers.length);
+        expect(masks).to.not.deep.equal(numbers);
+      }
+    });
+
+  for (const [type, logicalType, last] of [
+    ['int', 'date', 2_932_896],
+    ['long', 'timestamp-millis', 253_402_300_799_999],
+    ['long', 'local-timestamp-micros', 253_402_300_799_000_000],
+  ] as const)
+    it(`keep a ${logicalType} of Avro before the year 10000`, async () => {
+      const masks = (await maskSecret(avro({ type: 'array', items: { type, logicalType } }), listUpTo(last, 1024))) as unknown[];
+      for (const mask of masks) expect(String(mask)).to.match(/^\d{4}-\d\d-\d\d/);
+    });
+
+  it('keep a Duration of Protobuf within its range', async () => {
+    const schema = protobuf('repeated google.protobuf.Duration secret = 2;', 'import "google/protobuf/duration.proto";');
+    const durations = listUpTo(315_576_000_000).map((seconds) => `${seconds}s`);
+    const masks = (await maskSecret(schema, durations)) as string[];
+    expect(Math.max(...masks.map((mask) => Number.parseFloat(mask)))).to.be.at.most(315_576_000_000);
+    expect(masks).to.not.deep.equal(durations);
+  });
+
+  it('keep the size of a fixed that is UTF-8, if a path leads into it', async () => {
+    const euro = Buffer.from('€');
+    const given = { schema: avro({ type: 'fixed', name: 'F', size: 3 }), value: { id: 7, secret: euro.toString('latin1') } };
+    expect((await copyOf(given, 'mask-all-except', 'value.secret.inner')).all).to.not.include('€');
+  });
+
   it('refuse a record whose masked names the referenced subject forbids', async () => {
     const references = { 'a.json': { $defs: { c: { propertyNames: { const: NAME } } } } };
     const schema = jsonSchema({ $ref: 'a.json#/$defs/c' }, { $defs: { c: {} } }, references);

@@ -7,10 +7,21 @@ import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import {
   ANY_SHAPE,
   buildEnumShape,
+  buildIntegerShape,
+  dateRangeOf,
+  DAY_MS,
+  DOUBLE_SHAPE,
   FLOAT_SHAPE,
   OPEN_SHAPE,
   type ValueShape,
 } from './value-shape.ts';
+
+/** Python cannot read a date after the year 9999. Nanoseconds do not reach that far. */
+const UNITS_PER_DAY = new Map([
+  ['date', 1n],
+  ['timestamp-millis', DAY_MS],
+  ['timestamp-micros', DAY_MS * 1000n],
+]);
 
 export const buildAvroShape = (schema: SchemaWithReferences): ValueShape =>
   buildTypeShape(parseAvroType(schema));
@@ -38,17 +49,21 @@ function buildTypeShape(type: AvroType): ValueShape {
     case 'enum':
       return buildEnumShape(type.symbols);
     case 'float':
-    case 'double':
       return FLOAT_SHAPE;
+    case 'double':
+      return DOUBLE_SHAPE;
+    case 'int':
+    case 'long': {
+      const unitsPerDay = UNITS_PER_DAY.get(getLogicalType(type.props).replace(/^local-/, ''));
+      return unitsPerDay === undefined ? ANY_SHAPE : buildIntegerShape(dateRangeOf(unitsPerDay));
+    }
     case 'bytes':
     case 'fixed':
       return getLogicalType(type.props) === 'decimal'
         ? buildDecimalShape(precisionOf(type.props), scaleOf(type.props))
-        : { encoding: 'latin1' };
+        : { encoding: 'latin1', hasFixedLength: type.kind === 'fixed' };
     case 'null':
     case 'boolean':
-    case 'int':
-    case 'long':
     case 'string':
       return ANY_SHAPE;
   }

@@ -2,17 +2,17 @@
 import { JsonNumber } from '../../basics/json-text.ts';
 import { type ConnectSchema, DECIMAL_NAME } from './connect-schema.ts';
 import { DATE_TIME_PATTERN } from './masks.ts';
-import { ANY_SHAPE, BASE64_SHAPE, type ValueShape } from './value-shape.ts';
-
-type IntegerRange = readonly [min: bigint, max: bigint];
-
-const DAY_MS = 86_400_000n;
-
-/** The years 1 to 9999, which databases store. */
-const dateRangeOf = (unitsPerDay: bigint): IntegerRange => [
-  -719_162n * unitsPerDay,
-  2_932_897n * unitsPerDay - 1n,
-];
+import {
+  ANY_SHAPE,
+  BASE64_SHAPE,
+  buildIntegerShape,
+  dateRangeOf,
+  DAY_MS,
+  DOUBLE_SHAPE,
+  FLOAT_SHAPE,
+  type IntegerRange,
+  type ValueShape,
+} from './value-shape.ts';
 
 const RANGE_BY_TYPE = new Map<string, IntegerRange>([
   ['int8', [-128n, 127n]],
@@ -97,9 +97,9 @@ export function buildPrimitiveShape(schema: ConnectSchema): ValueShape {
       }
       return name === DECIMAL_NAME ? DECIMAL_SHAPE : BASE64_SHAPE;
     case 'float':
-      return buildFloatShape((text) => Number.isFinite(Math.fround(Number(text))));
+      return adaptFloatShape(FLOAT_SHAPE);
     case 'double':
-      return buildFloatShape((text) => Number.isFinite(Number(text)));
+      return adaptFloatShape(DOUBLE_SHAPE);
     default: {
       const range = RANGE_BY_TYPE.get(type) ?? RANGE_BY_TYPE.get(name);
       return range === undefined ? ANY_SHAPE : buildIntegerShape(range);
@@ -141,21 +141,8 @@ const buildBitsShape = (bitCount: number): ValueShape => ({
   },
 });
 
-const buildFloatShape = (isValid: (text: string) => boolean): ValueShape => ({
+const adaptFloatShape = (shape: ValueShape): ValueShape => ({
+  ...shape,
   // The only strings are `NaN` and the infinities, which JsonConverter reads as 0.
   mask: (_text, valueMasker) => new JsonNumber(valueMasker.maskText('0.0')),
-  maskNumber: ({ text }, valueMasker) => valueMasker.maskNumberWithin(text, isValid),
-});
-
-const buildIntegerShape = ([min, max]: IntegerRange): ValueShape => ({
-  maskNumber({ text, isInteger }, valueMasker) {
-    if (!isInteger) return valueMasker.maskText(text);
-
-    // The time 24:00 is valid, but all of its masks would be later.
-    const digits = BigInt(text) === max + 1n ? String(max) : text;
-    return valueMasker.maskNumberWithin(
-      digits,
-      (mask) => BigInt(mask) >= min && BigInt(mask) <= max,
-    );
-  },
 });

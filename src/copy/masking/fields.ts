@@ -340,7 +340,10 @@ export class RecordMasker {
     if (encoding !== undefined) {
       const bytes = Buffer.from(json, encoding);
       if (!isMasked(location) || location.searches.length > 0) {
-        return this.#maskBytes(bytes, location).toString(encoding);
+        const maskedBytes = this.#maskBytes(bytes, location);
+        // The mask of a text can have fewer or more bytes than the text.
+        const fits = shape.hasFixedLength !== true || maskedBytes.length === bytes.length;
+        return (fits ? maskedBytes : this.#valueMasker.maskBytes(bytes)).toString(encoding);
       }
 
       this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes));

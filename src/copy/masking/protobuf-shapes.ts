@@ -8,6 +8,7 @@ import {
   ANY_SHAPE,
   BASE64_SHAPE,
   buildEnumShape,
+  DOUBLE_SHAPE,
   FIXED_SHAPE,
   FLOAT_SHAPE,
   OPEN_SHAPE,
@@ -25,11 +26,17 @@ const SHAPE_BY_SCALAR_TYPE = new Map<string, ValueShape>([
   ['bool', ANY_SHAPE],
   ['bytes', BASE64_SHAPE],
   ['float', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
-  ['double', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
+  ['double', { ...DOUBLE_SHAPE, textOfUnsetField: '0' }],
 ]);
 
+const MAX_DURATION_SECONDS = 315_576_000_000;
+
+const isValidDuration = (seconds: string): boolean =>
+  Math.abs(Number.parseInt(seconds, 10)) <= MAX_DURATION_SECONDS;
+
 const DURATION_SHAPE: ValueShape = {
-  mask: (text, valueMasker) => `${valueMasker.maskText(text.slice(0, -1))}s`,
+  mask: (text, valueMasker) =>
+    `${valueMasker.maskNumberWithin(text.slice(0, -1), isValidDuration)}s`,
 };
 
 /** Readers need only the name after the last slash. An unusual address before it can be data. */

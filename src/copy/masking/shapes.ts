@@ -9,6 +9,7 @@ import {
   ANY_SHAPE,
   BASE64_SHAPE,
   FIXED_SHAPE,
+  DOUBLE_SHAPE,
   FLOAT_SHAPE,
   type ValueShape,
 } from './value-shape.ts';
@@ -53,7 +54,7 @@ const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
   ['$binary', BASE64_SHAPE],
   ['$timestamp', ANY_SHAPE],
   ['$extension', { tupleShapes: [FIXED_SHAPE, BASE64_SHAPE] }],
-  ['$float', FLOAT_SHAPE],
+  ['$float', DOUBLE_SHAPE],
   [
     '$map',
     {
@@ -75,7 +76,9 @@ export async function loadValueShapeForMasking(format: DataFormat): Promise<Valu
 
   const { name, schema, references = [], message } = format;
   if (name === 'msgpack') return MSGPACK_SHAPE;
-  if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT_SHAPE : ANY_SHAPE;
+  if (name === 'float') return FLOAT_SHAPE;
+  if (name === 'double') return DOUBLE_SHAPE;
+  if (schema === undefined) return ANY_SHAPE;
 
   const schemaType = name === 'avro' ? 'AVRO' : 'PROTOBUF';
   return loadSchemaShape({ schemaType, schema, references }, message);

@@ -27,6 +27,8 @@ export interface ValueShape {
   readonly defaultOf?: { readonly dataPath: readonly string[]; readonly shape: ValueShape };
   /** For bytes: how the string encodes them. */
   readonly encoding?: 'latin1' | 'base64';
+  /** For bytes: whether the type allows only one length. */
+  readonly hasFixedLength?: boolean;
   /** The value says how to read other values, so only a mask with its own path changes it. */
   readonly isMaskedOnlyByOwnPath?: boolean;
   /**
@@ -48,10 +50,38 @@ export const OPEN_SHAPE: ValueShape = {
   getItemShape: () => OPEN_SHAPE,
 };
 
-export const FLOAT_SHAPE: ValueShape = {
+const buildFloatShape = (round: (value: number) => number): ValueShape => ({
   mask: (text, valueMasker) =>
     NON_FINITE_NUMBER_NAMES.includes(text) ? text : valueMasker.maskText(text),
-};
+  maskNumber: ({ text }, valueMasker) =>
+    valueMasker.maskNumberWithin(text, (mask) => Number.isFinite(round(Number(mask)))),
+});
+
+export const FLOAT_SHAPE = buildFloatShape(Math.fround);
+export const DOUBLE_SHAPE = buildFloatShape((value) => value);
+
+export type IntegerRange = readonly [min: bigint, max: bigint];
+
+export const DAY_MS = 86_400_000n;
+
+/** The years 1 to 9999, which databases store. */
+export const dateRangeOf = (unitsPerDay: bigint): IntegerRange => [
+  -719_162n * unitsPerDay,
+  2_932_897n * unitsPerDay - 1n,
+];
+
+export const buildIntegerShape = ([min, max]: IntegerRange): ValueShape => ({
+  maskNumber({ text, isInteger }, valueMasker) {
+    if (!isInteger) return valueMasker.maskText(text);
+
+    // The time 24:00 is valid, but all of its masks would be later.
+    const digits = BigInt(text) === max + 1n ? String(max) : text;
+    return valueMasker.maskNumberWithin(
+      digits,
+      (mask) => BigInt(mask) >= min && BigInt(mask) <= max,
+    );
+  },
+});
 
 export const buildEnumShape = (symbols: readonly string[]): ValueShape => ({
   mask: (text, valueMasker) =>
