@@ -10,6 +10,7 @@ import {
   type SchemaIdAndData,
 } from '../registry/records/schema-id.ts';
 import type { RecordCodec, SchemaWithReferences } from '../registry/records/codec.ts';
+import type { DataFormat } from '../registry/records/plain/data-format.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { KafkaRecord } from '../wire/record.ts';
 import {
@@ -71,6 +72,7 @@ interface SourceSchemas {
 }
 
 export interface MaskableFormat {
+  readonly format: DataFormat;
   readonly codec: RecordCodec;
   readonly shape: ValueShape;
   /** The flag with its value, for messages. */
@@ -116,6 +118,14 @@ export class RecordCopier {
     const value = await this.#copyPart('value', sourceRecord, headers, masker);
 
     const { maskingFindings } = masker;
+    const isKeyChanged = key !== null && record.key?.equals(key) === false;
+    const hasNewKeyId =
+      isKeyChanged &&
+      this.#options.formats?.key === undefined &&
+      parseSchemaIdPrefix(key) !== undefined;
+    // The masks encode a key again, even if they replace none of its fields.
+    maskingFindings.isKeyMasked ||= isKeyChanged && !hasNewKeyId;
+
     // Joins and compaction need all records of a key in the partition where producers put it.
     return {
       copy: {
@@ -126,8 +136,7 @@ export class RecordCopier {
         ...(maskingFindings.isKeyMasked ? {} : { partition }),
       },
       maskingFindings,
-      hasNewKeyId:
-        key !== null && parseSchemaIdPrefix(key) !== undefined && record.key?.equals(key) === false,
+      hasNewKeyId,
     };
   }
 
@@ -281,8 +290,15 @@ async function resemblesSchemaData(
 const loadProtobufFraming = async ({ schema }: SourceSchema) =>
   schema.schemaType === 'PROTOBUF' ? import('../registry/records/protobuf-framing.ts') : undefined;
 
+/**
+ * Other formats can have data that their JSON does not show, and that only encoding them again
+ * removes: gzip's file name, or an earlier value of a Protobuf field.
+ */
+const isPrintedInFull = ({ name, wrappers }: DataFormat): boolean =>
+  (name === 'json' || name === 'uuid') && !wrappers.includes('gzip');
+
 function maskWithFormat(
-  { codec, flag, shape }: MaskableFormat,
+  { format, codec, flag, shape }: MaskableFormat,
   part: RecordPart,
   bytes: Buffer,
   masker: RecordMasker,
@@ -297,8 +313,9 @@ function maskWithFormat(
   }
 
   const maskedJson = masker.maskJsonPart(part, json, shape);
+  if (!masker.hasMasksForPart(part)) return bytes;
   // Other bytes for the same key would belong in another partition.
-  if (!masker.hasMasksForPart(part) || maskedJson === json) return bytes;
+  if (maskedJson === json && isPrintedInFull(format)) return bytes;
 
   try {
     return Buffer.from(codec.encode(maskedJson));
