@@ -93,4 +93,30 @@ export const CORRECTIONS: readonly Correction[] = [
       'test/cli/testcontainers.test.ts: --testcontainers without an engine runs no other command, and writes nothing outside the folder of the container',
     ],
   },
+  {
+    ifYou: 'call `kafka-acls --remove` without `--force` in a script',
+    wrongResult: "The tool exited with 0, and the ACL stayed. Apache Kafka's exits with 1.",
+    tests: [],
+  },
+  {
+    ifYou:
+      "give one of Kafka's tools an argument that it ignored, such as a second `--entity-name`, a misspelt state, or options that contradict each other",
+    wrongResult: "The tool exited with 0 without doing what was asked. Apache Kafka's exits with 1.",
+    tests: [],
+  },
+  {
+    ifYou: 'add `--producer --idempotent` with a prefixed pattern in `kafka-acls`',
+    wrongResult: "The ACL for the cluster was missing. Apache Kafka's tool adds it.",
+    tests: [],
+  },
+  {
+    ifYou: 'send `schemaTagsToAdd`, `schemaTagsToRemove`, `propagateSchemaTags`, `findTags` or `format=logical` to the registry',
+    wrongResult: "The registry answered 200 and did nothing. Confluent's applies them.",
+    tests: [],
+  },
+  {
+    ifYou: 'join copies that were masked with the same `BLUMFELD_MASK_KEY`',
+    wrongResult: 'These values stayed readable, against the manual.',
+    tests: [],
+  },
 ];

@@ -81,7 +81,7 @@ export const TOPIC_COMMAND = defineClientCommand({
     if (subcommand === 'create') return buildCreateAction(values, names);
     if (subcommand === 'delete') return buildDeleteAction(values, names);
 
-    const pattern = names.find(isTopicPattern);
+    const pattern = names.find(isTopicPattern)?.replace(/:\d+$/, '');
     if (pattern !== undefined) {
       throw new Error(
         `blumfeld topic ${subcommand} takes no pattern; write the names, which blumfeld topic list '${pattern}' shows`,

@@ -162,7 +162,7 @@ orders          0       3    3    0       -     -
       ['group delete kept --topic orders', '--topic belongs to blumfeld group reset, not to delete; see blumfeld group --help'],
       [
         'topic delete orders --partitions 1',
-        '--partitions belongs to blumfeld topic create|alter, not to delete; see blumfeld topic --help',
+        '--partitions belongs to blumfeld topic create, not to delete; see blumfeld topic --help',
       ],
       [
         'topic delete orders --internal --config a=b',

@@ -77,9 +77,9 @@ function checkSubcommand(
         !onlyForSubcommand.split('|').includes(subcommand),
     )
     .filter(([flag]) => isGiven(flag))
-    .map(([flag, { onlyForSubcommand }]) => ({
+    .map(([flag, { onlyForSubcommand = '' }]) => ({
       flag,
-      owner: `blumfeld ${name} ${onlyForSubcommand}`,
+      owner: `blumfeld ${name} ${onlyForSubcommand.split('|')[0]}`,
     }));
 
   const rejectedFlag = misplacedFlags.find(({ flag }) =>
