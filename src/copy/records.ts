@@ -259,6 +259,8 @@ export class RecordCopier {
       await getSchemaShape(schema, protobufMessageName),
     );
     if (!masker.hasMasksForPart(part)) return data;
+    // Encoding it again would remove its spaces, and a key with other bytes is another key.
+    if (schema.schemaType === 'JSON' && maskedJson === json) return data;
 
     try {
       return codec.encode(maskedJson, protobufMessageName);

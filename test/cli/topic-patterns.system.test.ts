@@ -54,6 +54,7 @@ describe('blumfeld topic', function () {
 
   it('adds partitions with a warning about keys, and changes nothing if a count is too low', async () => {
     expect((await run('topic alter contest:5 test-b:1', '', 1)).stderr).to.include('has 2 partitions, and Kafka cannot remove');
+    expect((await run('topic alter test-*:6', '', 2)).stderr).to.include("blumfeld topic list 'test-*' shows");
 
     const { stdout, stderr } = await run('topic alter test-a:3 test-b --partitions 2');
     expect(stdout).to.equal('Topic test-a now has 3 partitions, instead of 1\nTopic test-b already has 2 partitions\n');

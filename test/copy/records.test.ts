@@ -108,6 +108,8 @@ describe('a key in which the masks change nothing', () => {
   for (const [title, encoding, data] of [
     ['Protobuf', toFormat('protobuf', { schema: 'message R { optional int32 id = 1; }' }), concat(PROTO_ID)],
     ['JSON with spaces', toFormat('json'), concat('{"id": 7}')],
+    ['plain JSON with spaces', {}, concat('{"id": 7}')],
+    ['JSON with spaces after a schema id', toSchema('JSON', '{"properties":{"id":{}}}'), concat(SCHEMA_ID, '{"id": 7}')],
   ] as const)
     it(`keeps its bytes and its partition: ${title}`, async () => {
       expect(await copyData(encoding, data)).to.deep.include({ key: data, partition: PARTITION });

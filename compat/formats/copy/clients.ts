@@ -1,6 +1,6 @@
 /**
- * Talks to the programs with the real serializers. Each runs once for the whole suite. It reads a request from each line, as JSON,
- * and prints a line with `{ result }` or `{ error }`.
+ * Talks to the programs with the real serializers. Each runs once for the whole suite. It reads a request from each line, as
+ * JSON, and prints a line with `{ result }` or `{ error }`.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

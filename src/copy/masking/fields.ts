@@ -276,9 +276,11 @@ export class RecordMasker {
       ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE))
       : this.#maskText(text, location);
 
+    // Unchanged JSON keeps its spaces, because a key with other bytes is another key.
     const isRewritten =
       this.#maskedCount > maskedCountBefore ||
-      (isJson && (location.searches.length > 0 || hasUnreadMember(text, location)));
+      (isJson && location.searches.length > 0 && maskedValue !== printJson(json ?? null)) ||
+      (isJson && hasUnreadMember(text, location));
     return isRewritten ? Buffer.from(maskedValue) : bytes;
   }
 
