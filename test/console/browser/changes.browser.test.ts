@@ -187,10 +187,7 @@ for (const isAnyKafka of [false, true]) {
       await dialog.getByText('which then reads 1 record of invoices.').waitFor();
       const remedy = dialog.getByRole('button', { name: 'Read invoices' });
       await remedy.click();
-      await dialog
-        .getByText(/members/)
-        .last()
-        .waitFor();
+      await dialog.getByRole('alert').filter({ hasText: 'member' }).waitFor();
       await member.stop();
       await remedy.click();
       await page.getByRole('status').filter({ hasText: 'Done: Read invoices from the beginning' }).waitFor();

@@ -53,7 +53,8 @@ describe('records with schemas in a browser', function () {
         { key: 'long', value: withSchema(1, 4, 0x80, 0x10, ...Buffer.alloc(1024, 'x')) },
       ])
         await controlOf(() => broker).ask('POST', 'topics/orders/messages', body);
-      const { page, complaints } = await visit(browser, `${broker.controlUrl}/topics/orders`);
+      // The console lends the registry's login, so it needs the token.
+      const { page, complaints } = await visit(browser, `${broker.controlUrl}/topics/orders?token=${broker.controlToken}`);
       await look(page, complaints);
       await page.context().close();
     } finally {
