@@ -1,6 +1,7 @@
 /** Proves applications that already pause or crash in the runs without an event, and producers that hang. */
 import { expect } from 'chai';
 import { recordBaseline } from '../../src/prove/comparing/baseline.ts';
+import { CommitTimer } from '../../src/prove/events/commit-timer.ts';
 import { PROOF_EVENTS, type ProofEvent } from '../../src/prove/events/events.ts';
 import { runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { describeOutcomeImpact, formatProofReport, getProofExitCode } from '../../src/prove/reporting/report.ts';
@@ -28,23 +29,29 @@ async function prove(setup: ProofSetup, event: ProofEvent) {
 describe('A commit timer that a pause has distorted in the first run', function () {
   this.timeout(240_000);
 
-  it('never lets a sink pass that commits too early', async () => {
+  // A busy machine would move the strikes, so `commit-timer.system.test.ts` tests their times with a simulated clock.
+  const timerMethods = Object.getOwnPropertyDescriptors(CommitTimer.prototype);
+  afterEach(() => void Object.defineProperties(CommitTimer.prototype, timerMethods));
+
+  it('is measured again, and the repeated strike decides', async () => {
     const killed = findEvent('killed');
     const strikePoints = killed.strikePoints.filter(({ description }) => description?.includes('stored a commit'));
+    const setup = createSetup('commits-on-timer', '--check', 'cat "$BLUMFELD_RUN_DIR/rows"', '--at', '0.2');
+    const baseline = await recordBaseline(setup, undefined);
+    const stats = { ...baseline.stats, commitIntervalMs: 3000 };
 
-    const outcomes = ['commits-early', 'commits-late'].map(async (variant) => {
-      const setup = createSetup(variant, '--check', 'cat "$BLUMFELD_RUN_DIR/rows"', '--at', '0.2');
-      const baseline = await recordBaseline(setup, undefined);
-      const stats = { ...baseline.stats, commitIntervalMs: 3000 };
-      return runAndJudgeFaultScenario(setup, { ...killed, strikePoints }, { ...baseline, stats });
-    });
+    const steps: string[] = [];
+    CommitTimer.prototype.measureAgain = async () => void steps.push('measure');
+    CommitTimer.prototype.explainLateCommit = () => (steps.includes('measure') ? undefined : 'it was late');
+    CommitTimer.prototype.produceBeforeCommit = async function (this: CommitTimer, ...args) {
+      steps.push('strike');
+      await timerMethods.produceBeforeCommit.value?.apply(this, args);
+      return undefined;
+    };
 
-    const [wrong, right] = await Promise.all(outcomes);
-    // On a busy machine, the repeated kill may be late, too, and the output says so.
-    const isLate = (outcome: typeof right) =>
-      outcome?.verdict === 'not-judged' && outcome.note?.startsWith('no strike came as planned');
-    expect(wrong?.verdict === 'failed' || isLate(wrong), JSON.stringify(wrong)).to.equal(true);
-    expect(right?.verdict === 'survived' || isLate(right), JSON.stringify(right)).to.equal(true);
+    const { verdict, note } = await runAndJudgeFaultScenario(setup, { ...killed, strikePoints }, { ...baseline, stats });
+    expect(verdict, note).to.equal('survived');
+    expect(steps).to.deep.equal(['strike', 'measure', 'strike']);
   });
 });
 

@@ -16,6 +16,9 @@ interface Circumstances {
   /** The time for which the proof gets no CPU at the hit. */
   readonly stallMs?: number;
   readonly more?: typeof PORTION;
+  /** The interval that the first run has shown. */
+  readonly measuredIntervalMs?: number;
+  readonly measuresAgain?: boolean;
 }
 
 /** `leftMs` is the work that the sink had left at the commit that the fault hit. */
@@ -24,11 +27,12 @@ async function struck(
   collectMs: number,
   workMs: number,
   phaseMs: number,
-  { feedingMs = 0, stallMs = 0, more = PORTION }: Circumstances = {},
+  { feedingMs = 0, stallMs = 0, more = PORTION, measuredIntervalMs = INTERVAL_MS, measuresAgain = false }: Circumstances = {},
 ) {
   const { kafka } = await broker.laboratory;
   const sink = { nowMs: 0, batchAtMs: phaseMs, workEndsMs: 0, endOffset: 0, committedOffset: 0, partitionIndex: 0 };
   const hits: number[] = [];
+  let hitAtMs = 0;
   let isSuspended = false;
   let matches = (): boolean => false;
   const pause = async (ms: number): Promise<void> => {
@@ -39,18 +43,24 @@ async function struck(
         sink.committedOffset = sink.endOffset;
       }
       if (sink.nowMs % INTERVAL_MS !== 0 || !matches()) continue;
+      hitAtMs ||= sink.nowMs;
       hits.push(sink.workEndsMs - sink.nowMs);
       sink.nowMs += stallMs;
     }
+  };
+  const traffic = {
+    lastCommitMs: -INTERVAL_MS,
+    getCommitIfOffsetAdvances: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
+  };
+  const waitForCommit = async (): Promise<void> => {
+    await pause(INTERVAL_MS - (sink.nowMs % INTERVAL_MS));
+    traffic.lastCommitMs = sink.nowMs;
   };
   const trial = {
     kafka,
     sleep: pause,
     broker: { faults: { setRequestFilter: (_fault: Fault, test: typeof matches) => (matches = test) } },
-    traffic: {
-      lastCommitMs: -INTERVAL_MS,
-      getCommitIfOffsetAdvances: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
-    },
+    traffic,
     async produceInput() {
       await pause(feedingMs);
       sink.endOffset = 1 + (await produceBatch({ topic: 'orders', partition: 0, leader: -1 }, PORTION, kafka));
@@ -61,10 +71,11 @@ async function struck(
       isSuspended = false;
     },
   } as unknown as ApplicationTrialRun;
-  const timer = new CommitTimer(trial, { now: () => sink.nowMs } as Clock, INTERVAL_MS);
+  const timer = new CommitTimer(trial, { now: () => sink.nowMs } as Clock, measuredIntervalMs);
+  if (measuresAgain) await timer.measureAgain(waitForCommit);
   const misplaced = await timer.produceBeforeCommit(PORTION, () => more, { hits } as unknown as Fault, phaseMs / collectMs);
   await pause(2 * INTERVAL_MS);
-  return { leftMs: hits[0], misplaced };
+  return { leftMs: hits[0], misplaced: misplaced ?? timer.explainLateCommit(hitAtMs) };
 }
 
 describe('A commit on a timer', () => {
@@ -89,6 +100,18 @@ describe('A commit on a timer', () => {
     expect((await struck(broker, 500, 500, 20, { more: [] })).misplaced).to.include('too short');
     expect((await struck(broker, 500, 500, 20, { feedingMs: 300 })).misplaced).to.include('too busy');
     expect((await struck(broker, 500, 500, 20, { stallMs: 600 })).misplaced).to.include('too busy');
+  });
+
+  it('is misplaced if a pause has distorted its interval, and struck within the work after a second measurement', async () => {
+    for (const measuredIntervalMs of [6000, 7000, 8000]) {
+      const first = await struck(broker, 10, 100, 1, { measuredIntervalMs });
+      expect(first.leftMs, `${measuredIntervalMs} ms`).to.be.at.most(0);
+      expect(first.misplaced).to.include('did not come at the measured times');
+
+      const second = await struck(broker, 10, 100, 1, { measuredIntervalMs, measuresAgain: true });
+      expect(second.leftMs, `${measuredIntervalMs} ms`).to.be.above(20);
+      expect(second.misplaced).to.equal(undefined);
+    }
   });
 
   it('leaves its event without a verdict only if all its strikes are misplaced', () => {
