@@ -131,6 +131,29 @@ describe('Proving an application', () => {
     expect(outcomes[0]?.remedy).to.include('retries ran out');
   });
 
+  it('finds a lost order beside the dead letter of an order that was stored', async () => {
+    const setup = setupFor(bill, { idempotent: false });
+    const launch: ProofSetup['launch'] = (...args) => {
+      let dropsNextOrder = false;
+      const handle: Handle = async (payload, producer) => {
+        if (dropsNextOrder) {
+          dropsNextOrder = false;
+          return;
+        }
+        await bill(payload, producer).catch(async () => {
+          const { key, value } = payload.message;
+          await bill(payload, producer);
+          await producer.send({ topic: 'orders-dlq', messages: [{ key, value }] });
+          dropsNextOrder = true;
+        });
+      };
+      return setupFor(handle, { idempotent: false }).launch(...args);
+    };
+
+    const { verdict, lost } = await outcomeOf('refused-write', { ...setup, launch });
+    expect([verdict, lost.length]).to.deep.equal(['failed', 1]);
+  });
+
   it('gives each topic an outage', async () => {
     const topics = ['invoices', 'receipts'];
     const createSetup = (carelessTopic: string): ProofSetup => {

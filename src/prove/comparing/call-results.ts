@@ -6,6 +6,7 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import type { OutputRecord, RecordDifference } from './comparison.ts';
+import { DELIVERY_FIELD_PATTERN } from './incidental.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 import { hasDeadLetterOrRetryName, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
 import { listRecordLeafFields } from './varying.ts';
@@ -30,6 +31,11 @@ export interface CallResultKind {
   readonly idFieldChoices: readonly (readonly string[])[];
   readonly minCountPerCall: number;
   readonly maxCountPerCall: number;
+  /**
+   * The fields with their values that tell the records of each call apart, such as their types.
+   * Otherwise, a copy of one record would hide the loss of another.
+   */
+  readonly distinguishingFields: readonly string[];
 }
 
 interface IdMatch {
@@ -71,6 +77,38 @@ function findIdMatches({ acceptedIds, records }: CallsAndResults): IdMatch[] {
   );
 }
 
+/** A field with the name that the id has in the results counts before all others. */
+export function listCallIds(
+  letter: OutputRecord,
+  acceptedIds: readonly string[],
+  kinds: readonly CallResultKind[],
+): string[] {
+  const toName = (field: string): string | undefined => field.split(/[ .]/).at(-1);
+  const idNames = new Set(kinds.flatMap(({ idFieldChoices }) => idFieldChoices.flat().map(toName)));
+
+  const matches = findIdMatches({ acceptedIds, records: [letter] }).filter(
+    ({ field }) => !DELIVERY_FIELD_PATTERN.test(field),
+  );
+  const namedMatches = matches.filter(({ field }) => idNames.has(toName(field)));
+  return [...new Set((namedMatches.length > 0 ? namedMatches : matches).map(({ id }) => id))];
+}
+
+export const describeLostCall = (id: string): string => `(accepted call ${id})`;
+
+const listFieldTexts = (record: OutputRecord): string[] =>
+  listRecordLeafFields(record).map((field) => JSON.stringify(field));
+
+function findDistinguishingFields(recordsPerCall: readonly (readonly OutputRecord[])[]): string[] {
+  const fieldsPerCall = recordsPerCall.map((records) => records.map(listFieldTexts));
+  return [...new Set(fieldsPerCall[0]?.flat())].filter((field) =>
+    fieldsPerCall.every(
+      (fieldsPerRecord) =>
+        fieldsPerRecord.some((fields) => fields.includes(field)) &&
+        !fieldsPerRecord.every((fields) => fields.includes(field)),
+    ),
+  );
+}
+
 const decodeBinaryText = (text: string): string =>
   text.startsWith(BASE64_PREFIX)
     ? Buffer.from(text.slice(BASE64_PREFIX.length), 'base64').toString()
@@ -90,11 +128,13 @@ function collectRecordsById(
 /** Learns from the runs without an event where the ids are. Empty if some call has no result. */
 export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResultKind[] {
   const matchesPerRun = runs.map(findIdMatches);
-  const countResultsPerCall = (idFields: readonly string[]): number[] =>
+  const listResultsPerCall = (idFields: readonly string[]): OutputRecord[][] =>
     runs.flatMap(({ acceptedIds }, runIndex) => {
       const recordsById = collectRecordsById(matchesPerRun[runIndex] ?? [], idFields);
-      return acceptedIds.map((id) => recordsById.get(id)?.size ?? 0);
+      return acceptedIds.map((id) => [...(recordsById.get(id) ?? [])]);
     });
+  const countResultsPerCall = (idFields: readonly string[]): number[] =>
+    listResultsPerCall(idFields).map(({ length }) => length);
 
   const matchesByField = groupBy(matchesPerRun.flat(), ({ field }) => field);
   const matchesOf = (field: string): readonly IdMatch[] => matchesByField.get(field) ?? [];
@@ -107,6 +147,7 @@ export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResu
       idFieldChoices,
       minCountPerCall: Math.min(...counts),
       maxCountPerCall: Math.max(...counts),
+      distinguishingFields: findDistinguishingFields(listResultsPerCall(idFields)),
     };
   };
 
@@ -161,7 +202,7 @@ export function compareCallResults(
 
   return {
     lost: differences.flatMap(({ topic, lostIds }) =>
-      lostIds.map((id) => ({ topic, key: null, value: `(accepted call ${id})` })),
+      lostIds.map((id) => ({ topic, key: null, value: describeLostCall(id) })),
     ),
     doubled: differences.flatMap(({ doubled }) => doubled),
     added: [...new Set(deadLetters)],
@@ -171,7 +212,7 @@ export function compareCallResults(
 }
 
 function countAgainstKind(
-  { topics, minCountPerCall, maxCountPerCall }: CallResultKind,
+  { topics, minCountPerCall, maxCountPerCall, distinguishingFields }: CallResultKind,
   { acceptedIds }: CallsAndResults,
   recordsById: ReadonlyMap<string, ReadonlySet<OutputRecord>>,
 ): { readonly topic: string; readonly lostIds: string[]; readonly doubled: OutputRecord[] } {
@@ -179,7 +220,10 @@ function countAgainstKind(
   const doubled: OutputRecord[] = [];
   for (const [id, acceptances] of groupBy(acceptedIds, (acceptedId) => acceptedId)) {
     const records = [...(recordsById.get(id) ?? [])];
-    if (records.length < minCountPerCall) lostIds.push(id);
+    const lacksRecord = distinguishingFields.some(
+      (field) => !records.some((record) => listFieldTexts(record).includes(field)),
+    );
+    if (records.length < minCountPerCall || lacksRecord) lostIds.push(id);
     doubled.push(...records.slice(maxCountPerCall * acceptances.length));
   }
 

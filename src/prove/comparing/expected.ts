@@ -4,6 +4,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 import { countDistinctRecords, findHarmlesslyChangedFields } from './incidental.ts';
+import { toComparableInput } from './outputs.ts';
 import { listShareGroupIds } from '../running/requests.ts';
 import {
   findChangedCheckCommandRows,
@@ -39,6 +40,8 @@ export type DifferenceKind = keyof RecordDifference;
 export interface ExpectedResults {
   /** What the run without an event wrote, and its rows, with the varying parts replaced. */
   readonly outputs: readonly OutputRecord[];
+  /** The input as text, which shows the record that a dead letter belongs to. */
+  readonly inputs: readonly OutputRecord[];
   /** The number of input records by topic. */
   readonly inputCountByTopic: ReadonlyMap<string, number>;
   /** The number of records by topic, also of those that are not compared. */
@@ -126,6 +129,7 @@ export function deriveExpectedResults(
 
   return {
     outputs,
+    inputs: options.input.map(toComparableInput),
     inputCountByTopic,
     outputCountByTopic: new Map([...initialCounts, ...countByTopic(firstResults)]),
     varyingFields: new Map([...varyingFields].filter(([name]) => isTopicName(name))),

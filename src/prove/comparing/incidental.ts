@@ -13,7 +13,7 @@ import {
   collectValuesByPath,
 } from './varying.ts';
 
-const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
+export const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
 const ID_FIELD_PATTERN = /\.(?:_?id|rowid|seq)$/i;
 /** Times with seconds differ between any two runs. */
 const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)$/;

@@ -1,6 +1,7 @@
 /** Turns the records that an application wrote into text, so that their fields can be compared. */
 import type { Message } from '../../lab/messages.ts';
 import { writeControlRecord } from '../../wire/control-record.ts';
+import type { InputRecord } from '../setup.ts';
 import type { OutputRecord } from './comparison.ts';
 
 export const BASE64_PREFIX = 'base64:';
@@ -13,6 +14,12 @@ export const toOutputRecord = (
   topic,
   key: formatKeyOrValue(keyBytes, decoded?.key),
   value: formatKeyOrValue(valueBytes, decoded?.value),
+});
+
+export const toComparableInput = ({ topic, key, value, decoded }: InputRecord): OutputRecord => ({
+  topic,
+  key: formatKeyOrValue(key, decoded?.key),
+  value: formatKeyOrValue(value, decoded?.value),
 });
 
 /**
@@ -34,7 +41,7 @@ function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null
 /**
  * Text stays readable. Other bytes are written in Base64, which no text contains after this prefix.
  */
-function toTextOrBase64(bytes: Buffer): string {
+export function toTextOrBase64(bytes: Buffer): string {
   const text = bytes.toString();
   const isText = Buffer.from(text).equals(bytes) && !text.includes('\0');
   return isText ? text : `${BASE64_PREFIX}${bytes.toString('base64')}`;

@@ -28,7 +28,14 @@ import {
   hasTestResults,
   describeCommandFailure,
 } from '../reporting/test-output.ts';
-import { mergeFieldPaths } from '../comparing/varying.ts';
+import { maskVaryingFields, mergeFieldPaths } from '../comparing/varying.ts';
+import {
+  classifyMissingResults,
+  createCallLetterMatcher,
+  createLetterMatcher,
+  explainUnmatchedResults,
+  toContentKey,
+} from './dead-letters.ts';
 import { mayWeatherHaveFailedWrite } from './failed-writes.ts';
 
 /**
@@ -107,6 +114,15 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     ? { ...event, requiresAppToReportError: true }
     : event;
   let defects = findDefects(checkedDifference, judgedEvent, expected, strikeCount, notes);
+  const outputs = maskVaryingFields(expected.outputs, incidentalFields);
+  const { lost: lostRecords, unmatchedReason } = excuseByDeadLetters(
+    defects.lost,
+    judgedEvent.requiresAppToReportError === true ? listDeadLetters(checkedDifference) : [],
+    run,
+    { ...expected, outputs },
+    notes,
+  );
+  defects = { ...defects, lost: lostRecords };
   if (event.hasUnreadableRecord === true) {
     defects = withoutIncreasedCounts(defects, expected, strikeCount, notes);
   }
@@ -141,7 +157,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   const inconclusiveReason =
     verdict === 'failed'
       ? undefined
-      : (explainUncomparedValues(expected) ?? explainUncheckedRecovery(run));
+      : (unmatchedReason ?? explainUncomparedValues(expected) ?? explainUncheckedRecovery(run));
   if (inconclusiveReason !== undefined) {
     return { ...commonFields, verdict: 'not-judged', note: inconclusiveReason };
   }
@@ -238,19 +254,7 @@ function findDefects(
   // Rows have no key, so that any new row may replace a missing one.
   const newRows = unexplainedRecords.filter(isRow);
   const replacedRows = difference.lost.filter(isRow).slice(0, newRows.length);
-  let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
-
-  // An application that writes a dead letter for a refused write has reported it, and lost nothing.
-  const deadLetters = addedRecords.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
-  const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every(
-    (count) => count <= deadLetters.length,
-  );
-  if (event.requiresAppToReportError === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
-    notes.push(
-      `the refused write became a dead letter, in place of ${formatCountWithNoun(lostRecords.length, 'result')}`,
-    );
-    lostRecords = [];
-  }
+  const lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
 
   const surplusRecords = [...newRows, ...unexplainedRecords.filter((record) => !isRow(record))];
   const wrongRecords = [
@@ -258,6 +262,42 @@ function findDefects(
     ...surplusRecords.map((actual, index) => ({ expected: replacedRows[index], found: actual })),
   ];
   return { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords };
+}
+
+/** Equal input records have equal dead letters, so further copies count, too. */
+function listDeadLetters({ added, doubled }: RecordDifference): OutputRecord[] {
+  const letters = added.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
+  const letterKeys = new Set(letters.map(toContentKey));
+  return [...letters, ...doubled.filter((record) => letterKeys.has(toContentKey(record)))];
+}
+
+/** An application that writes a dead letter for a refused write has not lost that record. */
+function excuseByDeadLetters(
+  missingResults: readonly OutputRecord[],
+  letters: readonly OutputRecord[],
+  { calls }: RunResult,
+  expected: ExpectedResults,
+  notes: string[],
+): { readonly lost: readonly OutputRecord[]; readonly unmatchedReason?: string } {
+  if (missingResults.length === 0 || letters.length === 0) return { lost: missingResults };
+
+  const matchLetters =
+    calls === undefined
+      ? createLetterMatcher(letters, expected)
+      : createCallLetterMatcher(letters, calls.acceptedIds, expected);
+  const results = classifyMissingResults(missingResults, matchLetters);
+  const { excused, unmatched, unmatchedLetters } = results;
+  if (excused.length > 0) {
+    notes.push(
+      `the refused write became a dead letter, in place of ${formatCountWithNoun(excused.length, 'result')}`,
+    );
+  }
+
+  // Whichever records these dead letters belong to, they stand for no more than their results.
+  const surplusResults = dropResultsOfInputs(unmatched, expected, unmatchedLetters.length);
+  const lost = [...results.lost, ...surplusResults];
+  if (unmatched.length === 0) return { lost };
+  return { lost, unmatchedReason: explainUnmatchedResults(results) };
 }
 
 /**
