@@ -24,6 +24,11 @@ export const hasFailed = ({ judgement }: Attempt): boolean => judgement.verdict 
 export const appendNote = (existingNote: string | undefined, note: string): string =>
   existingNote === undefined ? note : `${existingNote}; ${note}`;
 
+export const withNote = (attempt: Attempt, note: string): Attempt => ({
+  ...attempt,
+  judgement: { ...attempt.judgement, note: appendNote(attempt.judgement.note, note) },
+});
+
 export async function runAndJudge(
   setup: ProofSetup,
   plan: StrikePlan,

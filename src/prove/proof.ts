@@ -17,8 +17,10 @@ import {
   moveToFirstRequest,
   runAndJudge,
   summarizeDamage,
+  withoutVerdict,
 } from './attempt.ts';
 import type { Baseline } from './comparing/baseline.ts';
+import type { ControlVariation } from './comparing/control-variation.ts';
 import { confirmFailure } from './confirmation.ts';
 import { formatLastStrikeOrRaces } from './judging/evidence.ts';
 import { type ProofEvent, listReachableStrikePoints } from './events/events.ts';
@@ -33,6 +35,8 @@ import {
 import { suggestRemedy } from './reporting/remedy.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './comparing/rows.ts';
 import type { RunResult } from './running/run.ts';
+import type { ProcessExit } from './running/trial.ts';
+import { UnfinishedRunError } from './running/unfinished-run.ts';
 import { extractFailureLines } from './reporting/test-output.ts';
 import type { ProofSetup } from './setup.ts';
 import { matchesNormalizedName } from './comparing/topic-names.ts';
@@ -45,7 +49,7 @@ import {
 } from './events/strike.ts';
 import { type Judgement, FAULT_NOT_INJECTED_JUDGEMENT, type Verdict } from './judging/verdict.ts';
 
-/** `--json` prints these fields under the same names, except `writesHit` and `outputLines`. */
+/** `formatOutcomeJson` prints most of these fields under the same names. */
 export interface EventOutcome extends Judgement {
   readonly event: string;
   /** The description of the event. */
@@ -55,6 +59,10 @@ export interface EventOutcome extends Judgement {
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
   readonly strikes: { readonly tried: number; readonly hit: number };
+  /** The strikes of the plan, including those that were left out to save time. */
+  readonly plannedStrikeCount?: number;
+  /** Whether the event is not judged only because the confirmation of its failure did not end. */
+  readonly isUnconfirmed?: boolean;
   /**
    * The input records that were never committed, by partition. Undefined if the application has
    * finished.
@@ -68,6 +76,11 @@ export interface EventOutcome extends Judgement {
   /** What the application printed about its failure. */
   readonly outputLines: readonly string[];
   readonly durationMs: number;
+}
+
+export interface ReportingProofSetup extends ProofSetup {
+  /** Shows a failure before the search for its strike and its faults begins. */
+  reportConfirmedFailure?(outcome: EventOutcome): void;
 }
 
 /** Of several runs, the report shows the one whose verdict comes first here. */
@@ -98,7 +111,7 @@ const sumOverRuns = (attempts: readonly Attempt[], getCount: (run: RunResult) =>
 
 /** An interruption or a failure of the proof itself leaves the event not judged. */
 export async function runAndJudgeFaultScenario(
-  setup: ProofSetup,
+  setup: ReportingProofSetup,
   event: ProofEvent,
   baseline: Baseline,
 ): Promise<EventOutcome> {
@@ -123,18 +136,33 @@ export async function runAndJudgeFaultScenario(
   const startedMs = setup.clock.monotonic();
   const outcome = await runStrikePlans(setup, event, baseline).catch(
     (error: unknown) =>
-      ({ verdict: 'not-judged', note: getErrorMessage(setup.signal.reason ?? error) }) as const,
+      ({
+        verdict: 'not-judged',
+        note: explainEarlyEnd(setup, error),
+        ...describeExits(error instanceof UnfinishedRunError ? error.exits : []),
+      }) as const,
   );
   return { ...defaultOutcome, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
 }
 
+const explainEarlyEnd = ({ signal }: ProofSetup, error: unknown): string =>
+  getErrorMessage(signal.reason ?? error);
+
+const describeExits = (
+  exits: readonly ProcessExit[],
+): Pick<EventOutcome, 'exits' | 'outputLines'> => ({
+  exits: exits.map(({ exitCode }) => exitCode),
+  outputLines: extractFailureLines(exits.at(-1)?.outputTail ?? ''),
+});
+
 async function runStrikePlans(
-  setup: ProofSetup,
+  setup: ReportingProofSetup,
   event: ProofEvent,
   baseline: Baseline,
 ): Promise<Partial<EventOutcome>> {
   setup.signal.throwIfAborted();
 
+  const startedMs = setup.clock.monotonic();
   const { stats, expected } = baseline;
   const attempts: Attempt[] = [];
   const runAttempt = async (plan: StrikePlan): Promise<void> => {
@@ -149,7 +177,7 @@ async function runStrikePlans(
 
   const plans = buildStrikePlans(event, stats, setup);
   for (const plan of plans) await runAttempt(plan);
-  const plannedStrikeCount = sumOverRuns(attempts, (run) => run.attemptedStrikeCount);
+  const triedStrikeCount = sumOverRuns(attempts, (run) => run.attemptedStrikeCount);
 
   const outageStrikes = plans.flatMap(({ strikes }) =>
     strikes.filter(({ isOutage }) => isOutage === true),
@@ -165,7 +193,7 @@ async function runStrikePlans(
   }
 
   const strikesEachTopic =
-    event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
+    event.strikesEachTopic === true || (stats.kind === 'tests' && triedStrikeCount > 0);
   const topics = strikesEachTopic ? listTopicsToStrike(expected) : [];
   for (const topic of topics) {
     if (wasTopicHit(topic, attempts)) continue;
@@ -187,45 +215,70 @@ async function runStrikePlans(
   }
 
   const worstAttempt = findWorstAttempt(attempts);
+  let reportedAttempt: Attempt | ControlVariation = worstAttempt;
   if (hasFailed(worstAttempt)) {
-    setup.reportFailure?.(event.name, summarizeDamage(worstAttempt.judgement));
+    const damageText = summarizeDamage(worstAttempt.judgement);
+    setup.reportFailure?.(event.name, damageText);
+
+    try {
+      reportedAttempt = await confirmFailure(setup, worstAttempt, baseline, (failure) =>
+        setup.reportConfirmedFailure?.({
+          event: event.name,
+          ...buildOutcome(event, failure, attempts, setup),
+          durationMs: setup.clock.monotonic() - startedMs,
+        }),
+      );
+    } catch (error) {
+      const note = `unconfirmed: ${damageText}. Its confirmation did not end: ${explainEarlyEnd(setup, error)}`;
+      return {
+        ...buildOutcome(event, worstAttempt, attempts, setup),
+        ...withoutVerdict(worstAttempt.judgement, note),
+        isUnconfirmed: true,
+      };
+    }
   }
 
-  const reportProgress = (text: string): void =>
-    setup.reportProgress(`confirming a failure; ${text}`);
-  const reportedAttempt = hasFailed(worstAttempt)
-    ? await confirmFailure({ ...setup, reportProgress }, worstAttempt, baseline)
-    : worstAttempt;
   if ('relaxedBaseline' in reportedAttempt) {
     // The seeming failure may have ended the event early, so all its strikes are repeated.
     const repeatedOutcome = await runStrikePlans(setup, event, reportedAttempt.relaxedBaseline);
     return { ...repeatedOutcome, note: appendNote(repeatedOutcome.note, reportedAttempt.note) };
   }
 
-  const outcome = buildOutcome(event, reportedAttempt, attempts, setup);
-  if (outcome.verdict === 'failed' || outcome.verdict === 'not-judged') return outcome;
+  const outcome = {
+    ...buildOutcome(event, reportedAttempt, attempts, setup),
+    plannedStrikeCount: plans.flatMap(({ strikes }) => strikes).length,
+  };
+  if (outcome.verdict === 'failed') return outcome;
+
+  // The exits of any run may be the reason why there is no verdict.
+  const exits = attempts.flatMap(({ run }) => run.exitDetails);
+  const leaveUnjudged = (note: string | undefined): Partial<EventOutcome> => ({
+    ...outcome,
+    ...(outcome.exits.length === 0 && exits.length > 0 ? describeExits(exits) : {}),
+    verdict: 'not-judged',
+    note,
+  });
+  if (outcome.verdict === 'not-judged') return leaveUnjudged(outcome.note);
 
   // Clean runs prove little if most strikes have missed. But a command without input may do all its
   // work in one request.
   const { strikes } = outcome;
   const minHitCount =
     stats.kind === 'service' || stats.kind === 'endpoint'
-      ? plannedStrikeCount / 2
-      : Math.min(plannedStrikeCount, 1);
+      ? triedStrikeCount / 2
+      : Math.min(triedStrikeCount, 1);
   if (strikes.hit < minHitCount) {
     const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
-    return { ...outcome, verdict: 'not-judged', note };
+    return leaveUnjudged(note);
   }
 
   if (isOutageMissing() || topics.some(lacksOutage)) {
     const note = 'the strike with the outage never hit. Give it more work, or pass --outage 0';
-    return { ...outcome, verdict: 'not-judged', note };
+    return leaveUnjudged(note);
   }
 
   const mistimingReason = explainMistimedStrikes(listStrikeHits(attempts));
-  if (mistimingReason !== undefined) {
-    return { ...outcome, verdict: 'not-judged', note: mistimingReason };
-  }
+  if (mistimingReason !== undefined) return leaveUnjudged(mistimingReason);
 
   const caveats = new Set(attempts.flatMap(({ run }) => run.observations.caveats));
   // A topic may be written only at the start.

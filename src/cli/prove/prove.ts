@@ -11,17 +11,21 @@ import { Broker } from '../../library/broker.ts';
 import { isAcceptedFailure } from '../../prove/judging/accepted.ts';
 import { formatJunitReport } from '../../prove/reporting/junit.ts';
 import { recordBaseline } from '../../prove/comparing/baseline.ts';
-import { type EventOutcome, runAndJudgeFaultScenario } from '../../prove/proof.ts';
+import {
+  type EventOutcome,
+  type ReportingProofSetup,
+  runAndJudgeFaultScenario,
+} from '../../prove/proof.ts';
 import type { ProofEvent } from '../../prove/events/events.ts';
 import {
   PROVE_EXIT_CODES,
   getProofExitCode,
+  formatConfirmedFailure,
   formatOutcomeJson,
   formatProgressLine,
   formatProofReport,
   padEventName,
 } from '../../prove/reporting/report.ts';
-import type { ProofSetup } from '../../prove/setup.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
@@ -105,8 +109,17 @@ export const PROVE_COMMAND = defineCommand({
         Broker.startFrom(sources),
       );
       const reportFailure = (eventName: string, damageText: string): void =>
-        progress.printLine(`    ...  ${eventName}: ${damageText}. Further runs look for the cause`);
-      return await proveAllEvents(options, { ...setup, reportFailure }, files, progress);
+        progress.printLine(`    ...  ${eventName}: ${damageText}. Further runs have to confirm it`);
+      const reportConfirmedFailure = (outcome: EventOutcome): void =>
+        progress.printLine(
+          formatConfirmedFailure(hidePasswordsInRecords(outcome, options.hidePasswords)),
+        );
+      return await proveAllEvents(
+        options,
+        { ...setup, reportFailure, reportConfirmedFailure },
+        files,
+        progress,
+      );
     } finally {
       progress.stopReporting();
     }
@@ -115,7 +128,7 @@ export const PROVE_COMMAND = defineCommand({
 
 async function proveAllEvents(
   options: ProveOptions,
-  setup: ProofSetup,
+  setup: ReportingProofSetup,
   files: Files,
   progress: ProgressReporter,
 ): Promise<number> {

@@ -1,6 +1,12 @@
 /** Writes the result of a proof as a JUnit report, with one test for each event. */
 import type { EventOutcome } from '../proof.ts';
-import { describeOutcomeImpact, formatOutcomeDetails, type ProofResult } from './report.ts';
+import {
+  describeFewStrikes,
+  describeOutcomeImpact,
+  formatOutcomeDetails,
+  hasDetailsWithoutVerdict,
+  type ProofResult,
+} from './report.ts';
 
 const MS_PER_SECOND = 1000;
 
@@ -43,18 +49,25 @@ const formatSeconds = (durationMs: number): string => (durationMs / MS_PER_SECON
 function formatResultElement(outcome: EventOutcome, isKnownFailure: boolean): string {
   const { verdict, note, compared: comparedDataText } = outcome;
   if (verdict === 'missed') return '<skipped message="no effect"/>';
-  if (verdict === 'not-judged') return `<error message="${escapeXml(`not judged: ${note}`)}"/>`;
+
+  const details = escapeXml(formatOutcomeDetails(outcome).join('\n'));
+  if (verdict === 'not-judged') {
+    const openingTag = `<error message="${escapeXml(`not judged: ${note}`)}"`;
+    return hasDetailsWithoutVerdict(outcome)
+      ? `${openingTag}>${details}</error>`
+      : `${openingTag}/>`;
+  }
   if (verdict !== 'failed') {
     return formatSystemOut([
       ...(comparedDataText === undefined ? [] : [`compared: ${comparedDataText}`]),
       ...(note === undefined ? [] : [note]),
+      ...describeFewStrikes(outcome),
     ]);
   }
 
   if (isKnownFailure) return '<skipped message="known"/>';
 
   const message = escapeXml(describeOutcomeImpact(outcome));
-  const details = escapeXml(formatOutcomeDetails(outcome).join('\n'));
   return `<failure message="${message}">${details}</failure>`;
 }
 

@@ -178,7 +178,8 @@ const STALLED_PROCESS_ADVICE =
   'The process runs, but no longer works. End it if a Kafka client fails for good, so that it is started again.';
 
 const CLIENT_DEFECT_ADVICE =
-  "If the application handles each error that it gets, look for these faults in its client's bug reports, and try the latest release.";
+  'The client may have a defect, even in its latest release. ' +
+  'Look for these faults under "Defects of clients" in the manual: docs/reference/prove.md#defects-of-clients';
 
 const REASSIGNMENT_ADVICE =
   'After each rebalance, work on all assigned partitions, including new ones and those that were revoked before.';

@@ -73,7 +73,17 @@ export function formatProofReport({
       ? ''
       : `; losses were not checked in ${uncheckedTopics.map(toTopicLabel).join(', ')}`;
 
-  const lines = ['', `${heading}${uncheckedText}`, '', ...formatRow('EXITED', crashNote ?? '')];
+  const fewStrikesText = outcomes
+    .flatMap(describeFewStrikes)
+    .map((text) => `; ${text}`)
+    .join('');
+
+  const lines = [
+    '',
+    `${heading}${uncheckedText}${fewStrikesText}`,
+    '',
+    ...formatRow('EXITED', crashNote ?? ''),
+  ];
   if (inconclusiveReason === undefined) {
     const ignoredText =
       expected.callResultKinds === undefined
@@ -92,8 +102,10 @@ export function formatProofReport({
     ...formatEventNoteRows(outcomes),
   );
 
-  for (const outcome of filterByVerdict(outcomes, 'failed')) {
-    if (isKnownFailure(outcome)) continue;
+  const explainedOutcomes = outcomes.filter((outcome) =>
+    outcome.verdict === 'failed' ? !isKnownFailure(outcome) : hasDetailsWithoutVerdict(outcome),
+  );
+  for (const outcome of explainedOutcomes) {
     lines.push(
       '',
       ...formatOutcomeDetails(outcome),
@@ -102,6 +114,25 @@ export function formatProofReport({
   }
 
   return `${lines.join('\n')}\n`;
+}
+
+export const hasDetailsWithoutVerdict = ({
+  verdict,
+  exits,
+  isUnconfirmed,
+}: EventOutcome): boolean =>
+  verdict === 'not-judged' && (isUnconfirmed === true || exits.length > 0);
+
+/** An event that passes with fewer than half of its strikes shows much less than it seems to. */
+export function describeFewStrikes({
+  event,
+  verdict,
+  strikes,
+  plannedStrikeCount = 0,
+}: EventOutcome): string[] {
+  const hasPassed = verdict === 'survived' || verdict === 'twice';
+  if (!hasPassed || strikes.hit >= plannedStrikeCount / 2) return [];
+  return [`only ${strikes.hit} of ${plannedStrikeCount} strikes ran in ${event}`];
 }
 
 const filterByVerdict = (
@@ -207,6 +238,13 @@ export function formatProgressLine(outcome: EventOutcome): string {
   return `${seconds.padStart(5)} s  ${strikesText.padStart(STRIKES_WIDTH)}  ${summarizeOutcome(outcome)}`;
 }
 
+/** The lines between the confirmation of a failure and the search that narrows it down. */
+export const formatConfirmedFailure = (outcome: EventOutcome): string =>
+  [
+    `    ...  ${outcome.event}: confirmed: ${describeOutcomeImpact(outcome)}`,
+    ...formatOutcomeDetails(outcome).map((line) => `         ${line}`),
+  ].join('\n');
+
 export const padEventName = (name: string): string => `${name}  `.padEnd(EVENT_NAME_WIDTH);
 
 /** The event and what it has cost. */
@@ -310,19 +348,21 @@ const MAX_LINE_LENGTH = 200;
 const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGTH, '...');
 
 /** `notes`: those of the baseline, so that each value tells everything. */
-export const formatOutcomeJson = (
-  {
+export function formatOutcomeJson(outcome: EventOutcome, notes: readonly string[]): string {
+  const {
     struck: lastHit,
     stuck: remainingLag,
     outputLines: _outputLines,
     writesHit: _writesHit,
-    ...outcome
-  }: EventOutcome,
-  notes: readonly string[],
-): string =>
-  JSON.stringify({
-    ...outcome,
+    plannedStrikeCount: _plannedStrikeCount,
+    isUnconfirmed: _isUnconfirmed,
+    ...printedFields
+  } = outcome;
+
+  return JSON.stringify({
+    ...printedFields,
     struck: lastHit ?? null,
     stuck: remainingLag === undefined ? null : Object.fromEntries(remainingLag),
-    notes,
+    notes: [...notes, ...describeFewStrikes(outcome)],
   });
+}

@@ -20,6 +20,17 @@ const MAX_EXCERPT_LINES = 12;
 /** A line of a stack trace in JavaScript or Java. Long traces would displace the error itself. */
 const STACK_FRAME_PATTERN = /^\s+at /;
 
+/** The lines of an error's message that an excerpt keeps, if later lines would displace them. */
+const MAX_MESSAGE_LINES = 5;
+/** The first line of an error in Go, Java, Python or JavaScript. */
+const ERROR_MESSAGE_PATTERN =
+  /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)(?: \[\w+\])?(?::|$))/;
+/** An error may have any name, such as `KafkaJSNumberOfRetriesExceeded` or `queue.Full`. */
+const NAMED_MESSAGE_PATTERN = /^[\w.$]+(?: \[\w+\])?: /;
+/** Node.js and Python mark the place of an uncaught error just above its message. */
+const SOURCE_MARKER_PATTERN = /^[\s~]*\^[\^~]*\s*$/;
+const PYTHON_FRAME_PATTERN = /^ {2}File ".*", line \d+/;
+
 /** TOPIC_AUTHORIZATION_FAILED by its name, its exception or its message. */
 const REFUSED_WRITE_PATTERN =
   /topic[ _]?authorization[ _]?(?:failed|exception|error)|not authorized to access (?:this )?topic/i;
@@ -54,15 +65,39 @@ export function describeCommandFailure(output: string): string {
     : `the test ${failure.test} ${failureText}`;
 }
 
-/** The lines that explain a failure: those of the first failed test, or the last ones. */
+/**
+ * The lines that explain a failure: those of the first failed test, or else the message of the last
+ * error and the last lines.
+ */
 export function extractFailureLines(output: string): string[] {
   const failure = findFirstFailedTest(output);
-  const lines = (failure?.text ?? output)
-    .split('\n')
-    .filter((line) => line.trim() !== '' && !STACK_FRAME_PATTERN.test(line));
-  return failure === undefined
-    ? lines.slice(-MAX_EXCERPT_LINES)
-    : lines.slice(0, MAX_EXCERPT_LINES);
+  const allLines = (failure?.text ?? output).split(/\r?\n/).filter((line) => line.trim() !== '');
+  const lines = omitStackFrames(allLines);
+  if (failure !== undefined) return lines.slice(0, MAX_EXCERPT_LINES);
+
+  const messageIndex = allLines.findLastIndex(beginsErrorMessage);
+  const linesFromMessage = messageIndex < 0 ? [] : omitStackFrames(allLines.slice(messageIndex));
+  if (linesFromMessage.length <= MAX_EXCERPT_LINES) return lines.slice(-MAX_EXCERPT_LINES);
+
+  const lastLineCount = MAX_EXCERPT_LINES - MAX_MESSAGE_LINES - 1;
+  return [...linesFromMessage.slice(0, MAX_MESSAGE_LINES), '...', ...lines.slice(-lastLineCount)];
+}
+
+const omitStackFrames = (lines: readonly string[]): string[] =>
+  lines.filter((line) => !STACK_FRAME_PATTERN.test(line));
+
+function beginsErrorMessage(line: string, index: number, lines: readonly string[]): boolean {
+  if (/^\s/.test(line)) return false;
+  if (ERROR_MESSAGE_PATTERN.test(line) || SOURCE_MARKER_PATTERN.test(lines[index - 1] ?? '')) {
+    return true;
+  }
+
+  // A frame of Python has a second line if its source is known.
+  const followsPythonFrame = lines
+    .slice(Math.max(0, index - 2), index)
+    .some((earlierLine) => PYTHON_FRAME_PATTERN.test(earlierLine));
+  const isNextToStack = followsPythonFrame || STACK_FRAME_PATTERN.test(lines[index + 1] ?? '');
+  return isNextToStack && NAMED_MESSAGE_PATTERN.test(line);
 }
 
 export const haveTestsPassed = (output: string): boolean =>

@@ -18,6 +18,7 @@ import type { CallerSetup, ProofSetup } from '../setup.ts';
 import type { Strike } from '../events/strike.ts';
 import { extractFailureLines } from '../reporting/test-output.ts';
 import { ApplicationTrialRun } from './trial.ts';
+import { UnfinishedRunError } from './unfinished-run.ts';
 import { computeNoProgressTimeoutMs, formatWholeSeconds } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 20;
@@ -49,6 +50,8 @@ export async function runEndpoint(
   try {
     if (trial.callerSetup === undefined) throw new Error('an endpoint needs --caller');
     return await new EndpointRun(trial, trial.callerSetup, baselineStats).run(plan);
+  } catch (error) {
+    throw new UnfinishedRunError(error, trial.exits);
   } finally {
     await trial.close();
   }

@@ -21,6 +21,7 @@ import { produceInputInRoughWeather } from '../events/weather.ts';
 import { extractFailureLines } from '../reporting/test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
+import { UnfinishedRunError } from './unfinished-run.ts';
 import { waitUntilCaughtUp, waitUntilServiceFinished, UNTIL_COMMITTED } from './waiting.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 
@@ -97,6 +98,8 @@ export async function runService(
 
     const remainingLag = await waitUntilServiceFinished(trial, setup, baselineStats);
     return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
+  } catch (error) {
+    throw new UnfinishedRunError(error, trial.exits);
   } finally {
     await trial.close();
   }

@@ -10,6 +10,7 @@ import { type BaselineStats, type RunResult, collectRunResult } from './run.ts';
 import type { ProofSetup } from '../setup.ts';
 import { haveTestsPassed, hasTestResults } from '../reporting/test-output.ts';
 import { ApplicationTrialRun } from './trial.ts';
+import { UnfinishedRunError } from './unfinished-run.ts';
 import { formatWholeSeconds, computeNoProgressTimeoutMs } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
@@ -106,6 +107,8 @@ export async function runTests(
     const observations = { ...run.observations, signals: [...run.observations.signals] };
     const isStuck = await writesAfterRestart(trial);
     return { ...run, isProducer, observations, remainingLag: isStuck ? stuckLag : undefined };
+  } catch (error) {
+    throw new UnfinishedRunError(error, trial.exits);
   } finally {
     await trial.close();
   }

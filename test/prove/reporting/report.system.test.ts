@@ -1,4 +1,5 @@
-/** The forms of the report that other programs read, and the faults that users accept. */
+/** The forms of the report that other programs read, and the bugs that users accept. */
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parseAcceptedFailures, isAcceptedFailure } from '../../../src/prove/judging/accepted.ts';
 import { formatJunitReport } from '../../../src/prove/reporting/junit.ts';
@@ -44,7 +45,7 @@ function adviceWith(event: string, parts: object): string {
 }
 
 describe('The report of a proof', () => {
-  it('accepts the kinds of faults that an earlier report contains, and no others', () => {
+  it('accepts the kinds of bugs that an earlier report contains, and no others', () => {
     const accepted = parseAcceptedFailures(
       `\uFEFF${formatOutcomeJson(LOST, [])}\r\n\r\n${formatOutcomeJson({ ...SURVIVED, event: 'bad-record' }, [])}\n`,
     );
@@ -103,6 +104,20 @@ describe('The report of a proof', () => {
     expect(adviceFor('killed', 'Fetch', 'Produce')).to.match(/^Commit offsets in a group/);
     expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Probably a record counted as done/);
     expect(adviceFor('refused-write', 'Fetch', 'Produce')).to.match(/^Handle the errors of each write/);
+  });
+
+  it("leads from a stall in rough weather to the manual's defects of clients, and promises no mended release", () => {
+    const run = {
+      requests: [],
+      exitCodes: [],
+      strikeHits: [{ strike: { weatherFaults: [] }, weatherHits: [] }],
+    } as unknown as RunResult;
+    const event = PROOF_EVENTS.find(({ name }) => name === 'rough-weather') as ProofEvent;
+
+    expect(suggestRemedy(event, { ...SURVIVED, verdict: 'failed', halt: 'stuck' }, run))
+      .to.include('docs/reference/prove.md#defects-of-clients')
+      .and.not.to.include('try the latest release');
+    expect(readFileSync('docs/reference/prove.md', 'utf8')).to.include('\n## Defects of clients\n');
   });
 
   it('is a JUnit report with text that XML allows', () => {

@@ -1,4 +1,5 @@
 /** The output of test runners, as their current releases print it. */
+import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import {
   extractFailureLines,
@@ -61,6 +62,47 @@ describe('The output of test runners', () => {
     ]);
     expect(describeCommandFailure('no config')).to.equal('the command failed');
   });
+});
+
+describe('The excerpt of a crash', () => {
+  const LOG = 'Error: an earlier one\n' + 'working\n'.repeat(20);
+
+  function expectMessage(output: string, message: string): void {
+    const lines = extractFailureLines(`${LOG}${output}`);
+    expect(lines.join('\n')).to.include(message).and.not.to.include('an earlier one');
+    expect(lines).to.have.length(12);
+    expect(lines.at(-1)).to.equal(output.trimEnd().split('\n').at(-1));
+  }
+
+  for (const statement of ['throw error', 'Promise.reject(error)', 'console.error(error)'])
+    it(`has the message above the properties of an error in Node.js, after ${statement}`, () => {
+      const program = `
+        class RetriesExceeded extends Error { name = 'RetriesExceeded'; }
+        const error = new RetriesExceeded(['no', 'leader'].join(' '));
+        for (let n = 0; n < 20; n++) error['field' + n] = n;
+        ${statement};`;
+      expectMessage(spawnSync(process.execPath, ['-e', program], { encoding: 'utf8' }).stderr, 'RetriesExceeded: no leader');
+    });
+
+  const TRACEBACK = 'Traceback (most recent call last):\n  File "billing.py", line 3, in <module>\n    bill()\n';
+  const CRASHES: Readonly<Record<string, readonly [before: string, message: string, repeated: string]>> = {
+    Python: [TRACEBACK, 'pydantic_core.ValidationError: 9 validation errors for Order', 'sum\n  Field required\n'],
+    'Python, with any name': [TRACEBACK, 'psycopg.errors.UniqueViolation: duplicate key', 'closing a connection\n'],
+    Java: [
+      '',
+      'Exception in thread "main" java.lang.IllegalStateException: no leader',
+      '\tat Billing.main(Billing.java:9)\nCaused by: java.io.IOException: closed\n\tat Billing.send(Billing.java:4)\n\t... 1 more\n',
+    ],
+    'a log in Java': [
+      '',
+      'org.apache.kafka.common.KafkaException: no leader',
+      '\tat Billing.main(Billing.java:9)\nINFO closed\n',
+    ],
+    Go: ['', 'panic: no leader', '\ngoroutine 1 [running]:\nmain.bill(...)\n\t/app/main.go:9 +0x25\n'],
+    "Go's runtime": ['', 'fatal error: concurrent map writes', '\ngoroutine 7 [running]:\nmain.bill()\n\t/app/main.go:9\n'],
+  };
+  for (const [language, [before, message, repeated]] of Object.entries(CRASHES))
+    it(`has the message of ${language}`, () => expectMessage(`${before}${message}\n${repeated.repeat(15)}`, message));
 });
 
 describe('The error of a refused write', () => {
