@@ -59,13 +59,14 @@ async def read(one):
 async def run(one, places):
     async with places:
         for step in one["steps"].split(","):
+            # Several tasks log at once, so the texts are compared in sorted order.
             logged.set([])
             try:
                 got = await asyncio.wait_for({"write": write, "read": read}[step](one), PATIENCE_SECONDS)
             except asyncio.TimeoutError:
-                got = ["nothing", *logged.get()]
+                got = ["nothing", *sorted(logged.get())]
             except Exception as error:
-                got = [f"{type(error).__name__}: {error}", *logged.get()]
+                got = [f"{type(error).__name__}: {error}", *sorted(logged.get())]
             print(json.dumps({"id": one["id"], "step": step, "got": got}), flush=True)
 
 

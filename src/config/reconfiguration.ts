@@ -74,7 +74,7 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
 export function findConnectionLimitProblem(name: string, text: string | undefined): string | null {
   const baseName = getListenerConfigBaseName(name) ?? name;
   const isLimit = baseName === 'max.connections' || baseName === 'max.connection.creation.rate';
-  return isLimit && Number(text) <= 0 ? `Invalid ${baseName} ${text}` : null;
+  return isLimit && Number(text) <= 0 ? `Invalid ${baseName} ${Number(text)}` : null;
 }
 
 function findConnectionLimitsProblem(newLayers: ConfigLayers): string | null {

@@ -28,6 +28,7 @@ const REFUSED: readonly (readonly [Readonly<Record<string, string>>, string])[] 
     'max.connections.per.ip.overrides contains invalid addresses : [::1],a b',
   ],
   [{ 'max.connections': '0' }, dynamic('Invalid max.connections 0')],
+  [{ 'max.connections': '-0' }, dynamic('Invalid max.connections 0')],
   [{ 'max.connection.creation.rate': '0' }, dynamic('Invalid max.connection.creation.rate 0')],
   [
     { 'log.retention.ms': '10', 'log.local.retention.ms': '11' },
