@@ -202,9 +202,10 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
   const writeHitCount = judgedOutcomes.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
   if (hitCount === 0) return '';
 
-  const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed')
-    ? 'faults'
-    : 'no fault';
+  const hasUnconfirmedFailure = outcomes.some(({ isUnconfirmed }) => isUnconfirmed === true);
+  const cleanText = hasUnconfirmedFailure ? 'no confirmed bug' : 'no bug';
+  const hasFailure = judgedOutcomes.some(({ verdict }) => verdict === 'failed');
+  const findingsText = hasFailure ? 'bugs' : cleanText;
   const coverageText =
     writeHitCount === 0
       ? 'the broker could not see whether they hit any work'

@@ -303,7 +303,7 @@ describe('A verdict', () => {
     expect(report(after('killed', written(some(ORDERS)))))
       .to.include('12 records from orders, 12 records to invoices, 1 event')
       .and.to.include(
-        'compared   12 records of invoices\n  ignored    invoices.value.at\n  strikes    no fault found in 1 strike, with --seed 1; the broker could not see whether they hit any work\n  survived   killed',
+        'compared   12 records of invoices\n  ignored    invoices.value.at\n  strikes    no bug found in 1 strike, with --seed 1; the broker could not see whether they hit any work\n  survived   killed',
       );
   });
 
@@ -470,9 +470,10 @@ describe('A verdict', () => {
 
   it('counts only the strikes of judged events, and the writes that they hit', () => {
     const outcome = { ...after('killed', written(some(ORDERS))), strikes: { tried: 8, hit: 7 }, writesHit: 3 };
-    expect(report(outcome)).to.include('no fault found in 7 strikes, with --seed 1; 3 hit while a write was under way');
-    expect(report({ ...outcome, verdict: 'failed' })).to.include('strikes    faults found in 7 strikes');
-    expect(report({ ...outcome, verdict: 'not-judged' })).not.to.include('no fault found');
+    expect(report(outcome)).to.include('no bug found in 7 strikes, with --seed 1; 3 hit while a write was under way');
+    expect(report({ ...outcome, verdict: 'failed' })).to.include('strikes    bugs found in 7 strikes');
+    expect(report({ ...outcome, verdict: 'not-judged' })).not.to.include('no bug found');
+    expect(report(outcome, { ...outcome, verdict: 'not-judged', isUnconfirmed: true })).to.include('no confirmed bug found in 7');
   });
 
   it('compares a running total whose earlier values vary, and ignores only fields whose last values vary', () => {
