@@ -72,6 +72,10 @@ describe('the declaration of a command', () => {
     expect(help).not.to.match(/^(?!The manual).{81}/m);
   });
 
+  it('has an example of check in the main help that compares the rights', () => {
+    expect(formatMainHelp()).to.match(/blumfeld check --like \S+ --principal \S+ --strict -- /);
+  });
+
   it('assigns flags only to subcommands that exist', async () => {
     const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, positionalChoices }]) =>
       Object.values(flags)

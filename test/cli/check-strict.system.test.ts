@@ -12,13 +12,44 @@ describe('blumfeld check --strict', function () {
   it('passes after one paste, and then fails for a lost right', async () => {
     const script = `${SERVICE} await asTest(() => read('invoices', 'reader-' + Date.now()))`;
     const { code, probableTestOnlyFlag } = await check(ADMINISTRATOR, script, STRICT);
-    expect([code, probableTestOnlyFlag]).to.deep.equal([1, "--test-only 'orders:WRITE,invoices:READ,test-reader,reader-*'"]);
+    expect([code, probableTestOnlyFlag]).to.deep.equal([
+      1,
+      "--test-only 'orders:WRITE,invoices:READ,test-reader,group:reader-*'",
+    ]);
 
     const flags = [...STRICT, ...splitShellWords(probableTestOnlyFlag ?? '')];
     expect((await check(ADMINISTRATOR, script, flags)).code).to.equal(0);
     expect((await check({ ...ADMINISTRATOR, acls: ACLS.slice(0, 2) }, script, flags)).lacking).to.deep.equal([
       'READ on the group billing',
     ]);
+  });
+
+  describe('with a group of eight random characters', () => {
+    const script =
+      "await asTest(() => write('payments')); await read('payments', 'billing'); await write('invoices'); await asTest(() => read('invoices', '9f3ac01b'))";
+    const withoutRead = { ...ADMINISTRATOR, topics: { payments: 1, invoices: 1 }, acls: ACLS.slice(1) };
+
+    it('prints a flag that hides no lost right on a topic of that length', async () => {
+      const healthy = { ...withoutRead, acls: [...withoutRead.acls, allow('READ', 'TOPIC', 'payments')] };
+      const flags = [...STRICT, ...splitShellWords((await check(healthy, script, STRICT)).probableTestOnlyFlag ?? '')];
+
+      expect((await check(healthy, script, flags)).code).to.equal(0);
+      expect((await check(withoutRead, script, flags)).lacking).to.deep.equal(['READ on the topic payments']);
+    });
+
+    it('names that right as not checked if the pattern has no kind', async () => {
+      const { code, notChecked } = await check(withoutRead, script, [...STRICT, '--test-only', 'payments:WRITE,????????:READ']);
+      expect([code, notChecked.join().includes('READ on the topic payments')]).to.deep.equal([0, true]);
+    });
+  });
+
+  it('does not take an operation that a DENY forbids for an action of the tests', async () => {
+    const acls = [...ACLS, allow('WRITE', 'TOPIC', 'orders'), { ...allow('WRITE', 'TOPIC', 'orders'), permissionType: 'DENY' }];
+
+    for (const flags of [AS_BILLING, STRICT]) {
+      const { code, probableTestOnlyFlag } = await check({ ...ADMINISTRATOR, acls }, "await write('orders')", flags);
+      expect([code, probableTestOnlyFlag]).to.deep.equal([1, null]);
+    }
   });
 
   it('says after the paste that a further action may be a lost right', async () => {

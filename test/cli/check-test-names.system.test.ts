@@ -113,7 +113,7 @@ describe('blumfeld check --test-name', function () {
 
   it('says that a name is not checked if a pattern has dropped a word of it', async () => {
     const script = `
-for (const topic of ['invoices-1798924711215', 'invoices-dlq', 'invoices-1798924711215-retry', 'test-invoices']) await write(topic);
+for (const topic of ['invoices-1798924711215', 'invoices-dlq', 'invoices-1798924711216-retry', 'test-invoices']) await write(topic);
 await (await open('admin')).describeGroups(['billing-audit']);`;
     const flags = withNames('invoices*=invoices', 'billing*=billing', 'test-*=*');
 
@@ -136,6 +136,58 @@ await (await open('admin')).describeGroups(['billing-audit']);`;
       1,
       ['the topic invoices-dlq', 'WRITE on the topic invoices-dlq', 'DESCRIBE on the group billing-audit'],
     ]);
+  });
+
+  describe('if the application derives a name from a random one', () => {
+    const script =
+      "const topic = 'orders-' + Date.now(); await asTest(() => write(topic)); await read(topic, 'billing'); await write(topic + '.DLT')";
+    const flags = [...withNames('orders-*=orders'), '--test-only', 'orders:WRITE'];
+
+    it('fails if production lacks that topic', async () => {
+      const { code, lacking } = await check(ADMINISTRATOR, script, flags);
+      expect([code, lacking]).to.deep.equal([1, ['the topic orders.DLT', 'WRITE on the topic orders.DLT']]);
+    });
+
+    it('passes if production has it, and names the mapping that applies its limits', async () => {
+      const profile = {
+        ...ADMINISTRATOR,
+        topics: { ...TOPICS, 'orders.DLT': 1 },
+        acls: [...ACLS, allow('WRITE', 'TOPIC', 'orders.DLT')],
+      };
+      const { code, notChecked } = await check(profile, script, flags);
+
+      expect(code).to.equal(0);
+      expect(notChecked.join()).to.include("limits and schemas of orders.DLT (put --test-name 'orders-*.DLT=orders.DLT' before");
+    });
+
+    it('passes if production would let the application create it', async () => {
+      const profile = { ...ADMINISTRATOR, acls: [...ACLS, allow('ALL', 'TOPIC', 'orders.DLT')] };
+      const { code, notChecked } = await check(
+        profile,
+        `${script.replace("await write(topic + '.DLT')", '')} await create(topic + '.DLT')`,
+        flags,
+      );
+
+      expect([code, notChecked.join().includes('itself creates orders.DLT')]).to.deep.equal([0, true]);
+    });
+  });
+
+  it('does not warn of a short random number', async () => {
+    const { code, stderr } = await check(ADMINISTRATOR, "await write('invoices-42')", withNames('invoices-*=invoices'));
+    expect([code, stderr.includes('dropped')], stderr).to.deep.equal([0, false]);
+  });
+
+  it('names the creation of a renamed topic as not checked, if production would refuse it', async () => {
+    const script = "await create('test-invoices'); await write('test-invoices'); await write('test-audit')";
+    const profile = { ...ADMINISTRATOR, topics: { ...TOPICS, audit: 1 }, acls: [...ACLS, allow('WRITE', 'TOPIC', 'audit')] };
+    const { code, notChecked } = await check(profile, script, withNames('test-*=*'));
+
+    expect(code).to.equal(0);
+    expect(notChecked.join())
+      .to.include('itself needs CREATE on the topic invoices, which')
+      .and.include("with production's names");
+    const acls = [...profile.acls, allow('CREATE', 'TOPIC', 'invoices')];
+    expect((await check({ ...profile, acls }, script, withNames('test-*=*'))).notChecked.join()).not.to.include('CREATE');
   });
 
   it('trusts a pattern that drops only random parts, and an exact mapping', async () => {
@@ -245,6 +297,17 @@ await write('sink-1')`;
 
         expect([code, testNameFlags]).to.deep.equal([exitCode, null]);
         expect(stderr).to.include('--test-name invoices-sink=TOPIC').and.not.include('kafka-topics --create');
+      }
+    });
+
+    it("suggests no flag that gives two topics one of production's names", async () => {
+      for (const [other, flags] of [
+        ["'dlq.' + topic", "--test-name 'invoices-*=invoices'"],
+        ["'dlq.invoices-' + crypto.randomUUID()", "--test-name 'invoices-*=invoices'"],
+        ["'invoices-dlq-' + Date.now()", null],
+      ] as const) {
+        const script = `const topic = 'invoices-' + Date.now(); await write(topic); await write(${other})`;
+        expect((await check(ADMINISTRATOR, script, STRICT)).testNameFlags, other).to.equal(flags);
       }
     });
 

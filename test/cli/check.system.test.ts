@@ -135,6 +135,22 @@ describe('blumfeld check', function () {
     });
   }
 
+  for (const [pattern, name, operation, matchingTypes] of [
+    ['orders:READ', 'orders', 'READ', ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']],
+    ['topic:orders:READ', 'orders', 'READ', ['TOPIC']],
+    ['topic:orders:READ', 'orders', 'WRITE', []],
+    ['group:????????', 'payments', 'READ', ['GROUP']],
+    ['transactional-id:pay-*', 'pay-1', 'WRITE', ['TRANSACTIONAL_ID']],
+    ['group:READ', 'group', 'READ', ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']],
+    ['topic:a', 'topic:a', 'READ', ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']],
+  ] as const) {
+    it(`applies ${pattern} to ${operation} on ${name} of the types [${matchingTypes.join()}]`, () => {
+      const matches = createTestOnlyMatcher([pattern]);
+      const types = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const;
+      expect(types.filter((type) => matches(name, operation, type))).to.deep.equal(matchingTypes);
+    });
+  }
+
   it("suggests patterns that hide none of production's names", () => {
     const names = ['test-1767225600000', 'orders-1767', 'group_9f3ac01b', 'orders.v2', 's3events', 'a, b'];
     const patterns = names.map((name) => suggestPattern(name, ['orders-dlq']));

@@ -45,7 +45,7 @@ const DEFAULT_DELAYS = '-coordinators';
 const CHECK_FLAGS = {
   'test-only': repeatableFlag(
     'PATTERN',
-    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text, and `orders:WRITE` for one right',
+    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text, `orders:WRITE` for one right, and `group:reader-*` only for groups',
     { parse: (text) => splitCommaList(text) },
   ),
   'test-name': repeatableFlag(

@@ -5,8 +5,8 @@ import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { isBrokerManagedTopic } from '../../profile/format.ts';
 import { AclOperation, IMPLYING_OPERATIONS } from '../../wire/acl.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import type { Production } from './production.ts';
-import type { TestOnlyMatcher } from './test-only.ts';
+import type { Decision, Production } from './production.ts';
+import type { ResourceUse, TestOnlyMatcher } from './test-only.ts';
 
 export interface Usage {
   readonly rights: readonly UsedRight[];
@@ -33,8 +33,10 @@ export interface Comparison {
   readonly unknownRights: readonly UsedRight[];
   /** Production refuses them, but tests usually need them. */
   readonly rightsOfTests: readonly UsedRight[];
-  /** The renamed topics that clients have created or deleted. */
-  readonly topicsSetUpByTests: readonly string[];
+  /** The rights with which clients have created or deleted renamed topics. */
+  readonly setUpRights: readonly UsedRight[];
+  /** What production would lack without `--test-only`. */
+  readonly testOnlyLacks: readonly ResourceUse[];
   /** The names that `--test-only` has left out. */
   readonly testOnlyNames: readonly string[];
 }
@@ -44,6 +46,8 @@ interface ComparisonOptions {
   readonly isStrict: boolean;
   /** Whether the tests have used another name for this topic of production. */
   readonly isRenamed: (topic: string) => boolean;
+  /** Whether its name follows from that of another topic. No mapping says that production has it. */
+  readonly isDerived: (topic: string) => boolean;
 }
 
 const isOnTopic = ({ resourceType }: UsedRight): boolean => resourceType === 'TOPIC';
@@ -53,7 +57,7 @@ const isOnlyDeletion = ({ apis }: UsedRight): boolean =>
 export function compareWithProduction(
   usage: Usage,
   production: Production,
-  { isTestOnly, isStrict, isRenamed }: ComparisonOptions,
+  { isTestOnly, isStrict, isRenamed, isDerived }: ComparisonOptions,
 ): Comparison {
   const rightsByTopic = groupBy(usage.rights.filter(isOnTopic), ({ resourceName }) => resourceName);
   const topics = new Set([...rightsByTopic.keys(), ...usage.configuredTopics]);
@@ -61,7 +65,7 @@ export function compareWithProduction(
   const topicsByState = groupBy([...topics].sort(), (name) => {
     const state = production.findTopic(name);
     if (isTestOnly(name)) return 'test-only';
-    if (state !== 'missing' || isRenamed(name)) return state;
+    if (state !== 'missing' || (isRenamed(name) && !isDerived(name))) return state;
 
     const rights = rightsByTopic.get(name) ?? [];
     if (rights.length > 0 && rights.every(isOnlyDeletion)) return 'only-deleted';
@@ -76,8 +80,8 @@ export function compareWithProduction(
     production.profile.topics.has(topic) && !production.visibleTopics.has(topic);
   const isUsualInTests = createTestRules(usage.rights, production, isTestOnly);
   const rightsByState = groupBy(withoutImpliedRights(usage.rights, production), (right) => {
-    const { resourceName, operation } = right;
-    if (isTestOnly(resourceName, operation)) return 'test-only';
+    const { resourceType, resourceName, operation } = right;
+    if (isTestOnly(resourceName, operation, resourceType)) return 'test-only';
 
     // Once production has the topic, these are the tests' own.
     const changesTopic = isOnTopic(right) && (operation === 'CREATE' || isOnlyDeletion(right));
@@ -99,11 +103,21 @@ export function compareWithProduction(
     return decision === 'unknown' ? decision : 'lacking';
   });
 
+  const testOnlyTopics = topicsByState.get('test-only') ?? [];
+  const testOnlyRights = rightsByState.get('test-only') ?? [];
   const testOnlyNames = [
-    ...(topicsByState.get('test-only') ?? []),
-    ...(rightsByState.get('test-only') ?? []).map(({ resourceName, operation }) =>
-      isTestOnly(resourceName) ? resourceName : `${resourceName}:${operation}`,
+    ...testOnlyTopics,
+    ...testOnlyRights.map(({ resourceType, resourceName, operation }) =>
+      isTestOnly(resourceName, undefined, resourceType)
+        ? resourceName
+        : `${resourceName}:${operation}`,
     ),
+  ];
+  const testOnlyLacks = [
+    ...testOnlyTopics
+      .filter((name) => production.findTopic(name) === 'missing')
+      .map((resourceName): ResourceUse => ({ resourceType: 'TOPIC', resourceName })),
+    ...testOnlyRights.filter((right) => isRefused(right, production)),
   ];
   const isUsedInProfile = (name: string): boolean =>
     rightsByTopic.has(name) && production.profile.topics.has(name);
@@ -113,17 +127,20 @@ export function compareWithProduction(
     creatableTopics: topicsByState.get('creatable') ?? [],
     presentTopics: topicsByState.get('present')?.filter(isUsedInProfile) ?? [],
     unknownTopics: topicsByState.get('unknown') ?? [],
-    testOnlyTopics: topicsByState.get('test-only') ?? [],
+    testOnlyTopics,
     allowedRights: rightsByState.get('allowed') ?? [],
     lackingRights,
     probableRightsOfTests: new Set(lackingRights.filter(isUsualInTests)),
     unknownRights: rightsByState.get('unknown') ?? [],
     rightsOfTests: rightsByState.get('of-tests') ?? [],
-    topicsSetUpByTests:
-      rightsByState.get('of-renamed-topic')?.map(({ resourceName }) => resourceName) ?? [],
+    setUpRights: rightsByState.get('of-renamed-topic') ?? [],
+    testOnlyLacks,
     testOnlyNames: [...new Set(testOnlyNames)],
   };
 }
+
+export const isRefused = (right: UsedRight, production: Production): boolean =>
+  ['refused', 'denied'].includes(production.decide(right));
 
 function wouldCreateTopic(right: UsedRight, production: Production): boolean {
   if (right.operation !== 'CREATE' || production.decide(right) !== 'allowed') return false;
@@ -166,14 +183,17 @@ function createTestRules(
   isTestOnly: TestOnlyMatcher,
 ): (right: UsedRight) => boolean {
   const isOppositeOfLogin = (right: UsedRight, topic: string, operation: 'READ' | 'WRITE') => {
-    const isAllowed = (askedOperation: 'READ' | 'WRITE'): boolean =>
+    const decide = (askedOperation: 'READ' | 'WRITE'): Decision =>
       production.decide({
         ...right,
         resourceType: 'TOPIC',
         resourceName: topic,
         operation: askedOperation,
-      }) === 'allowed';
-    return !isAllowed(operation) && isAllowed(operation === 'READ' ? 'WRITE' : 'READ');
+      });
+
+    // A DENY may take away a right that the application has had.
+    if (['allowed', 'denied'].includes(decide(operation))) return false;
+    return decide(operation === 'READ' ? 'WRITE' : 'READ') === 'allowed';
   };
 
   const areAllOfTests = (

@@ -4,13 +4,14 @@ import { formatTruncatedList } from '../../basics/shortened.ts';
 import { describeGaps } from '../../profile/gap-text.ts';
 import { findMissingProfileParts, UNCOVERED_RESOURCES_GAP } from '../../profile/profile.ts';
 import { WILDCARD } from '../../wire/acl.ts';
-import type { Comparison } from './comparison.ts';
+import { type Comparison, isRefused } from './comparison.ts';
 import { formatResource } from './lacks.ts';
 import type { Production, Right } from './production.ts';
-import { formatTestOnlyFlag } from './test-only.ts';
+import { formatTestOnlyFlag, listAccidentalMatches, type ResourceUse } from './test-only.ts';
 import type { RunUsage } from './usage.ts';
 
 const MAX_LISTED_NAMES = 3;
+const MAX_LISTED_USES = 12;
 
 /** The other phrases cover these gaps, as far as they concern what the tests have used. */
 const COVERED_GAP_PATTERN =
@@ -39,6 +40,35 @@ export function* listChecked(comparison: Comparison, { profile }: Production): I
     yield formatCountWithNoun(rightNames.size, 'right');
   }
   if (profile.release !== undefined) yield `the release ${profile.release}`;
+}
+
+function formatUses(uses: readonly ResourceUse[]): string {
+  const texts = uses.map((use) =>
+    use.operation === undefined
+      ? formatResource(use)
+      : `${use.operation} on ${formatResource(use)}`,
+  );
+  return formatTruncatedList([...new Set(texts)], MAX_LISTED_USES);
+}
+
+/** What production refuses, and a flag has left out although the application may need it. */
+export function* listHiddenByFlags(
+  { setUpRights, testOnlyLacks }: Comparison,
+  testOnlyPatterns: readonly string[],
+  production: Production,
+): Iterable<string> {
+  // Apache Kafka refuses CreateTopics without the right even if the topic exists.
+  const refusedRights = setUpRights.filter(
+    (right) => right.apis.some((api) => api !== 'Metadata') && isRefused(right, production),
+  );
+  if (refusedRights.length > 0) {
+    yield `whether the application itself needs ${formatUses(refusedRights)}, which production refuses (to check it, start the application in one test with production's names, and let that test create no topic)`;
+  }
+
+  const accidentalMatches = listAccidentalMatches(testOnlyPatterns, testOnlyLacks);
+  if (accidentalMatches.length > 0) {
+    yield `${formatUses(accidentalMatches)}, which production lacks and --test-only may fit by accident (name what only the tests use, as in topic:NAME or group:NAME)`;
+  }
 }
 
 export function* listUnchecked(

@@ -1,5 +1,6 @@
 /** Describes what production lacks, with the commands that would add it. */
 import { groupBy } from '../../basics/grouped-by.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { formatToolOperation } from '../../inspect/explain/rights.ts';
 import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/needs-and-risks/acl-text.ts';
@@ -10,7 +11,14 @@ import { type Acl, AclOperation, PatternType } from '../../wire/acl.ts';
 import type { Comparison } from './comparison.ts';
 import type { Production, Right } from './production.ts';
 import type { Renaming } from './test-names.ts';
-import { createTestOnlyMatcher, fitsAnyName, suggestPattern, toTypableName } from './test-only.ts';
+import {
+  createTestOnlyMatcher,
+  fitsAnyName,
+  limitToType,
+  type ResourceUse,
+  suggestPattern,
+  toTypableName,
+} from './test-only.ts';
 
 export interface Lack {
   readonly resourceType: Right['resourceType'];
@@ -34,7 +42,7 @@ export const PLACEHOLDER_PRINCIPAL = 'User:NAME';
 const listClientIds = (rights: readonly UsedRight[]): string[] =>
   [...new Set(rights.map(({ clientId }) => clientId))].sort();
 
-export const formatResource = ({ resourceType, resourceName }: Right): string =>
+export const formatResource = ({ resourceType, resourceName }: ResourceUse): string =>
   resourceType === 'CLUSTER'
     ? 'the cluster'
     : `the ${LABEL_BY_RESOURCE_TYPE[resourceType]} ${resourceName}`;
@@ -92,9 +100,26 @@ export function listLacks(
     }),
   );
 
+  const uses = [
+    ...usage.rights,
+    ...[...profile.topics.keys(), ...comparison.missingTopics].map(
+      (resourceName): ResourceUse => ({ resourceType: 'TOPIC', resourceName }),
+    ),
+  ];
+  // Thousands of random names may share one pattern.
+  const limitedPatterns = new Map<string, string>();
+  const withLimitedPattern = (lack: Lack): Lack => ({
+    ...lack,
+    testOnly: getOrAdd(limitedPatterns, `${lack.resourceType} ${lack.testOnly}`, () =>
+      limitToType(lack.testOnly, lack.resourceType, uses),
+    ),
+  });
+
   // Random names are mostly those of tests, and must not push the others off the screen.
   const isRandom = ({ testOnly }: Lack): number => Number(/[*?]/.test(testOnly));
-  return [...topicLacks, ...rightLacks].sort((a, b) => isRandom(a) - isRandom(b));
+  return [...topicLacks, ...rightLacks]
+    .map(withLimitedPattern)
+    .sort((a, b) => isRandom(a) - isRandom(b));
 }
 
 /**
@@ -158,15 +183,8 @@ function describeRight(right: Right, production: Production, productionNames: re
     // The application's own rights on this name have to stay checked.
     testOnly: isInProduction
       ? `${suggestRightPattern(right, production)}:${operation}`
-      : suggestNewNamePattern(right, productionNames),
+      : suggestPattern(name, productionNames),
   };
-}
-
-/** Without its operation, the pattern of a group or a transactional id also applies to topics. */
-function suggestNewNamePattern(right: Right, productionNames: readonly string[]): string {
-  const pattern = suggestPattern(right.resourceName, productionNames);
-  const mayHideTopic = right.resourceType !== 'TOPIC' && fitsAnyName(pattern);
-  return mayHideTopic ? `${pattern}:${right.operation}` : pattern;
 }
 
 /** A wider DENY also guards against others, so its command only shows the ACLs of the resource. */

@@ -1,12 +1,24 @@
 /** Leads to `--test-name` if the tests have used none of production's topics. */
-import type { NameMapping } from '../../basics/name-mapping.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
 import type { Comparison } from './comparison.ts';
 import { formatNames } from './coverage.ts';
+import {
+  type Derivation,
+  deriveMapping,
+  deriveName,
+  hasFixedWord,
+  listDerivations,
+  WORD_END_PATTERN,
+} from './derived-names.ts';
 import type { Production } from './production.ts';
-import { formatTestNameFlag, listProfileNames, type Renaming, toPattern } from './test-names.ts';
-
-/** Kafka's names of topics have no other characters between their words. */
-const WORD_END_PATTERN = /[._-]/g;
+import {
+  formatTestNameFlag,
+  formatTestNameFlags,
+  listProfileNames,
+  type Renaming,
+  toPattern,
+} from './test-names.ts';
 
 const NEW_TOPICS_NOTE =
   'If the application uses these names in production, too, the JSON of --report=FILE lists what is lacking there.';
@@ -31,24 +43,107 @@ export function adviseTestNames(
     profileNames.has(name) || renaming.listTestNames('TOPIC', name).length > 0;
   if (topics.some(isOfProduction)) return undefined;
 
-  const guesses = topics.map((name) => guessMapping(name, visibleTopics));
-  const flags = [...new Set(guesses.flatMap((guess) => (guess ? formatTestNameFlag(guess) : [])))];
-  const otherTopic = topics.find((_name, index) => guesses[index] === undefined);
+  const guesses = guessMappings(topics, visibleTopics);
+  const mappings = [...guesses.values()].map(({ mapping }) => mapping);
+  const flags = formatTestNameFlags([...mappings, ...listKeptNames(mappings, renaming)]);
+  const otherTopic = topics.find((name) => !guesses.has(name));
 
   const lines = [
     `The tests used none of production's topics, such as ${formatNames([...visibleTopics.keys()])}, but ${formatNames(topics)}.`,
-    ...(flags.length > 0 ? [`If similar names mean the same topic, add: ${flags.join(' ')}`] : []),
+    ...(flags === '' ? [] : [`If similar names mean the same topic, add: ${flags}`]),
     ...(otherTopic === undefined ? [] : [formatExample(otherTopic)]),
     ...(missingTopics.length > 0 ? [NEW_TOPICS_NOTE] : []),
   ];
-  return { flags: flags.join(' ') || null, lines };
+  return { flags: flags || null, lines };
 }
 
 const formatExample = (name: string): string =>
   `If a name stands for one of production's topics, say which, as in: ${formatTestNameFlag({ from: toPattern(name), to: 'TOPIC' })}`;
 
+/** The pattern of a topic, `orders-*=orders`, would also rename the group `orders-audit`. */
+function listKeptNames(mappings: readonly NameMapping[], { usage }: Renaming): NameMapping[] {
+  const findMapping = createNameLookup(mappings);
+  return usage.rights
+    .filter(({ resourceType }) => ['GROUP', 'TRANSACTIONAL_ID'].includes(resourceType))
+    .map(({ resourceName }) => resourceName)
+    .filter((name) => toPattern(name) === name && !/[=*]/.test(name))
+    .filter((name) => findMapping(name)?.droppedTexts.some(hasFixedWord))
+    .map((name) => ({ from: name, to: name }));
+}
+
+interface Guess {
+  readonly mapping: NameMapping;
+  readonly topic: string;
+  /** Whether the name has words before production's, such as `test-`, but possibly `dlq-`. */
+  readonly dropsPrefix: boolean;
+}
+
+/** Two topics of the tests must not count as one of production, since it may lack the second. */
+function guessMappings(
+  names: readonly string[],
+  topics: Production['visibleTopics'],
+): Map<string, Guess> {
+  const allNames = new Set(names);
+  const guessByName = new Map<string, Guess>();
+
+  // A base is shorter than the names that extend it.
+  for (const name of names.toSorted((a, b) => a.length - b.length)) {
+    const derivation = listDerivations(name, allNames).find(({ base }) => guessByName.has(base));
+    const baseGuess = derivation && guessByName.get(derivation.base);
+    const guess =
+      derivation && baseGuess ? deriveGuess(baseGuess, derivation) : guessMapping(name, topics);
+    if (guess !== undefined && topics.has(guess.topic)) guessByName.set(name, guess);
+  }
+
+  return withoutWideGuesses(withoutAmbiguousGuesses(guessByName), allNames);
+}
+
+function withoutAmbiguousGuesses(guessByName: ReadonlyMap<string, Guess>): Map<string, Guess> {
+  const ambiguousTopics = new Set(
+    [...groupBy(guessByName.values(), ({ topic }) => topic)]
+      .filter(([, guesses]) => new Set(guesses.map(({ mapping }) => mapping.from)).size > 1)
+      .map(([topic]) => topic),
+  );
+  return new Map(
+    [...guessByName].filter(([, guess]) => !guess.dropsPrefix || !ambiguousTopics.has(guess.topic)),
+  );
+}
+
+/** `orders-*=orders` would hide `orders-eu-17`. It hides no name that extends `orders-17`. */
+function withoutWideGuesses(
+  guessByName: ReadonlyMap<string, Guess>,
+  names: ReadonlySet<string>,
+): Map<string, Guess> {
+  const mappingByPattern = new Map(
+    [...guessByName.values()].map(({ mapping }) => [mapping.from, mapping]),
+  );
+  const lookups = [...mappingByPattern.values()].map((mapping) => createNameLookup([mapping]));
+
+  const widePatterns = new Set<string>();
+  for (const name of names) {
+    if (guessByName.has(name)) continue;
+
+    for (const findMapping of lookups) {
+      const match = findMapping(name);
+      if (!match?.droppedTexts.some(hasFixedWord)) continue;
+
+      const hasMappedBase = listDerivations(name, names).some(({ base }) => findMapping(base));
+      if (!hasMappedBase) widePatterns.add(match.mapping.from);
+    }
+  }
+  return new Map([...guessByName].filter(([, { mapping }]) => !widePatterns.has(mapping.from)));
+}
+
+function deriveGuess(baseGuess: Guess, derivation: Derivation): Guess {
+  const topic = deriveName(baseGuess.topic, derivation);
+  const findMapping = createNameLookup([baseGuess.mapping]);
+  const isCovered = findMapping(deriveName(derivation.base, derivation))?.name === topic;
+  const mapping = isCovered ? baseGuess.mapping : deriveMapping(baseGuess.mapping, derivation);
+  return { ...baseGuess, mapping, topic };
+}
+
 /** Prefers the longest of production's names. */
-function guessMapping(name: string, topics: Production['visibleTopics']): NameMapping | undefined {
+function guessMapping(name: string, topics: Production['visibleTopics']): Guess | undefined {
   const pattern = toPattern(name);
   const stem = pattern.replace(/[._-]?\*[*._-]*$/, '');
   const wordIndexes = [...stem.matchAll(WORD_END_PATTERN)].map(({ index }) => index + 1);
@@ -58,10 +153,10 @@ function guessMapping(name: string, topics: Production['visibleTopics']): NameMa
     if (!topics.has(topic)) continue;
 
     // A prefix is usually that of the groups, too.
+    const prefix = stem.slice(0, index);
     const hasOnlyPrefix = pattern === name;
-    return hasOnlyPrefix
-      ? { from: `${stem.slice(0, index)}*`, to: '*' }
-      : { from: pattern, to: topic };
+    const mapping = hasOnlyPrefix ? { from: `${prefix}*`, to: '*' } : { from: pattern, to: topic };
+    return { mapping, topic, dropsPrefix: hasFixedWord(prefix) };
   }
   return undefined;
 }

@@ -6,7 +6,8 @@ import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { formatFlag } from './test-only.ts';
+import { deriveMapping, deriveName, hasFixedWord, listDerivations } from './derived-names.ts';
+import { formatFlag, withoutTypePrefix } from './test-only.ts';
 import type { RunUsage } from './usage.ts';
 
 const MAX_LISTED_NAMES = 12;
@@ -22,7 +23,9 @@ export interface Renaming {
   readonly descriptions: readonly string[];
   /** A pattern has dropped more than random parts, so each may be a name of its own. */
   readonly doubtfulNames: readonly string[];
-  toProductionName(name: string): string;
+  /** By production's name: the mapping that would spell out each topic with a derived name. */
+  readonly derivedTopics: ReadonlyMap<string, NameMapping>;
+  toProductionName(topic: string): string;
   /** Empty if the tests have used only production's name. */
   listTestNames(resourceType: ResourceType, name: string): readonly string[];
 }
@@ -52,9 +55,13 @@ export function parseTestName(text: string): NameMapping {
 export const formatTestNameFlag = ({ from, to }: NameMapping): string =>
   formatFlag('--test-name', `${from}=${to}`);
 
-export const toPattern = (name: string): string => replaceRandomParts(name, () => '*');
+/** The first mapping that matches applies, so the narrower ones come first. */
+export function formatTestNameFlags(mappings: readonly NameMapping[]): string {
+  const sortedMappings = mappings.toSorted((a, b) => b.from.length - a.from.length);
+  return [...new Set(sortedMappings.map(formatTestNameFlag))].join(' ');
+}
 
-const hasFixedPart = (text: string): boolean => /[a-z\d]/i.test(toPattern(text));
+export const toPattern = (name: string): string => replaceRandomParts(name, () => '*');
 
 /** The names of topics, groups and transactional ids that a profile has in full. */
 export const listProfileNames = ({ topics, groups, acls = [], rights }: Profile): string[] => [
@@ -82,7 +89,7 @@ export function resolveTestNames(
     SCHEMAS_TOPIC,
     ...(profile === undefined ? [] : listProfileNames(profile)),
     ...givenMappings.map(({ to }) => to),
-    ...testOnlyPatterns,
+    ...testOnlyPatterns.map(withoutTypePrefix),
   ]);
 
   const keptMappings = [...keptNames]
@@ -105,19 +112,68 @@ function refuseChain(mappings: readonly NameMapping[]): void {
   }
 }
 
-export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: TestNames): Renaming {
+interface RunName {
+  readonly name: string;
+  readonly mapping: NameMapping;
+  readonly isDoubtful: boolean;
+  /** Set if the name extends another one of the run. */
+  readonly derivedMapping?: NameMapping;
+}
+
+/**
+ * With `weather-*=weather`, `weather-17.DLT` beside `weather-17` stands for `weather.DLT`. As
+ * `weather`, it would pass although production lacks it.
+ */
+function createRunNameLookup(usage: RunUsage, mappings: readonly NameMapping[]) {
   const findMapping = createNameLookup(mappings);
-  const toProductionName = (name: string): string => findMapping(name)?.name || name;
+  const namesByType = new Map<ResourceType, Set<string>>([
+    ['TOPIC', new Set(usage.configuredTopics)],
+  ]);
+  for (const { resourceType, resourceName } of usage.rights) {
+    getOrAdd(namesByType, resourceType, () => new Set()).add(resourceName);
+  }
+
+  return function findRunName(resourceType: ResourceType, testName: string): RunName | undefined {
+    const match = resourceType === 'CLUSTER' ? undefined : findMapping(testName);
+    if (!match?.name) return undefined;
+
+    const { name, mapping } = match;
+    if (!match.droppedTexts.some(hasFixedWord)) return { name, mapping, isDoubtful: false };
+
+    for (const derivation of listDerivations(
+      testName,
+      namesByType.get(resourceType) ?? new Set(),
+    )) {
+      const baseMatch = findMapping(derivation.base);
+      if (baseMatch?.mapping !== mapping || baseMatch.name !== name) continue;
+
+      const base = findRunName(resourceType, derivation.base);
+      if (base === undefined) continue;
+
+      const derivedMapping = deriveMapping(base.derivedMapping ?? mapping, derivation);
+      return { ...base, name: deriveName(base.name, derivation), derivedMapping };
+    }
+    return { name, mapping, isDoubtful: true };
+  };
+}
+
+export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: TestNames): Renaming {
+  const findRunName = createRunNameLookup(usage, mappings);
+  const toProductionName = (topic: string): string => findRunName('TOPIC', topic)?.name ?? topic;
   const usedMappings = new Set<NameMapping>();
   const doubtfulNames = new Set<string>();
+  const derivedTopics = new Map<string, NameMapping>();
   const testNamesByType = new Map<ResourceType, Map<string, Set<string>>>();
 
   function rename(resourceType: ResourceType, testName: string): string {
-    const match = resourceType === 'CLUSTER' ? undefined : findMapping(testName);
-    if (!match?.name) return testName;
+    const match = findRunName(resourceType, testName);
+    if (match === undefined) return testName;
 
     usedMappings.add(match.mapping);
-    if (match.droppedTexts.some(hasFixedPart)) doubtfulNames.add(toPattern(testName));
+    if (match.isDoubtful) doubtfulNames.add(toPattern(testName));
+    if (match.derivedMapping !== undefined && resourceType === 'TOPIC') {
+      derivedTopics.set(match.name, match.derivedMapping);
+    }
     if (match.name !== testName) {
       const testNamesByName = getOrAdd(testNamesByType, resourceType, () => new Map());
       getOrAdd(testNamesByName, match.name, () => new Set()).add(testName);
@@ -146,6 +202,7 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
     unusedMappings: givenMappings.filter((mapping) => !usedMappings.has(mapping)),
     descriptions: [...new Set(descriptions)],
     doubtfulNames: [...doubtfulNames].sort(),
+    derivedTopics,
     toProductionName,
     listTestNames: (resourceType, name) => [
       ...(testNamesByType.get(resourceType)?.get(name) ?? []),
@@ -173,9 +230,23 @@ export function* listRenamingNotes(renaming: Renaming): Iterable<string> {
   }
 }
 
-export function* listUncheckedNames({ doubtfulNames }: Renaming): Iterable<string> {
-  if (doubtfulNames.length === 0) return;
+export function* listUncheckedNames(
+  { doubtfulNames, derivedTopics }: Renaming,
+  { topics }: Profile,
+): Iterable<string> {
+  if (doubtfulNames.length > 0) {
+    const names = formatTruncatedList(doubtfulNames, MAX_LISTED_NAMES);
+    yield `whether production has and allows ${names} (a pattern of --test-name has dropped a part that is not random)`;
+  }
 
-  const names = formatTruncatedList(doubtfulNames, MAX_LISTED_NAMES);
-  yield `whether production has and allows ${names} (a pattern of --test-name has dropped a part that is not random)`;
+  // A broker knows only the mappings, so it has given these topics the configs of their bases.
+  const entries = [...derivedTopics].filter(([name]) => topics.has(name));
+  if (entries.length > 0) {
+    const names = formatTruncatedList(
+      entries.map(([name]) => name),
+      MAX_LISTED_NAMES,
+    );
+    const mappings = entries.map(([, mapping]) => mapping).slice(0, MAX_LISTED_NAMES);
+    yield `the limits and schemas of ${names} (put ${formatTestNameFlags(mappings)} before the other mappings)`;
+  }
 }

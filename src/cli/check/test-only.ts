@@ -1,28 +1,114 @@
-/** The patterns of `--test-only`, such as `test-*` or `orders:ALTER`. */
+/** The patterns of `--test-only`, such as `test-*`, `orders:ALTER` or `group:reader-*`. */
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 import { AclOperation } from '../../wire/acl.ts';
 import { compileRe2Pattern } from '../../wire/re2-pattern.ts';
+import type { Right } from './production.ts';
 
-/** Without an operation, it asks whether the name belongs to the tests altogether. */
-export type TestOnlyMatcher = (name: string, operation?: string) => boolean;
+type ResourceType = Right['resourceType'];
+
+/** Without an operation, it stands for the resource itself. */
+export interface ResourceUse extends Pick<Right, 'resourceType' | 'resourceName'> {
+  readonly operation?: Right['operation'];
+}
+
+/**
+ * Without an operation, it asks whether the name belongs to the tests altogether. Without a type,
+ * it asks for a topic.
+ */
+export type TestOnlyMatcher = (name: string, operation?: string, type?: ResourceType) => boolean;
+
+const PREFIX_BY_TYPE: Partial<Record<ResourceType, string>> = {
+  TOPIC: 'topic:',
+  GROUP: 'group:',
+  TRANSACTIONAL_ID: 'transactional-id:',
+};
+
+const findTypePrefix = (pattern: string): string | undefined =>
+  Object.values(PREFIX_BY_TYPE).find((prefix) => pattern.startsWith(prefix));
+
+export const withoutTypePrefix = (pattern: string): string =>
+  pattern.slice(findTypePrefix(pattern)?.length);
+
+function splitAtOperation(pattern: string): { namePattern: string; onlyOperation?: string } {
+  const [, namePattern = '', suffix = ''] = /^(.+):(\w+)$/.exec(pattern) ?? [];
+  const onlyOperation = Object.keys(AclOperation).find((name) => name === suffix.toUpperCase());
+  return onlyOperation === undefined ? { namePattern: pattern } : { namePattern, onlyOperation };
+}
 
 export function createTestOnlyMatcher(patterns: readonly string[]): TestOnlyMatcher {
   const matchers = patterns.map((pattern): TestOnlyMatcher => {
-    const [, prefix = '', suffix = ''] = /^(.+):(\w+)$/.exec(pattern) ?? [];
-    const onlyOperation = Object.keys(AclOperation).find((name) => name === suffix.toUpperCase());
-
-    const source = (onlyOperation === undefined ? pattern : prefix)
+    const { namePattern, onlyOperation } = splitAtOperation(pattern);
+    const typePrefix = findTypePrefix(namePattern);
+    const source = namePattern
       .replaceAll(/[.+^$|\\(){}[\]]/g, '\\$&')
       .replaceAll('?', '.')
       .replaceAll('*', '.*');
     const expression = compileRe2Pattern(`(?s)${source}`);
-    return (name, operation) =>
-      (onlyOperation === undefined || onlyOperation === operation) &&
-      expression?.matches(name) === true;
+
+    return (name, operation, type = 'TOPIC') => {
+      if (onlyOperation !== undefined && onlyOperation !== operation) return false;
+
+      // The name of a group may itself begin like the prefix of a type.
+      if (expression?.matches(name)) return true;
+      const hasType = typePrefix !== undefined && typePrefix === PREFIX_BY_TYPE[type];
+      return hasType && expression?.matches(`${typePrefix}${name}`) === true;
+    };
   });
 
-  return (name, operation) => matchers.some((matches) => matches(name, operation));
+  return (name, operation, type) => matchers.some((matches) => matches(name, operation, type));
+}
+
+function selectMatchingUses(pattern: string, uses: readonly ResourceUse[]): ResourceUse[] {
+  const matches = createTestOnlyMatcher([pattern]);
+  return uses.filter((use) => matches(use.resourceName, use.operation, use.resourceType));
+}
+
+/** Adds the type to a suggestion that could otherwise hide a resource of another type. */
+export function limitToType(
+  pattern: string,
+  type: ResourceType,
+  uses: readonly ResourceUse[],
+): string {
+  const isWide = type === 'TOPIC' ? fitsAnyName(withoutOperation(pattern)) : /[*?]/.test(pattern);
+  const fitsOtherType = (): boolean =>
+    selectMatchingUses(
+      pattern,
+      uses.filter(({ resourceType }) => resourceType !== type),
+    ).length > 0;
+  if (!isWide && !fitsOtherType()) return pattern;
+
+  // In `group:read`, the name would be taken for an operation.
+  const limitedPattern = `${PREFIX_BY_TYPE[type] ?? ''}${pattern}`;
+  const isMisread =
+    withoutOperation(pattern) === pattern && withoutOperation(limitedPattern) !== limitedPattern;
+  return isMisread ? `${limitedPattern.slice(0, -1)}?` : limitedPattern;
+}
+
+const withoutOperation = (pattern: string): string => splitAtOperation(pattern).namePattern;
+
+/**
+ * Returns what the patterns may have left out by accident: a fixed name that only has the length of
+ * a random one, and resources of several types under one name.
+ */
+export function listAccidentalMatches(
+  patterns: readonly string[],
+  uses: readonly ResourceUse[],
+): ResourceUse[] {
+  const intendedUses = new Set(
+    patterns.flatMap((pattern) => {
+      const matchingUses = selectMatchingUses(pattern, uses);
+      if (pattern.includes('?')) {
+        return matchingUses.filter(
+          ({ resourceName }) => replaceRandomParts(resourceName, () => '') !== resourceName,
+        );
+      }
+
+      const types = new Set(matchingUses.map(({ resourceType }) => resourceType));
+      return types.size > 1 && !pattern.includes('*') ? [] : matchingUses;
+    }),
+  );
+  return uses.filter((use) => !intendedUses.has(use));
 }
 
 /** After a space, a value with a leading dash would be taken for a flag. */

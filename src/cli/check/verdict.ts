@@ -2,7 +2,13 @@
 import { getEnforcedRights } from '../../profile/profile.ts';
 import { type Comparison, compareWithProduction } from './comparison.ts';
 import { type CheckedRun, conclude, concludeWithoutUsage, type Conclusion } from './conclusion.ts';
-import { formatNames, listChecked, listUnchecked, listUnusedLoginNames } from './coverage.ts';
+import {
+  formatNames,
+  listChecked,
+  listHiddenByFlags,
+  listUnchecked,
+  listUnusedLoginNames,
+} from './coverage.ts';
 import { formatResource, type Lack, listLacks, PLACEHOLDER_PRINCIPAL } from './lacks.ts';
 import { chooseNextStep } from './next-step.ts';
 import type { Production, Right } from './production.ts';
@@ -15,7 +21,7 @@ import {
   listUncheckedNames,
   type Renaming,
 } from './test-names.ts';
-import { createTestOnlyMatcher, formatTestOnlyFlag } from './test-only.ts';
+import { createTestOnlyMatcher, formatTestOnlyFlag, limitToType } from './test-only.ts';
 
 export interface Verdict extends Conclusion {
   readonly lacks: readonly Lack[];
@@ -67,8 +73,10 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
 
   const isTestOnly = createTestOnlyMatcher(run.testOnlyPatterns);
   const isRenamed = (topic: string): boolean => renaming.listTestNames('TOPIC', topic).length > 0;
+  const isDerived = (topic: string): boolean => renaming.derivedTopics.has(topic);
   const comparison =
-    production && compareWithProduction(usage, production, { isTestOnly, isStrict, isRenamed });
+    production &&
+    compareWithProduction(usage, production, { isTestOnly, isStrict, isRenamed, isDerived });
   const refusingTopics = findRefusingTopics(
     run.refusedRecords,
     isTestOnly,
@@ -88,7 +96,7 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
     ...conclude(run, findings.lacks, comparison, refusingTopics),
     ...findings,
     nextStep: chooseNextStep(run, comparison),
-    notes: [...listVersionNotes(usage), ...listRecordNotes(refusingTopics), ...findings.notes],
+    notes: [...listVersionNotes(usage), ...listRecordNotes(refusingTopics, run), ...findings.notes],
     checked: [...findings.checked, ...(run.hasWorstCase ? [timing] : [])],
     notChecked: [
       ...findings.notChecked,
@@ -101,10 +109,12 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
   };
 }
 
-function listRecordNotes({ certain }: RefusingTopics): string[] {
+function listRecordNotes({ certain }: RefusingTopics, { usage }: CheckedRun): string[] {
   if (certain.length === 0) return [];
 
-  const flag = formatTestOnlyFlag(certain.map((topic) => `${topic}:WRITE`));
+  const flag = formatTestOnlyFlag(
+    certain.map((topic) => limitToType(`${topic}:WRITE`, 'TOPIC', usage.rights)),
+  );
   return [`If a test sends such a record on purpose, add ${flag}, which also hides that right.`];
 }
 
@@ -128,6 +138,7 @@ function collectFindings(
   const { usage } = run;
   const lacks = listLacks(comparison, renaming, production);
   const advice = adviseTestNames(comparison, production, renaming);
+  const setUpTopics = comparison.setUpRights.map(({ resourceName }) => resourceName);
   const formatFlag = (someLacks: readonly Lack[]): string | null =>
     someLacks.length === 0 ? null : formatTestOnlyFlag(someLacks.map(({ testOnly }) => testOnly));
 
@@ -139,9 +150,9 @@ function collectFindings(
     testNameFlags: advice?.flags ?? null,
     takenForTests: [
       ...new Set(comparison.rightsOfTests.map(describeUse).sort().reverse()),
-      ...(comparison.topicsSetUpByTests.length === 0
+      ...(setUpTopics.length === 0
         ? []
-        : [`creating or deleting ${formatNames(comparison.topicsSetUpByTests)} (--test-name)`]),
+        : [`creating or deleting ${formatNames(setUpTopics)} (--test-name)`]),
       ...(comparison.testOnlyNames.length === 0
         ? []
         : [`${formatNames(comparison.testOnlyNames)} (--test-only)`]),
@@ -160,7 +171,8 @@ function collectFindings(
     ],
     checked: [...listChecked(comparison, production)],
     notChecked: [
-      ...listUncheckedNames(renaming),
+      ...listUncheckedNames(renaming, production.profile),
+      ...listHiddenByFlags(comparison, run.testOnlyPatterns, production),
       ...listUnchecked(comparison, usage, production),
       ...(usage.hasBrokersWithoutTestNames && renaming.descriptions.length > 0
         ? ['the limits and schemas of renamed topics (update the fixtures to this release)']
