@@ -218,6 +218,27 @@ describe('blumfeld profile', function () {
     ]);
   });
 
+  const DESCRIBE_ALL = { ...ACL, principal: 'User:describe', resourceName: '*', operation: 'DESCRIBE' } as const;
+  const DENY_ORDERS = { ...DESCRIBE_ALL, resourceName: 'orders', permissionType: 'DENY' } as const;
+  for (const [situation, topicAcls, isWarned] of [
+    ['may describe all topics', [DESCRIBE_ALL], false],
+    ['may describe all, and another login may not', [DESCRIBE_ALL, { ...DENY_ORDERS, principal: 'User:billing' }], false],
+    ['may describe all, and not read one', [DESCRIBE_ALL, { ...DENY_ORDERS, operation: 'READ' }], false],
+    ['may describe all but one', [DESCRIBE_ALL, DENY_ORDERS], true],
+    ['may describe all, but is denied one on its host', [DESCRIBE_ALL, { ...DENY_ORDERS, host: '127.0.0.1' }], true],
+    ['may describe one', [{ ...DESCRIBE_ALL, resourceName: 'orders' }], true],
+  ] as const) {
+    it(`${isWarned ? 'warns' : 'does not warn'} of further topics if the login ${situation}`, async () => {
+      const onCluster = { ...DESCRIBE_ALL, resourceType: 'CLUSTER', resourceName: 'kafka-cluster' };
+      const acls = [onCluster, { ...onCluster, operation: 'DESCRIBE_CONFIGS' }, ...topicAcls];
+      const like = saved('describe.json', JSON.stringify({ topics: TOPICS, acls }));
+      await using other = await Broker.start({ port: 0, like, users: { describe: PASSWORD }, logLevel: 'error' });
+
+      const { stdout } = await runClient(other.bootstrapServers, ['profile', '--command-config', loginOf('describe')]);
+      expect(parsed(stdout).unknown.has('topics')).to.equal(isWarned);
+    });
+  }
+
   it('leaves out a topic whose name collides with another', async () => {
     await using other = await Broker.start({ port: 0, topics: { a_b: 1, 'a.b': 1 } });
     const { topics, unknown } = parsed((await runClient(other.bootstrapServers, ['profile'])).stdout);

@@ -2,6 +2,7 @@
 import { type AclWithEnumNames, toNumericAcl } from '../../admin/acls.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { AclOperation, IMPLYING_OPERATIONS, WILDCARD } from '../../wire/acl.ts';
+import { ANONYMOUS_PRINCIPAL, formatPrincipal } from '../../wire/principal.ts';
 import { type OperationName, REPORTED_OPERATIONS } from '../login-rights.ts';
 import type { ObservedRights } from './observed-rights.ts';
 
@@ -62,6 +63,25 @@ export function collectAclEvidence(
   }
 
   return evidence;
+}
+
+/** Whether the ACLs let the login describe every topic, so that the cluster has listed them all. */
+export function mayDescribeAllTopics(
+  acls: readonly AclWithEnumNames[],
+  principal: string,
+): boolean {
+  // The name of a login with a certificate or a token is unknown, so any DENY may be its own.
+  const isNameUnknown = principal === formatPrincipal(ANONYMOUS_PRINCIPAL);
+  const decidingAcls = acls.filter((acl) => {
+    if (acl.resourceType !== 'TOPIC') return false;
+
+    const isOfLogin = [principal, 'User:*'].includes(acl.principal);
+    if (acl.permissionType === 'DENY') return isOfLogin || isNameUnknown;
+
+    const coversAllTopics = acl.patternType === 'LITERAL' && acl.resourceName === WILDCARD;
+    return isOfLogin && coversAllTopics && acl.host === WILDCARD;
+  });
+  return isAllowedByAcls(decidingAcls, 'DESCRIBE');
 }
 
 function isAllowedByAcls(acls: readonly AclWithEnumNames[], operation: OperationName): boolean {

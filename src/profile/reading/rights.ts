@@ -16,7 +16,7 @@ import {
   UNCOVERED_RESOURCES_GAP,
 } from '../profile.ts';
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
-import { type AclEvidence, collectAclEvidence } from './acl-evidence.ts';
+import { type AclEvidence, collectAclEvidence, mayDescribeAllTopics } from './acl-evidence.ts';
 import { type BrokerConfigs, usesNonApacheClass } from './brokers.ts';
 import { tryParseWithShape, type ReasonByUnreadablePart, explainReadError } from './gaps.ts';
 import { withListedGroupIds } from './groups.ts';
@@ -86,6 +86,14 @@ export async function readAclsOrRights(
     if (expectedProfile?.acls !== undefined || areAclsReliable(validAcls, evidence, brokers)) {
       acls = validAcls;
       recordAuthorizerSettings(evidence, brokers, settings, gaps);
+
+      const hasSeenAllTopics =
+        evidence.explainsCoveredResources &&
+        !usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING) &&
+        acls.length === aclsOrGapReason.length &&
+        mayDescribeAllTopics(acls, context.principal);
+      if (hasSeenAllTopics) gaps.delete('topics');
+
       if (acls.length < aclsOrGapReason.length) {
         gaps.set(
           'acls.others',
