@@ -194,7 +194,10 @@ describe(`the advice of blumfeld check --strict (SEED=${SEED})`, function () {
 
         for (const flags of flagLists) {
           const verdict = runCheck(project, cluster, flags);
-          const isNamed = verdict.notChecked.some((text) => text.includes(`${phrase},`) || text.includes(`${phrase} `));
+          // No flag can tell who has created a topic, or a fixed group from a random one of its length.
+          const mayBeUnchecked = /^CREATE|on the group/.test(phrase);
+          const isNamed =
+            mayBeUnchecked && verdict.notChecked.some((text) => text.includes(`${phrase},`) || text.includes(`${phrase} `));
           expect(verdict.result !== 'passed' || isNamed, `${describeCase(flags, verdict)}\nhidden: ${phrase}`).to.equal(true);
         }
       }
