@@ -119,4 +119,27 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'These values stayed readable, against the manual.',
     tests: [],
   },
+  {
+    ifYou:
+      'use `check --test-name` with a pattern that also fits a longer name of the run, such as `orders-17-retry` beside `orders-17`',
+    wrongResult: 'The check passed although production lacked the topic, on which the application fails with Apache Kafka.',
+    tests: [
+      'test/cli/check-test-names.test.ts: blumfeld check --test-name says that a name is not checked if a pattern has dropped a word of it',
+    ],
+  },
+  {
+    ifYou: 'compare the `--test-only` flag that `check` suggests',
+    wrongResult: 'The suggestion for a group also hid a lost right on a topic, which Apache Kafka enforces.',
+    tests: ['test/cli/check-strict.test.ts: blumfeld check --strict passes after one paste, and then fails for a lost right'],
+  },
+  {
+    ifYou: 'let your tests do what a DENY forbids the application, under `check` without `--strict`',
+    wrongResult: 'The check passed although Apache Kafka refuses the operation, even if the application does it.',
+    tests: [],
+  },
+  {
+    ifYou: 'prove a service whose results or dead letters do not show their input record',
+    wrongResult: 'A dead letter excused the loss of any record, so a service that lost one survived.',
+    tests: [],
+  },
 ];
