@@ -9,57 +9,90 @@ type SettingValues = ReadonlyMap<string, string>;
 
 const SECRETS_DIRECTORY = '/etc/kafka/secrets';
 
-const SETTING_BY_SECRET_VARIABLE = new Map([
-  ['KAFKA_SSL_KEYSTORE_FILENAME', 'ssl.keystore.location'],
-  ['KAFKA_SSL_KEYSTORE_CREDENTIALS', 'ssl.keystore.password'],
-  ['KAFKA_SSL_KEY_CREDENTIALS', 'ssl.key.password'],
-  ['KAFKA_SSL_TRUSTSTORE_FILENAME', 'ssl.truststore.location'],
-  ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password'],
-]);
+type Store = 'keystore' | 'truststore';
+
+/** A variable that names a file in `SECRETS_DIRECTORY`, and the setting that follows from it. */
+interface Secret {
+  readonly variable: string;
+  readonly setting: string;
+  readonly store: Store;
+}
+
+const SECRETS: readonly Secret[] = (
+  [
+    ['KAFKA_SSL_KEYSTORE_FILENAME', 'ssl.keystore.location', 'keystore'],
+    ['KAFKA_SSL_KEYSTORE_CREDENTIALS', 'ssl.keystore.password', 'keystore'],
+    ['KAFKA_SSL_KEY_CREDENTIALS', 'ssl.key.password', 'keystore'],
+    ['KAFKA_SSL_TRUSTSTORE_FILENAME', 'ssl.truststore.location', 'truststore'],
+    ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password', 'truststore'],
+  ] as const
+).map(([variable, setting, store]) => ({ variable, setting, store }));
 
 /**
- * `exported` replaces the variables of these settings, as in the scripts. `extensions` has what
- * the scripts leave out, and replaces nothing.
+ * Turns the variables of `SECRETS` into settings. `exported` has the settings that the image's
+ * script writes, which replace explicit settings. `extensions` has those that only Blumfeld
+ * applies, which never replace an explicit setting.
  */
 export function readSecrets(
   variables: ImageVariables,
   explicitSettings: SettingValues,
 ): { readonly exported: SettingValues; readonly extensions: SettingValues } {
-  // The scripts look at the names of the listeners, and not at their protocols.
-  const exportsKeyStore =
-    !variables.rules.isBitnami &&
-    variables.get('KAFKA_ADVERTISED_LISTENERS')?.includes('SSL://') === true;
-  const exportsTrustStore =
-    exportsKeyStore && /required|requested/.test(variables.get('KAFKA_SSL_CLIENT_AUTH') ?? '');
-  // Otherwise no client depends on the trust store, so it is not worth a warning.
-  const asksForCertificates = [...explicitSettings].some(
-    ([name, text]) => name.endsWith('ssl.client.auth') && /requ/i.test(text),
-  );
-
+  const exportedStores = listExportedStores(variables);
   const exported = new Map<string, string>();
   const extensions = new Map<string, string>();
-  for (const [variable, setting] of SETTING_BY_SECRET_VARIABLE) {
-    const fileName = variables.get(variable);
+
+  for (const secret of SECRETS) {
+    const fileName = variables.get(secret.variable);
     if (fileName === undefined) continue;
 
-    const isTrustStore = setting.startsWith('ssl.truststore');
-    const isExported = isTrustStore ? exportsTrustStore : exportsKeyStore;
-    const requestExtension = (): boolean =>
-      isTrustStore && !asksForCertificates
-        ? variables.rules.allowsExtensions
-        : variables.requestExtension([variable]);
-    const applies = isExported || (!explicitSettings.has(setting) && requestExtension());
-    if (!applies) continue;
-
-    const path = `${SECRETS_DIRECTORY}/${fileName}`;
-    const text = setting.endsWith('.password') ? variables.readFile(path, variable) : path;
-    (isExported ? exported : extensions).set(
-      setting,
-      variables.toSettingValue(setting, text, path),
-    );
+    if (exportedStores.includes(secret.store)) {
+      exported.set(secret.setting, readSecret(secret, fileName, variables));
+    } else if (requestSecretAsExtension(secret, variables, explicitSettings)) {
+      extensions.set(secret.setting, readSecret(secret, fileName, variables));
+    }
   }
 
   return { exported, extensions };
+}
+
+/** The stores whose settings the image's script writes from the files in `SECRETS_DIRECTORY`. */
+function listExportedStores(variables: ImageVariables): readonly Store[] {
+  if (variables.rules.isBitnami) return [];
+
+  // The scripts look at the names of the listeners, and not at their protocols.
+  if (!variables.get('KAFKA_ADVERTISED_LISTENERS')?.includes('SSL://')) return [];
+
+  const clientAuth = variables.get('KAFKA_SSL_CLIENT_AUTH') ?? '';
+  return /required|requested/.test(clientAuth) ? ['keystore', 'truststore'] : ['keystore'];
+}
+
+/** Returns whether a secret that the image ignores applies. Warns if clients depend on it. */
+function requestSecretAsExtension(
+  { variable, setting, store }: Secret,
+  variables: ImageVariables,
+  explicitSettings: SettingValues,
+): boolean {
+  if (explicitSettings.has(setting)) return false;
+
+  // Clients depend on the trust store only if a listener asks for their certificates.
+  const deservesWarning = store === 'keystore' || asksForCertificates(explicitSettings);
+  return deservesWarning
+    ? variables.requestExtension([variable])
+    : variables.rules.allowsExtensions;
+}
+
+const asksForCertificates = (settings: SettingValues): boolean =>
+  [...settings].some(([name, text]) => name.endsWith('ssl.client.auth') && /requ/i.test(text));
+
+/** The value of a password is the content of its file. That of a location is the file's path. */
+function readSecret(
+  { variable, setting }: Secret,
+  fileName: string,
+  variables: ImageVariables,
+): string {
+  const path = `${SECRETS_DIRECTORY}/${fileName}`;
+  const text = setting.endsWith('.password') ? variables.readFile(path, variable) : path;
+  return variables.toSettingValue(setting, text, path);
 }
 
 /** Explicit settings replace these. */
