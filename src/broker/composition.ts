@@ -86,7 +86,10 @@ export interface RunningBroker extends ObservedBroker {
   /** The security of each listener, by listener name. PLAINTEXT listeners have no entry. */
   readonly securities: ReadonlyMap<string, ListenerSecurity>;
   readonly profileState?: ProfileState | undefined;
-  /** Keeps idle connections and the members of all groups while the clock advances by this time. */
+  /**
+   * Extends the idle timeouts of connections and the sessions of group members by `ms`, so that
+   * they survive when the clock is advanced by that time.
+   */
   extendClientTimeouts(ms: number): void;
   /** `onStep` gets the description of each step that may wait. */
   stop(onStep?: (step: string) => void): Promise<void>;
@@ -174,7 +177,8 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       refuseClientsUntilReady: () => listeners.refuseConnections(),
     };
 
-    // Until the node has its metadata, it knows no users and no ACLs.
+    // Clients learn why the node waits only if it has no authorizer and no secured client listener.
+    // Until it has its metadata, the node knows no users and no ACLs to check them against.
     const canRevealWaitReason =
       authorizerFactory === undefined &&
       clientListeners.every(({ name }) => !securityByListener.has(name));
@@ -231,13 +235,15 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
 
-    // The worst case explains its harm also if no requests are recorded.
+    // Under `--worst-case`, an observer explains the harm that clients suffer, even if no requests
+    // are recorded.
     const harmModule = worstCase && (await import('../lab/harm/harm-observer.ts'));
 
     await listeners.reopen();
     const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
-    // Followers have to fetch the schemas of a profile. Without them, no client sees the broker
-    // before it has the whole profile.
+    // A broker with followers serves at once, because they have to replicate the schemas of a
+    // profile. A single broker serves only after it has applied the whole profile, so that no
+    // client sees a part of it.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;
     if (hasFollowers) serve();
 
@@ -440,7 +446,8 @@ async function openServices(
     onLoadFailure,
     onDeadLetterFailure: (_groupId, reason) =>
       loggers.getLogger('kafka.server.BrokerServer').error(reason),
-    // The first write to a new queue often needs a retry, so this is no warning.
+    // The first write to a new dead-letter topic often needs a retry, so retries are logged as
+    // info.
     onDeadLetterRetry: (message) => loggers.getLogger('kafka.server.BrokerServer').info(message),
   });
 
@@ -576,9 +583,10 @@ function startBrokerCoordinators(
       world.clock,
     ),
     onFenced: (transactionalId, topic, index, error) => {
-      // A former coordinator writes markers until it learns of its successor, which completes the
-      // transaction. The producer epoch is checked first, so its error may have the same cause.
-      // Otherwise it means that the transaction cannot end.
+      // TRANSACTION_COORDINATOR_FENCED is harmless: a former coordinator writes markers until it
+      // learns of its successor, which completes the transaction. An error about the producer epoch
+      // may have the same cause, since that epoch is checked first. But it can also mean that the
+      // transaction cannot end, so it is a warning.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
       const partitionName = formatPartitionName(topic, index);
       const errorName = ERROR_NAMES.get(error) ?? error;

@@ -31,7 +31,7 @@ const DEBUG_RANK = rankOf('DEBUG');
 export class Loggers implements LoggerLevels {
   readonly #sink: Logger;
   readonly #explicitLevelByName = new Map<string, LoggerLevel>();
-  /** The effective level of each part, as a rank. */
+  /** The effective level of each of Blumfeld's loggers, as an index into `LOGGER_LEVELS`. */
   readonly #rankByComponent = Object.fromEntries(
     BLUMFELD_LOGGERS.map((name) => [name, ERROR_RANK]),
   ) as Record<LoggerName, number>;

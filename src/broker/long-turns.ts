@@ -64,7 +64,8 @@ export class EventLoopStallMonitor {
 
     if (nowMs - this.#sampledAtMs >= SAMPLE_INTERVAL_MS) {
       const cpuTimeMs = meter.getCpuTimeMs();
-      // Earlier turns may have computed for all the time between the sample and this turn.
+      // The CPU time since the last sample includes earlier turns. Subtract their whole duration,
+      // since they may have computed all the time.
       const earlierTurnsMs = this.#turnStartMs - this.#sampledAtMs;
       const turnCpuTimeMs = cpuTimeMs - this.#sampledCpuTimeMs - earlierTurnsMs;
       if (turnCpuTimeMs >= STALL_THRESHOLD_MS) this.#report(turnCpuTimeMs, nowMs);
@@ -97,7 +98,11 @@ export class EventLoopStallMonitor {
     this.#suppressedCount = 0;
   }
 
-  /** The work of a request that continues in a later turn cannot be told from other work. */
+  /**
+   * Names the slowest request if its handler took at least half of the turn's CPU time. Otherwise
+   * lists the active APIs, because the work of a request that continues in a later turn cannot be
+   * told from other work.
+   */
   #describeLikelyCause(cpuTimeMs: number, nowMs: number): Facts {
     const slowestRequest = this.#slowestRequest;
     if (slowestRequest !== undefined && this.#slowestMs >= cpuTimeMs / 2) {

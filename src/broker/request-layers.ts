@@ -45,7 +45,10 @@ interface RequestLayerDependencies {
 interface DispatchFactories {
   /** Call it once, when the listeners begin to serve. Long turns are reported from then on. */
   readonly createClientDispatch: () => Dispatch;
-  /** The broker's own requests are those of the newest release, and need no permissions. */
+  /**
+   * The dispatch for requests from within this process. They are handled as in the newest release,
+   * even if an older one is imitated, and need no permissions.
+   */
   readonly getInternalDispatch: () => Dispatch;
 }
 

@@ -76,7 +76,10 @@ export function checkRoles(settings: BrokerConfigs): void {
   );
 }
 
-/** Apache Kafka refuses to start a node that has a listener of a role that it lacks. */
+/**
+ * Warns of each listener that belongs to a role which this node lacks. Apache Kafka would refuse to
+ * start.
+ */
 export function findUnusedListenerWarnings(
   settings: BrokerConfigs,
   { clientListeners, controllerListeners }: ListenerConfigs,

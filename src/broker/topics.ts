@@ -24,7 +24,10 @@ const REPLICATION_SETTINGS: Readonly<Record<string, string>> = {
   [SHARE_STATE_TOPIC]: 'share.coordinator.state.topic.replication.factor',
 };
 
-/** A topic that requires several replicas is left unchanged, so that the controller refuses it. */
+/**
+ * Reduces topics with `mayHaveFewerReplicas` to one replica, with a warning. Other topics with
+ * several replicas stay unchanged, so that the controller refuses them.
+ */
 export function adaptTopicsToSingleBroker(
   topics: readonly TopicToCreate[],
   log: Logger,
@@ -82,7 +85,10 @@ export async function tryCreateTopics(
   return failuresByBatch.flat();
 }
 
-/** A config of an older release may be stored as two. */
+/**
+ * Estimates the metadata records for a new topic. Each config counts twice, because a config of an
+ * older release may be stored as two configs.
+ */
 const estimateMaxRecords = ({ partitions, configs }: TopicToCreate): number =>
   1 + (partitions === -1 ? ASSUMED_PARTITIONS : partitions) + 2 * Object.keys(configs).length;
 
@@ -132,7 +138,8 @@ export function createInternalTopicCreator(
   log: Logger,
   getMutationQuota: () => MutationQuotaCheck,
 ): (topic: InternalTopic) => Promise<void> {
-  // Each request retries, since brokers may be missing only temporarily.
+  // Every request that needs the topic tries to create it again, since brokers may be missing only
+  // temporarily. This map keeps the same warning from being logged each time.
   const lastWarningByTopic = new Map<string, string | undefined>();
 
   return async (topic) => {

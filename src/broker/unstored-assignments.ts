@@ -11,7 +11,10 @@ import type { Logger } from '../server/logger.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 
-/** The coordinator that loads the group next computes the assignment again. */
+/**
+ * These errors are not logged: the coordinator has moved, and the one that loads the group next
+ * computes the assignment again.
+ */
 const ERRORS_OF_FORMER_COORDINATORS: readonly ErrorCode[] = [
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,

@@ -15,9 +15,12 @@ export interface StorageOptions {
   readonly world: World;
   readonly settings: Settings;
   readonly loggers: Loggers;
-  /** Has the files that settings name, such as key stores. Default: those of this machine. */
+  /**
+   * The file system with the files that settings name, such as key stores. Default: that of this
+   * machine.
+   */
   readonly configuredFiles?: World['files'] | undefined;
-  /** Undefined if the node has and calls only PLAINTEXT listeners. */
+  /** Undefined if this node's own listeners, and those that it connects to, are all PLAINTEXT. */
   readonly security?: NodeSecurity | undefined;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;

@@ -1,6 +1,6 @@
 /**
- * A combined controller and broker among other brokers: it replicates, and moves its leaderships
- * before it stops.
+ * The services of a node that is both the controller and one of several brokers. The node
+ * replicates partitions, and moves its leaderships before it stops.
  */
 import { sleep } from '../../basics/sleep.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';

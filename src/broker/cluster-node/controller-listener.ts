@@ -49,7 +49,10 @@ export class ControllerListener {
   readonly #log: Logger;
   readonly #listeners: Listeners;
   readonly boundListener: Listener;
-  /** Open connections outlive the stages of the startup, each of which has its own dispatch. */
+  /**
+   * Each stage of the startup sets its own dispatch here. Open connections outlive the stages, so
+   * every request reads this field.
+   */
   #dispatch: Dispatch | undefined;
   #stopPromise: Promise<void> | undefined;
 
@@ -149,7 +152,8 @@ export class ControllerListener {
       `other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`,
     );
 
-    // This fails only if the node stops or its disk fails, which is reported elsewhere.
+    // A failed registration is ignored: it fails only if the node stops or its disk fails, which is
+    // reported elsewhere.
     metadata
       .submit('registerController', { controllerId: metadata.nodeId, endpoints: [endpoint] })
       .catch(() => undefined);
@@ -179,8 +183,8 @@ export class ControllerListener {
       services.authorizer === undefined
         ? CONTROLLER_HANDLERS
         : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
-    // While this node's broker opens its logs, handlers and guards would see outdated topics,
-    // configs and ACLs.
+    // Admin requests wait while this node's broker opens its logs, because handlers and guards
+    // would see outdated topics, configs and ACLs.
     const handlers = withDelayedAdminRequests(authorizedHandlers, () =>
       metadata.waitUntilImageUpdatesResume(),
     );
@@ -240,7 +244,7 @@ export class ControllerListener {
   }
 }
 
-/** Other nodes try again after a moment. */
+/** Closes the connection instead of answering. The other node retries after a moment. */
 const closeConnection: Dispatch = (_header, connection) => {
   connection.destroy();
   return undefined;

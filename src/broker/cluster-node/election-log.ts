@@ -1,6 +1,6 @@
 /**
- * Warns of unclean elections, and of partitions that wait for one. The active controller logs both,
- * and so does the broker that is concerned, because the controller may be Apache Kafka's.
+ * Warns of unclean elections, and of partitions that wait for one. The active controller logs both.
+ * The affected broker logs them too, because the controller may be Apache Kafka's.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -19,7 +19,7 @@ import type { Logger } from '../../server/logger.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-/** Whether this node logs what concerns the broker. */
+/** Whether this node logs the warnings about the broker `brokerId`. */
 type BrokerFilter = (brokerId: number) => boolean;
 
 export function logElections(
@@ -79,8 +79,8 @@ function describeEmptyRestarts(
 }
 
 /**
- * The only replica of a partition is left out: it is elected in this way after each crash, and
- * replaces no other.
+ * Returns the warnings about unclean elections. Partitions with a single replica are left out: that
+ * replica is elected uncleanly after each crash, and replaces no other.
  */
 function describeUncleanElections(
   changes: readonly MetadataChange[],

@@ -36,7 +36,10 @@ type ValidationResults = readonly {
   readonly errorMessage: string | null;
 }[];
 
-/** The controller's response has no size field. */
+/**
+ * Stands in for the size field, which `decodeResponseBody` expects and the controller's response
+ * lacks.
+ */
 const SIZE_PLACEHOLDER = Buffer.alloc(4);
 
 const AUTHORIZATION_FAILED_RESULT = {

@@ -86,7 +86,8 @@ export function createForwarder(
         ? createInternalCaller(header)
         : { principal: encodePrincipal(requester), address: encodeAddress(requester.host) };
 
-    // Other requests of clients outlast an outage, as in Apache Kafka.
+    // DescribeQuorum and internal requests fail at once if no controller is active. Other requests
+    // wait for a controller while their client is connected, as in Apache Kafka.
     const isDescribeQuorum = header.servedApi.name === 'describeQuorum';
     const shouldFailFast = (): boolean =>
       isDescribeQuorum || requester.isInternalRequest === true || connection.closed;
@@ -113,7 +114,8 @@ export function createForwarder(
         return buildErrorFrame(header, error.error, errorMessage);
       }
 
-      // Not all responses have an error message, and the caller is in this process.
+      // The caller is in this process, so it gets the reason as an exception. Not every response
+      // has a field for an error message.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
         subject: header.servedApi.api.name,
         errorCode: error.error,
@@ -129,7 +131,10 @@ const AUTHORIZATION_ERRORS = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
 ];
 
-/** The controller checks the permissions, but brokers explain the errors of their clients. */
+/**
+ * If the controller has denied a forwarded request, repeats the authorization checks on this
+ * broker. The broker thus records the denial, and can explain the error of its client.
+ */
 async function recordAuthorizationFailures(
   header: ParsedRequestHeader,
   encodedResponse: ResponseChunks,
@@ -164,7 +169,10 @@ async function recordAuthorizationFailures(
   );
 }
 
-/** The addresses of the voters need the same permission as in DescribeQuorum. */
+/**
+ * Says why no controller is active. The reason contains the addresses of the voters, so a client
+ * gets it only with the permission that DescribeQuorum needs.
+ */
 function describeOutage(
   requester: Requester,
   { controller: { outageReason }, authorizer }: BrokerServices,
@@ -244,7 +252,8 @@ async function forwardRequest(
   }
   if (!TOPIC_ADMIN_APIS.has(name)) return [sizePrefix, response];
 
-  // The connection remembers the errors of topics for `explain`.
+  // The decoded response is attached, so that the connection can remember the errors of topics for
+  // `blumfeld explain`.
   const { decodeResponseBody } = await import('../../lab/decoding.ts');
   return attachFailedResponse(
     [sizePrefix, response],
@@ -268,7 +277,8 @@ function buildErrorFrame(
     errorMessage,
   );
 
-  // The refusal of DescribeQuorum otherwise has the default text of its error.
+  // `errorMessage` is set again, because the error response of DescribeQuorum would have the
+  // default text of its error code.
   return encodeResponseFrame(
     servedApi.api,
     apiVersion,
@@ -379,7 +389,8 @@ function withRequester(connection: MutableConnection, requester: Requester): Mut
       return connection.closed;
     },
     onClosed: (callback) => connection.onClosed(callback),
-    // The forwarding broker mutes the client, by the throttle time in the response.
+    // Muting does nothing here: the forwarding broker mutes the client, for the throttle time in
+    // the response.
     mute: () => undefined,
     destroy: () => undefined,
   };

@@ -14,11 +14,14 @@ export interface OtherVoter extends ConfiguredVoter {
   readonly peer: Peer;
 }
 
-/** Nodes that start together have found each other within this time. */
+/**
+ * How often a waiting node checks and logs why it waits. Nodes that start together find each other
+ * before the first check.
+ */
 const WAIT_REASON_POLL_INTERVAL_MS = 3000;
-/** An unchanged reminder is logged again after this many checks. */
+/** A warning whose text has not changed is logged again after this many checks. */
 const POLLS_PER_REPEATED_WARNING = 10;
-/** The time between two checks of a node that stops. */
+/** How often a stopping node checks whether a majority of the voters still runs. */
 const MAJORITY_POLL_INTERVAL_MS = 100;
 
 export const isMajority = (count: number, voters: readonly unknown[]): boolean =>
@@ -30,7 +33,10 @@ const formatVoter = (voter: ConfiguredVoter): string =>
 export const formatVoters = (voters: readonly ConfiguredVoter[]): string =>
   voters.map(formatVoter).join(', ');
 
-/** The voters first wait for their silent leader, and then for up to twice the election timeout. */
+/**
+ * The longest time that an election takes: the voters wait for their silent leader until the fetch
+ * timeout, and then for up to twice the election timeout.
+ */
 export const computeMaxElectionMs = (settings: StorageOptions['settings']): number =>
   settings.int('controller.quorum.fetch.timeout.ms') +
   2 * settings.int('controller.quorum.election.timeout.ms');
@@ -41,7 +47,7 @@ export const listConfiguredControllers = (
 ): readonly ConfiguredVoter[] =>
   getControllerAddresses(settings).map((address) => ({ id: -1, ...address }));
 
-/** Names the missing voters and the remedy. Undefined if the others are a majority. */
+/** Names the missing voters and the remedy. Undefined if the running voters are a majority. */
 export function describeLostMajority(
   voters: readonly ConfiguredVoter[],
   missingVoters: readonly ConfiguredVoter[],
@@ -128,7 +134,7 @@ async function pollUntilSettled(
   }
 }
 
-/** Logs the reminder from time to time, until `work` has settled. */
+/** Waits for `work`, and meanwhile logs the text of `formatWaitReason` from time to time. */
 export async function warnWhileWaiting<T>(
   options: StorageOptions,
   work: Promise<T>,
@@ -156,7 +162,9 @@ export async function warnWhileWaiting<T>(
 }
 
 /**
- * Only a hint for a node that waits, since a container may publish its listener on another port.
+ * Returns a hint if this node's controller listener has another port than
+ * `controller.quorum.voters` gives it. That is no error, since a container may publish the listener
+ * on another port.
  */
 function describePortMismatch({ settings }: StorageOptions): readonly string[] {
   const listedVoter = parseQuorumVoters(settings).find(({ id }) => id === settings.int('node.id'));

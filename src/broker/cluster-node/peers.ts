@@ -136,7 +136,8 @@ export async function createPeerServices(
         ),
       produce: (brokerId, request) =>
         ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request('produce', request)),
-      // By negotiating the version, this broker also tells the other one that it is no client.
+      // `highestVersion` makes the peer send ApiVersions first, from which the other broker learns
+      // that this connection comes from a broker and not from a client.
       request: (brokerId, name, request, version) =>
         ignoreConnectionFailure(
           produceConnections.getPeer(brokerId)?.request(name, request, { highestVersion: version }),
@@ -221,8 +222,8 @@ const buildConnectionOptions = ({ settings, world: { network, clock } }: Storage
 });
 
 /**
- * Security of connections to other nodes, which configure the listener `listenerName` like this
- * one.
+ * Returns the TLS and SASL options for connections to the listener `listenerName` of other nodes.
+ * They are taken from this node's settings for that listener.
  */
 async function loadPeerSecurity(
   listenerName: string,

@@ -58,7 +58,8 @@ export async function openQuorumNode(
   try {
     await nodeListeners.refuseClientsUntilReady();
     const connectionOptions = await buildControllerConnectionOptions(options);
-    // The controllers may accept only the stores that this node had when it stopped.
+    // Restore the key stores and trust stores that dynamic configs had set when this node stopped,
+    // because the controllers may accept only those.
     if (connectionOptions.tls !== undefined && logEndOffset > 0) {
       options.security?.restoreTls(loadStoredImage(options, directories, metadata));
     }
@@ -139,8 +140,9 @@ export async function openQuorumNode(
 }
 
 /**
- * The controller judges a broker by its offset alone. Partitions are opened only after a fetch has
- * compared the histories.
+ * Registers the broker, and waits for its first successful fetch of the metadata log. The
+ * controller checks only the broker's metadata offset. The fetch also detects a log that has
+ * diverged from the quorum's, before any partition is opened.
  */
 async function joinAsBroker(
   brokerLifecycle: BrokerLifecycle,
@@ -155,8 +157,8 @@ async function joinAsBroker(
 }
 
 /**
- * Without its mark of a clean shutdown, the broker would no longer be an eligible leader in its own
- * cluster.
+ * Writes the clean shutdown markers back after a start against the wrong quorum. Without them, the
+ * broker would lose its place among the eligible leader replicas of its own cluster.
  */
 async function restoreShutdownMarkers({ logDirs, metadata }: DataDirectories): Promise<void> {
   for (const directory of new Set([...logDirs, metadata])) {
@@ -177,7 +179,10 @@ export function discoverClusterIdAsVoter(
   );
 }
 
-/** Warns if `controller.quorum.voters` promises a controller more votes than its quorum has. */
+/**
+ * Warns if `controller.quorum.voters` names nodes that are no voters in the metadata log, or if
+ * this controller is no voter.
+ */
 export function warnOfConfiguredVoterMismatch(
   { settings, loggers }: StorageOptions,
   metadata: MetadataLog,
@@ -209,8 +214,8 @@ function requireControllerListener(
 }
 
 /**
- * If neither the listener nor `advertised.listeners` has a host, the voters contain the address of
- * this node.
+ * Returns the address that this controller registers. The host comes from `advertised.listeners`,
+ * else from the listener, else from this node's entry among the voters.
  */
 function resolveControllerEndpoint(
   { boundListener }: ControllerListener,
@@ -234,8 +239,8 @@ function resolveControllerEndpoint(
 }
 
 /**
- * Resolves when this node has the metadata that the quorum has committed, with the function that
- * ends its registration.
+ * Resolves when this node has the metadata that the quorum has committed. The result is a function
+ * that stops renewing the controller's registration.
  */
 async function joinAsController(
   options: StorageOptions,

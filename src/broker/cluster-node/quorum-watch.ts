@@ -59,7 +59,8 @@ export function watchQuorum(
     }
     if (lostMajorityMessage !== undefined) return lostMajorityMessage;
 
-    // With a majority, an election may still be under way.
+    // A majority answers, so an election may still be under way. Report nothing until it is
+    // overdue.
     const outageMs = clock.monotonic() - outageStartMs;
     if (outageMs < 2 * computeMaxElectionMs(options.settings)) return undefined;
 
@@ -120,8 +121,9 @@ export function watchQuorum(
 }
 
 /**
- * A broker may have only the bootstrap servers of a static quorum, whose log names its voters
- * without their addresses.
+ * Returns the voters with their addresses, as far as this node knows them. The log of a static
+ * quorum names its voters without addresses, and a broker may have only bootstrap servers. The
+ * addresses then come from the controllers' registrations, or from the bootstrap servers.
  */
 function resolveKnownVoters(
   { settings }: StorageOptions,
@@ -138,8 +140,8 @@ function resolveKnownVoters(
   );
 
   const servers = listConfiguredControllers(settings);
-  // This node may reach the controllers only at the bootstrap addresses, so these are preferred if
-  // they are as many.
+  // This node may reach the controllers only at the bootstrap servers. So the bootstrap servers are
+  // preferred if there are as many of them as voters.
   const areAllRegistered = voterIds.length > 0 && voterIds.length === registeredVoters.length;
   if (areAllRegistered && voterIds.length !== servers.length) return registeredVoters;
 
@@ -151,7 +153,8 @@ function resolveKnownVoters(
 }
 
 /**
- * Call this when the node has the committed metadata, since earlier records may name other voters.
+ * Warns repeatedly while this controller has no vote. Call this when the node has the committed
+ * metadata, since earlier records may name other voters.
  */
 async function watchVote(
   { settings, loggers }: StorageOptions,
@@ -162,7 +165,8 @@ async function watchVote(
   const { quorum, nodeId } = metadata;
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const findLocalVoter = () => metadata.voters().find(({ voterId }) => voterId === nodeId);
-  // `warnOfConfiguredVoterMismatch` warns of a node that only `controller.quorum.voters` names.
+  // No warning here for a node that only `controller.quorum.voters` names, because
+  // `warnOfConfiguredVoterMismatch` warns of it.
   const hasStaticVoters = parseQuorumVoters(settings).length > 1;
   const lacksVote = (): boolean =>
     quorum.kraftVersion > 0 &&

@@ -83,7 +83,8 @@ export function startLoggingReplicaHealth({
     topic: string,
     { leader, replicas, isr }: PartitionImage,
   ): Partial<Record<ReplicaProblem, readonly number[]>> => {
-    // Which brokers are missing changes without a change of the partition.
+    // An offline partition lists no missing brokers, because that list can change without a change
+    // of the partition, and would become stale.
     if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: [] } : {};
     if (leader !== nodeId || isr.length >= replicas.length) return {};
 
@@ -117,7 +118,10 @@ export function startLoggingReplicaHealth({
     }
   };
 
-  /** The number of replicas rarely changes, so each topic is checked once. */
+  /**
+   * The internal topics that have not been checked for single replicas yet. Each is checked only
+   * once, since the number of replicas rarely changes.
+   */
   const uncheckedTopics = new Set(INTERNAL_TOPICS);
   const checkInternalTopics = (): void => {
     if (image.brokers.size < MIN_BROKERS_FOR_REDUNDANCY) return;

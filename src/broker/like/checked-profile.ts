@@ -1,6 +1,7 @@
 /**
- * A profile under `blumfeld check`. A broker cannot tell the clients of a test from those of the
- * application, so it refuses neither a right nor a new topic. The command compares them afterwards.
+ * Adapts a profile for `blumfeld check`. A broker cannot tell the clients of a test from those of
+ * the application, so it denies no operation and refuses no new topic. The command compares the
+ * used rights and topics with the profile afterwards.
  */
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
 import type { TopicCreationRules } from '../../config/reader.ts';
@@ -15,7 +16,10 @@ const REFUSING_SETTINGS = [
   ALLOW_WITHOUT_ACL_SETTING,
 ];
 
-/** The verdict names the gaps, so the start does not. */
+/**
+ * Removes everything from the profile that makes the broker refuse requests. Also empties
+ * `unknown`, so that the broker does not warn of these gaps: the report of `check` names them.
+ */
 export const withoutRefusals = (profile: Profile): Profile => ({
   ...profile,
   acls: undefined,
@@ -24,7 +28,10 @@ export const withoutRefusals = (profile: Profile): Profile => ({
   unknown: new Map(),
 });
 
-/** The mappings of `--test-name` lie beside the profile, since fixtures get only its path. */
+/**
+ * The file with the mappings of `--test-name`. It lies beside the profile, since fixtures get only
+ * the profile's path.
+ */
 export const toTestNamesPath = (profilePath: string): string => `${profilePath}.test-names`;
 
 export function readTestNames(profilePath: string, files: Files): readonly NameMapping[] {
@@ -58,7 +65,10 @@ export function createTopicCreationRules(
   };
 }
 
-/** An option creates a topic as a client does, with the partitions and configs of the profile. */
+/**
+ * Gives a topic from the broker's options the partitions, replication factor and configs of its
+ * counterpart in the profile, as if a client had created it.
+ */
 export function applyCreationRules(topic: TopicToCreate, rules: TopicCreationRules): TopicToCreate {
   const profileTopic = rules.findProfileTopic(topic.name);
   if (profileTopic === undefined) return topic;

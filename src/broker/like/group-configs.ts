@@ -8,8 +8,9 @@ import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-erro
 import { pollUntil, PROFILE_TIMEOUT_MS, throwIfControllerUnavailable } from './waits.ts';
 
 /**
- * Sets the missing configs, and adds the refused ones to `gaps`. They do not prevent the start,
- * because a cluster may hide the settings that allow their values.
+ * Sets the missing configs, and adds the refused ones to `gaps`. Refused configs do not prevent the
+ * start, because the profile may lack the broker settings that allow their values: a cluster can
+ * hide them.
  */
 export async function createGroupConfigs(
   { groups }: Profile,

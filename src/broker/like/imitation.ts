@@ -1,6 +1,6 @@
 /**
- * Turns a profile into what a broker already takes: a release, a source of settings, topics, and
- * records of its registry.
+ * Turns a profile into the ordinary inputs of a broker: a release to imitate, a source of settings,
+ * topics, and records of its schema registry.
  */
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
@@ -132,7 +132,11 @@ async function resolveProfileRelease({
   });
 }
 
-/** A file that was written from a team's own declarations has configs that a read one leaves out. */
+/**
+ * Moves the topic configs that the broker cannot apply to the profile's `unknown`. A profile that
+ * was read from a cluster leaves them out, but one that was written from a team's own declarations
+ * can have them.
+ */
 function withUnappliedConfigsAsGaps(profile: Profile, release: OlderRelease | undefined): Profile {
   const knownConfigs = release?.topicConfigs ?? TOPIC_CONFIGS_BY_NAME;
   const gaps = new Map(profile.unknown);
@@ -140,7 +144,8 @@ function withUnappliedConfigsAsGaps(profile: Profile, release: OlderRelease | un
 
   for (const [topicName, topic] of profile.topics) {
     for (const [name, value] of topic.configs) {
-      // The broker accepts the other configs that it cannot apply, and warns that they have no effect.
+      // Only unknown configs and those that need tiered storage are moved. The broker accepts the
+      // other configs that it cannot apply, and warns that they have no effect.
       const needsTieredStorage = name.startsWith('remote.') && !canImitateTopicConfig(name, value);
       if (knownConfigs.has(name) && !needsTieredStorage) continue;
 
@@ -170,13 +175,15 @@ function getSettingsNotOverridden(
   if (hasRights || findMissingProfileParts(profile).has(UNCOVERED_RESOURCES_GAP)) {
     values.set(ALLOW_WITHOUT_ACL_SETTING, 'true');
   }
-  // A misspelt name must not become a topic only because the cluster hides this setting.
+  // If the cluster hides `auto.create.topics.enable`, turn it off, so that a misspelt name does not
+  // become a topic.
   if (hasRights && !values.has('auto.create.topics.enable')) {
     values.set('auto.create.topics.enable', 'false');
   }
 
   for (const source of otherSources) {
-    // An empty variable wins anyway, and the warning about it needs the value that it replaces.
+    // An empty variable does not remove the profile's value here. The variable takes precedence
+    // anyway, and the warning about it names the value that it replaces.
     const names = [...source.values.keys()].filter((name) => !findEmptyVariable([source], name));
     for (const name of names.flatMap(listSynonymNames)) values.delete(name);
   }
@@ -212,8 +219,9 @@ function buildProfileTopics(
 }
 
 /**
- * The registry of the cluster may store its schemas elsewhere, so a low limit for batches must not
- * keep them out.
+ * Returns the topic `_schemas` with the default limit for batches, if the profile's
+ * `message.max.bytes` is lower. The cluster's registry may store its schemas elsewhere, so they can
+ * be larger than that limit.
  */
 function buildSchemasTopics(
   { schemas, settings }: Profile,

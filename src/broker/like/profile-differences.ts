@@ -39,8 +39,8 @@ export function findMissingQuotas({ quotas }: Profile, image: MetadataImage) {
 }
 
 /**
- * Returns the records to which a reset returns, and how the metadata differs from them. The
- * metadata must lack nothing.
+ * Returns the records of configs, quotas, ACLs and users that a reset restores, and how the current
+ * metadata differs from them. Call this only when the metadata has everything that the profile has.
  */
 export function buildProfileAdminRecords(
   profile: Profile,

@@ -1,7 +1,7 @@
 /**
- * Creates what a profile has and the cluster lacks, and logs the gaps and the differences. Each
- * node does this when it starts. So the state to which it returns in a reset has the profile's ACLs
- * and quotas, whichever controller is active then.
+ * Creates what a profile has and the cluster lacks, and logs what is not imitated and how existing
+ * data differs. Each node does this when it starts. So every node's initial state, which a reset
+ * restores, has the profile's ACLs and quotas, whichever controller is active then.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -51,7 +51,7 @@ const warnedProfiles = new WeakSet<LoadedProfile>();
 
 export interface ApplyProfileOptions {
   readonly loadedProfile: LoadedProfile;
-  /** Those of the profile and of the options. */
+  /** The topics of the profile, merged with those of the broker's options. */
   readonly topics: readonly TopicToCreate[];
   /**
    * The number of brokers, if one program starts them all. Broker 1 then writes the schemas and the
@@ -61,9 +61,9 @@ export interface ApplyProfileOptions {
   readonly isRestart: boolean;
 }
 
-/** What a reset needs. */
+/** What a reset of the broker needs to return to the profile. */
 export interface ProfileState {
-  /** The configs, quotas, ACLs and users to which it returns. */
+  /** The configs, quotas, ACLs and users that a reset restores. */
   readonly initialAdminRecords: readonly MetadataRecordDraft[];
   listUnchangedTopics(): readonly string[];
 }
@@ -101,7 +101,8 @@ export async function applyProfile(
   const schemaDifferences = await loadedProfile.schemas
     ?.write(localBroker)
     .catch((error: unknown) => {
-      // The leader of the topic may wait for this broker's start.
+      // If the schemas topic existed before, its unavailability causes only a warning, because its
+      // leader may be waiting for this broker to start.
       if (!hadSchemas || !(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       return [`the schemas were neither compared nor completed: ${error.message}`];
     });
@@ -268,8 +269,9 @@ async function createMissingTopics(
   const { image, controller } = services;
   const listMissingTopics = () => topics.filter(({ name }) => !image.topicsByName.has(name));
 
-  // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may
-  // have stopped for long.
+  // Topics are created after all brokers have joined, because a topic gets no replicas on brokers
+  // that join later. If the cluster already has topics, fenced brokers count as joined, since they
+  // may stay down for long.
   const countJoinedBrokers = (): number =>
     [...image.brokers.values()].filter(({ fenced }) => !fenced || image.topicsByName.size > 0)
       .length;
@@ -302,7 +304,8 @@ async function createMissingTopics(
       return;
     }
 
-    // After an outage, all brokers may be fenced for a moment.
+    // After an outage, all brokers may be fenced for a moment. So a lack of brokers is retried if
+    // the cluster is large enough for the topics.
     const lacksBrokers =
       firstFailure.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR &&
       listMissingTopics().every(hasEnoughBrokers);
@@ -345,7 +348,8 @@ function listUnchangedTopics(
     );
 
     const topicImage = services.image.topicsByName.get(topic.name);
-    // A test may have created the topic again, with another factor and the same replicas.
+    // Also compare the imitated replication factor: a test may have recreated the topic with
+    // another factor, which gives the same replicas if fewer brokers run.
     const placement = {
       topic: topic.name,
       topicId: topicImage?.id ?? '',

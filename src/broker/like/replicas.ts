@@ -14,10 +14,12 @@ export function createImitatedBrokers(
       (max, topic) => Math.max(max, topic.replicationFactor ?? 1),
       defaultFactor,
     );
-  // Since Kafka 3.7, min.insync.replicas is capped at the replication factor.
+  // Since Kafka 3.7, min.insync.replicas is capped at the replication factor. Only older releases
+  // need the imitated factor of each topic.
   if (release?.behaviourFlags.limitsMinIsr !== false) return { count: brokerCount };
 
-  // The metadata log has no place for the replicas that are not kept.
+  // The requested factors are kept in memory, because the metadata log records only the replicas
+  // that really exist.
   const replicationFactorByTopicId = new Map<string, number>();
   return {
     count: brokerCount,

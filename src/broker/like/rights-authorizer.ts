@@ -1,6 +1,7 @@
 /**
- * Gives every client the rights of the login that has read the profile. They are not stored as
- * ACLs, which could not leave a resource unchecked. ACLs that a test creates apply in addition.
+ * Gives every client the rights of the login that has read the profile. The rights are not stored
+ * as ACLs, because ACLs could not leave a resource unchecked if the profile does not know the
+ * rights on it. ACLs that a test creates apply in addition.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
 import { truncateToLimitMemory } from '../../lab/client-errors.ts';
@@ -102,7 +103,8 @@ export function createRightsRestriction(
 
     return {
       allowsAll: false,
-      // The login may have rights on names that do not exist yet.
+      // The profile does not restrict `allowsAny`, because the login may have rights on names that
+      // do not exist yet.
       allowsAny: (...args) => authorizer.allowsAny(...args),
       onDenial(listener) {
         onDenial = listener;

@@ -31,7 +31,10 @@ export interface SchemaImport {
    * it is stored as it is.
    */
   readonly warnings: readonly string[];
-  /** Writes what the registry lacks. Resolves with what it has in another form. */
+  /**
+   * Writes the schemas and compatibility levels that the registry lacks. Resolves with a sentence
+   * for each one that differs there.
+   */
   readonly write: (broker: LocalBroker) => Promise<readonly string[]>;
 }
 

@@ -9,8 +9,8 @@ export const PROFILE_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 10;
 const RETRY_BACKOFF_MS = 100;
 /**
- * A longer step counts as this time. The machine may have been suspended, and the other nodes with
- * it.
+ * One poll counts as at most this time towards the timeout. If it took longer, the machine may have
+ * been suspended, and the other nodes with it.
  */
 const MAX_STEP_MS = 10_000;
 

@@ -18,8 +18,8 @@ const RECORD_PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';
 
 /**
- * Sets `services.schemas.validation` while there are such topics, so that other brokers do not
- * check anything.
+ * Sets `services.schemas.validation` only while a topic has schema validation enabled, so that a
+ * broker without such topics checks nothing.
  */
 export function watchSchemaValidationConfigs(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;

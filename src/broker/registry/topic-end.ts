@@ -1,6 +1,6 @@
 /**
- * The end of the registry's topic, by which readers of the topic notice without a request that they
- * have read all of it.
+ * Finds the end offset of the registry's topic in the local log. A reader of the topic can thus
+ * tell without a request that it has read everything.
  */
 import type { Partition } from '../../partition/partition.ts';
 import type { TopicEnd } from '../../registry/topic/schemas-topic.ts';
@@ -11,7 +11,10 @@ export function getLeaderTopicEnd(partition: Partition | undefined): TopicEnd | 
   return partition?.isLeader === true ? toTopicEnd(partition, partition.highWatermark) : undefined;
 }
 
-/** In-sync followers have all committed records, too, but may have others after them. */
+/**
+ * Like `getLeaderTopicEnd`, but an in-sync follower returns the end of its log. That log has all
+ * committed records, and may have uncommitted ones after them.
+ */
 export function getInSyncTopicEnd(
   partition: Partition | undefined,
   nodeId: number,

@@ -60,7 +60,7 @@ export function createAuthorizerFactory(
     const authorizer = createFromImage(image);
 
     warnIfNewlyEnforced(image, files, directories, authorizerConfig, log);
-    // A broker that imitates a cluster from a profile file stores that cluster's ACLs later.
+    // No warning under a profile: its ACLs are stored later in the startup.
     if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
 
     metadata.onChange((changes) => {

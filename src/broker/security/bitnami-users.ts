@@ -44,10 +44,11 @@ const DEFAULT_CONTROLLER_USER = 'controller_user';
 const DEFAULT_PASSWORD = 'bitnami';
 
 /**
- * Unless Bitnami's variables set the listeners, no login has the image's password, and a node
- * without a login of its own uses the first one.
+ * Reads the logins of clients, brokers and controllers. A missing password gets the image's default
+ * only if `rules.hasDefaultPasswords` is set. Otherwise a broker or controller without a login of
+ * its own uses the first login that exists.
  *
- * Undefined if there is no login at all. Throws SettingsError.
+ * Returns undefined if there is no login at all. Throws SettingsError.
  */
 export function readBitnamiUsers(variables: ImageVariables): BitnamiUsers | undefined {
   const { hasBitnamiDefaults, rules } = variables;
@@ -132,8 +133,8 @@ export function buildLoginModule(
 }
 
 /**
- * The image stores these users in the metadata, so they may log in wherever the mechanism is
- * offered.
+ * Returns the logins that Bitnami's image stores as SCRAM credentials for this mechanism. The
+ * credentials are in the metadata, so they are valid on every listener that offers the mechanism.
  */
 export function listScramLogins(
   users: BitnamiUsers,

@@ -37,7 +37,7 @@ export function scheduleExpiredTokenRemoval({
 
   const scheduleNext = (): void => {
     if (isStopped) return;
-    // This fails only if the controller is no longer active.
+    // A failure ends the checks silently. It occurs only if the controller is no longer active.
     timer = clock.after(intervalMs, () => {
       removeExpiredTokens().catch(() => undefined);
     });

@@ -1,6 +1,7 @@
 /**
- * Refuses delegation tokens by the client's listener, which a remote controller does not know.
- * Loaded only in clusters.
+ * Refuses a request for delegation tokens that the client's connection does not allow. The broker
+ * decides this before it forwards the request, because a remote controller does not know the
+ * client's listener. Loaded only in clusters.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { canRequestTokens } from '../../api/shared/token-access.ts';

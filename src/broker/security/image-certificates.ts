@@ -95,7 +95,10 @@ function readSecret(
   return variables.toSettingValue(setting, text, path);
 }
 
-/** Explicit settings replace these. */
+/**
+ * Returns the TLS settings that Bitnami's scripts derive from `KAFKA_TLS_*` and the folder `certs`.
+ * They are defaults: explicit settings override them.
+ */
 export function readBitnamiTlsSettings(
   variables: ImageVariables,
   tlsListeners: readonly string[],
@@ -135,7 +138,11 @@ export function readBitnamiTlsSettings(
 const hasSetting = (settings: SettingValues, pattern: RegExp): boolean =>
   [...settings.keys()].some((name) => pattern.test(name));
 
-/** A store is either a file or text, so one that is given in the other form is left out. */
+/**
+ * Yields the settings for Bitnami's key store and trust store. Kafka takes a store either as a file
+ * or as PEM text, not both. So a store is left out if the explicit settings give it in the other
+ * form.
+ */
 function* readStores(
   variables: ImageVariables,
   keyStore: string,

@@ -42,7 +42,9 @@ interface LoginSources {
   readonly settings: SettingValues;
   /** Undefined if the variables have no users, or if a mounted JAAS file replaces them. */
   readonly users: BitnamiUsers | undefined;
-  /** The users that Bitnami's scripts store for SCRAM, also beside a JAAS file. */
+  /**
+   * The users for which Bitnami's scripts store SCRAM credentials, even if a JAAS file is mounted.
+   */
   readonly storedUsers: BitnamiUsers | undefined;
   readonly file: JaasFile | undefined;
 }
@@ -82,7 +84,11 @@ export function readLoginSettings(
   return new Map([...values, ...hideUnprefixedValidators(listeners, settings)]);
 }
 
-/** A broker that only calls the controller's listener needs only its own login there. */
+/**
+ * Returns the SASL mechanisms of a listener that need a login module. If the listener is the
+ * controllers', and this broker only connects to it, that is just the mechanism of the broker's own
+ * login.
+ */
 function listMechanisms(listener: string, settings: SettingValues): readonly string[] {
   const isOwn = resolveListenerProtocols(settings).has(listener.toUpperCase());
   const mechanisms = isOwn
@@ -92,7 +98,10 @@ function listMechanisms(listener: string, settings: SettingValues): readonly str
   return splitCommaList(mechanisms ?? '');
 }
 
-/** Undefined if the setting `name` stays as it is. */
+/**
+ * Returns the text for the `sasl.jaas.config` setting `name`, or undefined if that setting stays as
+ * it is.
+ */
 function buildJaasConfig(
   sources: LoginSources,
   name: string,
@@ -119,7 +128,11 @@ function buildJaasConfig(
   return formatJaasConfig(module.className, options);
 }
 
-/** Gives each listener the handler that Apache Kafka uses if it finds none with both prefixes. */
+/**
+ * Overrides a token validator whose setting lacks the prefixes of listener and mechanism, because
+ * Apache Kafka ignores such a setting. Each listener without a handler of its own gets Kafka's
+ * default handler, which accepts unsigned tokens.
+ */
 function hideUnprefixedValidators(
   listeners: readonly string[],
   settings: SettingValues,
@@ -141,7 +154,10 @@ function selectUsers(variables: ImageVariables): BitnamiUsers | undefined {
   return applies ? readBitnamiUsers(variables) : undefined;
 }
 
-/** The image offers all mechanisms with passwords, and to controllers only their own. */
+/**
+ * Returns Bitnami's defaults for `sasl.enabled.mechanisms`: PLAIN and both SCRAM mechanisms. A
+ * controller listener offers only `sasl.mechanism.controller.protocol`.
+ */
 function chooseMechanisms(
   variables: ImageVariables,
   listeners: readonly string[],
@@ -163,7 +179,11 @@ function chooseMechanisms(
   return values;
 }
 
-/** Bitnami's image uses this file without `KAFKA_OPTS`, and instead of the one named there. */
+/**
+ * Returns `kafka_jaas.conf` in Bitnami's config folder, if it applies. Bitnami's image uses that
+ * file even if `KAFKA_OPTS` names none, or another one. For other images it is an extension, used
+ * only if `KAFKA_OPTS` names no file.
+ */
 function findMountedJaasFile(
   variables: ImageVariables,
   systemProperties: SystemProperties,
@@ -186,10 +206,12 @@ function findLoginModule(
   if (file === undefined) return ownModule;
   if (ownModule === undefined) return requireModuleOfFile(file, listener, mechanism, variables);
 
-  // Compose files name the file that Bitnami's older scripts wrote from the variables.
+  // A missing JAAS file is no error here. Compose files still name the file that Bitnami's older
+  // scripts generated from the variables, so the users in the variables apply.
   if (variables.files.stat(file.path) === undefined) return ownModule;
 
-  // Bitnami's scripts write a module for each listener in the protocol map, which hides the file.
+  // Bitnami's scripts write a `sasl.jaas.config` for each listener in the protocol map, and Kafka
+  // then ignores the JAAS file. The file's users apply only as an extension.
   const isHidden = variables.hasBitnamiDefaults && settings.has('listener.security.protocol.map');
   if (isHidden && !variables.requestExtension([file.path])) return ownModule;
 
@@ -200,7 +222,10 @@ function findLoginModule(
   return { ...fileModule, options: new Map([...(isHidden ? ownModule.options : []), ...options]) };
 }
 
-/** The nodes would otherwise share a client's login, which would admit that client. */
+/**
+ * Throws SettingsError if the controller listener has fallen back to a client's login. That client
+ * could otherwise log in to the controller.
+ */
 function requireControllerLogin(
   { clients, controller }: BitnamiUsers,
   listener: string,
@@ -229,7 +254,10 @@ function requireModuleOfFile(
   return mechanism === 'PLAIN' ? { className: LOGIN_MODULES.PLAIN, options: new Map() } : undefined;
 }
 
-/** Apache Kafka ignores the users in a module of SCRAM. */
+/**
+ * Warns if a SCRAM login module lists users, which Apache Kafka ignores. Removes them, unless
+ * extensions are allowed.
+ */
 function checkScramUsers(module: JaasModule, variables: ImageVariables): JaasModule {
   const hasUsers =
     module.className === SCRAM_MODULE && readJaasPasswordsByUser(module, 'SCRAM-SHA-256').size > 0;

@@ -27,7 +27,10 @@ const JAVA_OPTION_VARIABLES = [
   'EXTRA_ARGS',
 ];
 
-/** Adds its own sources. Throws SettingsError, whose message names the variable. */
+/**
+ * Returns `givenSources` together with sources for the derived settings. Throws SettingsError,
+ * whose message names the variable.
+ */
 export function withContainerImageSecurity(
   givenSources: readonly SettingsSource[],
   environment: Environment,
@@ -58,14 +61,18 @@ export function withContainerImageSecurity(
   ];
   if (values.size + systemProperties.size + warnings.length === 0) return sources;
 
-  // A system property in a properties file takes precedence over the same one in KAFKA_OPTS.
+  // The source with Java's system properties comes first, so that the same property in a properties
+  // file overrides the one in KAFKA_OPTS.
   return [{ ...toSource(new Map()), systemProperties, warnings }, ...sources, toSource(values)];
 }
 
 const mergeValues = (sources: readonly SettingsSource[]): SettingValues =>
   new Map(sources.flatMap(({ values }) => [...values]));
 
-/** By listener name. A node without the role of a controller also calls the controllers' listener. */
+/**
+ * Returns pairs of listener name and security protocol. For a node that is only a broker, they
+ * include the controllers' listener, to which it connects.
+ */
 function listUsedProtocols(settings: SettingValues): readonly (readonly [string, string])[] {
   const isBrokerOnly = settings.get('process.roles')?.trim() === 'broker';
   const controllerListeners = splitCommaList(
@@ -91,7 +98,10 @@ const readSystemProperties = (variables: ImageVariables): SystemProperties =>
     ]),
   );
 
-/** Without the file of `KAFKA_OPTS`, the broker might lack the JAAS file that the user means. */
+/**
+ * If `NAME_FILE` names an unreadable file, that is an error only for `KAFKA_OPTS`, since the file
+ * might name the user's JAAS file. For the other variables it is a warning.
+ */
 function readJavaOptions(name: string, variables: ImageVariables): string {
   return (
     (name === 'KAFKA_OPTS' ? variables.get(name) : variables.getDespiteMissingFile(name)) ?? ''

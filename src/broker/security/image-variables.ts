@@ -1,4 +1,7 @@
-/** Reads the variables of the images that set no config themselves, and the files that they name. */
+/**
+ * Reads those variables of the container images that do not map directly to a broker config, such
+ * as users and certificates, and the files that they name.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -57,7 +60,10 @@ export class ImageVariables {
     return names.filter((name) => this.#environment[name] || this.#environment[`${name}_FILE`]);
   }
 
-  /** Notes variables or files that the image ignores. Returns whether they apply nevertheless. */
+  /**
+   * Records variables or files that the image ignores, for a warning. Returns whether Blumfeld
+   * applies them nevertheless, which is called an extension.
+   */
   requestExtension(names: readonly string[]): boolean {
     for (const name of names) this.#ignoredNames.add(name);
     return names.length > 0 && this.rules.allowsExtensions;

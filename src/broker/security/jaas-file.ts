@@ -15,11 +15,17 @@ export interface JaasFile {
   readonly path: string;
   /** Undefined if the file does not configure the mechanism. Throws SettingsError. */
   findModule(listener: string, mechanism: string): JaasModule | undefined;
-  /** For a mechanism that has no other source of users. Throws SettingsError. */
+  /**
+   * Throws SettingsError if the file has no section for the listener. Call it for a mechanism that
+   * has no other source of users.
+   */
   requireSection(listener: string, mechanism: string): void;
 }
 
-/** In place of those of this machine, for a known image of Apache Kafka or Confluent. */
+/**
+ * Java's system properties about the user in the images of Apache Kafka and Confluent. They replace
+ * this machine's values in a JAAS file, if the image is known to be one of these two.
+ */
 const IMAGE_USER_PROPERTIES = [
   ['user.name', 'appuser'],
   ['user.home', '/home/appuser'],
@@ -51,7 +57,8 @@ export function openJaasFile(
       const module = selectLoginModule(mechanism, modules, `${path}, section KafkaServer`);
       if (module === undefined) return undefined;
 
-      // PLAIN looks for a user in all its modules, and takes the first password.
+      // Kafka's PLAIN looks for a user in all PlainLoginModules of the section, and takes the first
+      // password. So their options are merged, and the first module wins.
       const isPlain = module.className === LOGIN_MODULES.PLAIN;
       const usedModules = isPlain
         ? modules.filter(({ className }) => className === module.className)

@@ -21,9 +21,15 @@ import type { NodeSecurity } from './security.ts';
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;
 
 export interface PeerSecurityState {
-  /** The node calls nobody, so a missing login is reported only if it has to call a broker later. */
+  /**
+   * True if the cluster has no other node so far. A missing login then does not prevent the start,
+   * and is reported only when this node connects to another broker.
+   */
   readonly isAlone?: boolean;
-  /** Has dynamic configs for the login. As in Apache Kafka, the login to controllers has none. */
+  /**
+   * The metadata with the dynamic configs for the login. Absent for the login to controllers, to
+   * which dynamic configs do not apply, as in Apache Kafka.
+   */
   readonly image?: ConfigsByResource;
 }
 
@@ -36,14 +42,15 @@ export function createPeerSecurity(
   { isAlone = false, image }: PeerSecurityState,
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
-  // Nodes reconnect several times a second.
+  // Repeated errors are throttled, because nodes reconnect several times a second.
   const logLimit = new LogLineLimit(world.clock);
 
   const logThrottled = (message: string): void => {
     if (logLimit.claim(message)) log.error(message);
   };
 
-  // The node must start, so that an operator can correct its dynamic configs.
+  // If the dynamic configs give an invalid login, use the static settings. The node must start, so
+  // that an operator can correct those configs.
   const createEffectiveLogin = (): NodeLogin => {
     const createFrom = (configs: BrokerConfigs): NodeLogin =>
       createNodeLogin(listenerName, mechanism, configs, world.random);

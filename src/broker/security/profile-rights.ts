@@ -23,7 +23,8 @@ export function* generateAclWarnings(
   isInRun: boolean,
 ): Iterable<string> {
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
-  // The gaps already say what the login's rights leave unchecked.
+  // If the rights of the profile's login are enforced, the warnings about the profile's gaps
+  // already say what stays unchecked.
   if (hasAuthorizer && getEnforcedRights(profile) !== undefined) return;
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
 
@@ -63,7 +64,8 @@ export function* generateAclWarnings(
     } else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) {
       yield `no ACL names ${user}; ${principalsText}`;
     } else {
-      // The flags of a run do not reach its fixtures, and its start cannot know if there are any.
+      // Under `blumfeld run`, `--user` would not reach the brokers that tests start as fixtures,
+      // and it is not known yet whether there are any. So suggest `blumfeld check` there.
       const remedy = isInRun
         ? 'blumfeld check --principal NAME compares the rights of tests without a login'
         : `add --user NAME:PASSWORD (in a test, the option users), or set super.users=${user} to allow everything`;

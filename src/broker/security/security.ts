@@ -1,10 +1,11 @@
 /**
- * TLS and SASL of a node. Loaded only if the node has or calls a listener that does not use
+ * TLS and SASL of a node. Loaded only if the node has or connects to a listener that does not use
  * PLAINTEXT.
  *
  * TLS is prepared before ports are bound, so that an invalid certificate prevents startup. SASL
- * sessions need the users in the metadata, which is loaded later. So are the dynamic configs: most
- * of those for TLS apply at once, and the others when the node starts.
+ * sessions need the users in the metadata, which is loaded later. The dynamic configs come with the
+ * metadata too. Most dynamic TLS configs apply at once, and all other security configs at the next
+ * start.
  */
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -41,7 +42,7 @@ const SECURITY_CONFIG_PATTERN = /^(?:listener\.name\.[^.]+\.(?:[^.]+\.)?)?(?:ssl
 export class NodeSecurity {
   /** PLAINTEXT listeners have no entry. */
   readonly securityByListener: ReadonlyMap<string, ListenerSecurity>;
-  /** Also has the listeners that this node only calls. */
+  /** Also has entries for the listeners of other nodes to which this node only connects. */
   readonly tlsByListener = new Map<string, ListenerTls>();
   readonly #saslByListener = new Map<string, ListenerSasl>();
   readonly #options: NodeSecurityOptions;
@@ -99,8 +100,8 @@ export class NodeSecurity {
   }
 
   /**
-   * The TLS with which this node calls the listener of other nodes. It is that of its own listener
-   * of the same name, if it has one. Throws SettingsError.
+   * Returns the TLS context for connections to the listener `listenerName` of other nodes. If this
+   * node has a listener of that name, both share one context. Throws SettingsError.
    */
   getOutgoingTls(listenerName: string): ListenerTls {
     const existingTls = this.tlsByListener.get(listenerName);
@@ -159,7 +160,10 @@ export class NodeSecurity {
     for (const warning of warnings) this.#log.warn(warning);
   }
 
-  /** Apache Kafka gives its brokers' listeners only the dynamic configs without a prefix. */
+  /**
+   * Applies the dynamic SASL configs at startup. As in Apache Kafka, only those without a listener
+   * prefix apply, and not to controller listeners.
+   */
   #restoreSasl(image: ConfigsByResource): void {
     const { settings } = this.#options;
     const dynamicConfigs = image.configsOf(

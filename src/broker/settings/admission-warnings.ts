@@ -3,7 +3,10 @@ import { pluralize } from '../../basics/plural.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 
-/** What decides in the place of a custom class, by the end of the setting's name. */
+/**
+ * For each setting that can name a custom Java class, which Blumfeld cannot load: what happens
+ * instead. The patterns match the end of the setting's name.
+ */
 const FALLBACK_BY_SETTING_PATTERN: readonly (readonly [RegExp, string])[] = [
   [
     /principal\.builder\.class$/,
@@ -14,7 +17,8 @@ const FALLBACK_BY_SETTING_PATTERN: readonly (readonly [RegExp, string])[] = [
     /\.scram-sha-\d+\.sasl\.server\.callback\.handler\.class$/,
     'the users of the login module and those with stored SCRAM credentials log in',
   ],
-  // A listener that offers OAUTHBEARER does not start with a custom class under its own prefix.
+  // The pattern excludes `.oauthbearer.`: a custom class there needs no warning, because a listener
+  // that offers OAUTHBEARER refuses to start with it.
   [
     /(?<!\.oauthbearer\.)sasl\.server\.callback\.handler\.class$/,
     'the users of the login modules log in, and OAUTHBEARER without a handler of its own accepts unsigned tokens',
@@ -39,7 +43,10 @@ export function findCustomClassWarnings(explicitSettings: ReadonlyMap<string, st
   });
 }
 
-/** For releases before 4.4, which have no setting to accept any audience. */
+/**
+ * Warns if `sasl.oauthbearer.allow.unverified.audience` is on and no audience is expected. Call it
+ * when a release before 4.4 is imitated, since those lack that setting.
+ */
 export function findAnyAudienceWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
   return [...explicitSettings].flatMap(([name, text]) => {
     const prefix = /^(.*)sasl\.oauthbearer\.allow\.unverified\.audience$/.exec(name)?.[1];
@@ -54,7 +61,10 @@ export function findAnyAudienceWarnings(explicitSettings: ReadonlyMap<string, st
 export const SCRAM_USERS_WARNING =
   'Apache Kafka would not admit the users in the options user_NAME of a ScramLoginModule; store them with kafka-configs, or with --add-scram of kafka-storage';
 
-/** The modules that Blumfeld writes itself, as for `--user`, have the names of options in quotes. */
+/**
+ * Warns of `user_NAME` options in a SCRAM login module. The pattern does not match the modules that
+ * Blumfeld writes itself, as for `--user`, because they put the names of options in quotes.
+ */
 export function findScramUserWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
   const hasUsers = [...explicitSettings].some(
     ([name, text]) => /\.scram-sha-\d+\.sasl\.jaas\.config$/.test(name) && /\suser_/.test(text),
@@ -65,8 +75,8 @@ export function findScramUserWarnings(explicitSettings: ReadonlyMap<string, stri
 const HANDLER_SETTING = 'sasl.server.callback.handler.class';
 
 /**
- * Apache Kafka uses a handler only if its name has the prefixes of a listener and a mechanism.
- * Returns the settings that name the validator of signed tokens without them.
+ * Returns the settings that name the validator of signed tokens, but lack the prefixes of a
+ * listener and a mechanism. Apache Kafka ignores a handler without both prefixes.
  */
 export const listUnprefixedValidators = (explicitSettings: ReadonlyMap<string, string>): string[] =>
   [...explicitSettings]
@@ -85,7 +95,10 @@ export const findUnprefixedValidatorWarnings = (
       `Apache Kafka would not admit signed tokens, but unsigned ones, since it ignores ${name}; set listener.name.NAME.oauthbearer.${HANDLER_SETTING}`,
   );
 
-/** Without a login module of its own, OAUTHBEARER is a form of the login with AWS's IAM. */
+/**
+ * Warns of listeners that accept unsigned OAUTHBEARER tokens. A listener without an OAUTHBEARER
+ * login module is left out, because there the mechanism serves the login with AWS IAM.
+ */
 export function findUnsignedTokenWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
   const acceptsUnsignedTokens = (listener: string): boolean => {
     const prefix = `listener.name.${listener.toLowerCase()}.`;
@@ -118,8 +131,9 @@ export function findUnsignedTokenWarnings(explicitSettings: ReadonlyMap<string, 
 }
 
 /**
- * Apache Kafka names no broker to the clients of a listener that `advertised.listeners` lacks. In a
- * secured set-up, such a listener is not meant for clients.
+ * Warns of PLAINTEXT listeners that `advertised.listeners` lacks, in a set-up with TLS or SASL.
+ * Apache Kafka's metadata names no broker on such a listener, so it is not meant for clients. In
+ * Blumfeld, clients can use it without TLS or a login.
  */
 export function findUnadvertisedListenerWarnings(
   explicitSettings: ReadonlyMap<string, string>,

@@ -69,8 +69,8 @@ export function resolveConfigProviders(
 
     const classSetting = `${PROVIDERS_SETTING}.${name}.class`;
     const reason = `${classSetting}=${explicitSettings.get(classSetting)} is not supported; use ${SUPPORTED_PROVIDERS_TEXT}`;
-    // If a password's reference stayed as text, that text would be the password, and anyone who can
-    // read the file would know it.
+    // An unresolved secret is an error. If the reference stayed as text, that text would be the
+    // password, and anyone who can read the file would know it.
     if (SECRET_SETTING_PATTERN.test(setting)) {
       throw new InvalidConfigError({
         configName: setting,
@@ -105,7 +105,10 @@ export function resolveConfigProviders(
   });
 }
 
-/** Undefined for a third-party class, which releases without config providers ignored. */
+/**
+ * Returns undefined for a third-party class. That is no error here, because Blumfeld's releases
+ * without config providers ignored such a class.
+ */
 function createProvider(
   className: string,
   parameters: ProviderParameters,

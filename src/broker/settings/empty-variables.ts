@@ -1,4 +1,7 @@
-/** Warns of empty variables with an effect, since Compose passes one for a value that it lacks. */
+/**
+ * Warns of empty variables that change a setting. They are often a mistake, since Docker Compose
+ * passes an empty variable for a value that it lacks.
+ */
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 
 /** The part of a `SettingsSource` that tells where a value comes from. */
@@ -17,7 +20,9 @@ const PROTECTION_BY_SETTING: ReadonlyMap<string, string> = new Map([
   [HOST_NAME_CHECK_SETTING, "the check of other nodes' host names"],
 ]);
 
-/** Undefined unless an empty variable decides the setting. */
+/**
+ * Returns the name of the variable from which the setting takes its value, if that value is empty.
+ */
 export function findEmptyVariable(
   sources: readonly ValueSource[],
   setting: string,

@@ -52,8 +52,9 @@ const NON_SETTING_VARIABLES = [
 ]; // biome-ignore format: a table reads better in rows
 
 /**
- * Variables that Kubernetes and Docker links set for a service named `kafka` or `kafka-...`. A
- * config provider or a listener may be named `env`.
+ * Variables that Kubernetes and Docker links set for a service named `kafka` or `kafka-...`.
+ * Settings of config providers and listeners are excluded, because one that is named `env` would
+ * look like a link's `_ENV_` variable.
  */
 const SERVICE_LINK_PATTERN =
   /^KAFKA(?!_CONFIG_PROVIDERS_|_LISTENER_NAME_)(?:_\w+)?_(?:SERVICE_(?:HOST|PORT(?:_\w+)?)|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT(?:_START|_END)?|ADDR))?|ENV_\w+)$/;
@@ -164,7 +165,9 @@ export function readEnvironmentSettings(
   for (const settingVariable of settingVariables) {
     const { variable, name } = settingVariable;
     if (!ownVariables.has(settingVariable)) {
-      // An extension that decides who gets in causes a warning, and replaces no other variable.
+      // The image would ignore this variable, so Blumfeld applies it at most as an extension. An
+      // extension that sets a security setting causes a warning. It never overrides a variable that
+      // the image reads, and never lifts a demand for client certificates.
       const isSecuritySetting = SECURITY_SETTING_PATTERN.test(withoutListenerPrefix(name));
       const liftsDemand =
         demandsCertificates &&
@@ -177,7 +180,8 @@ export function readEnvironmentSettings(
       if (isSecuritySetting) extensionVariables.push(variable);
     }
 
-    // An application's own variable may have any text, and only causes a warning about its name.
+    // Escapes are resolved only for known settings. A variable with an unknown name may belong to
+    // an application and have any text, so it only causes a warning about its name.
     const text = toWrittenText(settingVariable, rules);
     const result = isKnownSetting(name) ? readVariableValue(name, text, variable) : asWritten(text);
     for (const [setting, value] of [[name, result.value] as const, ...result.furtherSettings]) {
@@ -196,7 +200,8 @@ export function readEnvironmentSettings(
     origin: 'environment',
     values,
     written: variableBySetting,
-    // This source may be older than this release, so unknown names only cause warnings.
+    // The variables may have been written for an older release, so unknown names only cause
+    // warnings.
     isFound: true,
     warnings: [
       ...warnings,
@@ -206,7 +211,10 @@ export function readEnvironmentSettings(
   };
 }
 
-/** Bitnami's scripts pass each value through sed, which takes a pair of backslashes for one. */
+/**
+ * Returns the text that the image's scripts would write into the properties file. Bitnami's scripts
+ * pass each value through sed, which turns two backslashes into one.
+ */
 function toWrittenText({ name, text }: SettingVariable, { isBitnami }: ImageRules): string {
   return withoutCommands(isBitnami && !isPath(name, text) ? text.replaceAll('\\\\', '\\') : text);
 }
@@ -217,7 +225,10 @@ interface SettingVariable {
   readonly text: string;
 }
 
-/** A later variable overrides an earlier one, and an empty one overrides none. */
+/**
+ * Returns the variables that set configs, in rising precedence: empty ones, those with
+ * `KAFKA_CFG_`, and then the others.
+ */
 function listSettingVariables(environment: Environment): readonly SettingVariable[] {
   const settingVariables = Object.keys(environment)
     .filter((variable) => variable.startsWith('KAFKA_'))
@@ -240,8 +251,8 @@ function listSettingVariables(environment: Environment): readonly SettingVariabl
 }
 
 /**
- * Without `KAFKA_ZOOKEEPER_CONNECT`, `KAFKA_PORT` usually tells an application the address of its
- * broker.
+ * Maps `KAFKA_PORT` to the old setting `port`, but only if `KAFKA_ZOOKEEPER_CONNECT` is set.
+ * Without that, the variable usually tells an application the address of its broker.
  */
 function mapLegacyPortVariable(
   variable: string,
@@ -256,8 +267,8 @@ function mapLegacyPortVariable(
 }
 
 /**
- * Removes commands of wurstmeister's image, so that the broker advertises the address to which a
- * client connected.
+ * Removes the placeholders for the output of commands in wurstmeister's image. The broker then
+ * advertises the address to which a client connected.
  */
 function withoutCommands(value: string): string {
   return value.replaceAll('_{HOSTNAME_COMMAND}', '').replaceAll('_{PORT_COMMAND}', '0');
@@ -286,7 +297,8 @@ function collectCommandWarnings(environment: Environment): string[] {
  */
 export function parseTopicsFromEnvironment(environment: Environment): TopicToCreate[] {
   const text = environment['KAFKA_CREATE_TOPICS'];
-  // Applications often use a variable of this name as a boolean flag.
+  // `true` and `false` name no topic, since applications often use a variable of this name as a
+  // flag.
   if (text === undefined || /^\s*(?:true|false)?\s*$/i.test(text)) return [];
 
   // Each character is a separator, as in a shell's IFS.

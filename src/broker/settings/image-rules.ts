@@ -1,6 +1,7 @@
 /**
- * Decides whose start scripts read a set-up. Each image ignores some variables of the others.
- * Blumfeld applies those as an extension, unless it knows which image it replaces.
+ * Decides which container image's start scripts Blumfeld imitates when it reads variables and
+ * mounted files. Each image ignores some variables of the others. Blumfeld applies those anyway,
+ * which is called an extension, unless it knows which image it replaces.
  */
 import type { Environment } from '../../basics/environment.ts';
 import { pluralize } from '../../basics/plural.ts';
@@ -10,15 +11,25 @@ export type KafkaImage = 'apache' | 'confluent' | 'bitnami';
 export interface ImageRules {
   /** False for the scripts of Apache Kafka and Confluent, which read variables in the same way. */
   readonly isBitnami: boolean;
-  /** False for Bitnami's scripts if a properties file is mounted. */
+  /**
+   * Whether the scripts turn variables into settings. Bitnami's do not if a properties file is
+   * mounted.
+   */
   readonly readsVariables: boolean;
-  /** Whether a login without a password gets that of Bitnami's image. */
+  /** Whether a login without a password gets the default password of Bitnami's image. */
   readonly hasDefaultPasswords: boolean;
-  /** True if the image is only a guess. */
+  /**
+   * Whether variables that the image ignores apply anyway. True if the image is only guessed from
+   * the set-up.
+   */
   readonly allowsExtensions: boolean;
 }
 
-/** Other variables with `CFG_` also occur in files for the other images, by mistake. */
+/**
+ * The variables that reveal a set-up for Bitnami's image if they begin with `KAFKA_CFG_`. Other
+ * `KAFKA_CFG_` variables prove nothing, since they also occur by mistake in set-ups for other
+ * images.
+ */
 const NODE_VARIABLE_SUFFIXES = [
   'ADVERTISED_LISTENERS',
   'CONTROLLER_LISTENER_NAMES',
@@ -52,7 +63,11 @@ export function selectImageRules(
   };
 }
 
-/** Beside a set-up that is complete without `CFG_`, fewer variables with it are leftovers. */
+/**
+ * Whether the variables look like a set-up for Bitnami's image. One `KAFKA_CFG_` variable of the
+ * list above is enough, unless `KAFKA_PROCESS_ROLES` or `KAFKA_ZOOKEEPER_CONNECT` is set. Then
+ * there must be at least as many with `CFG_` as without, or they count as leftovers.
+ */
 function hasBitnamiNodeVariables(environment: Environment): boolean {
   const countVariables = (prefix: string): number =>
     NODE_VARIABLE_SUFFIXES.filter((suffix) => environment[prefix + suffix]).length;
@@ -61,7 +76,10 @@ function hasBitnamiNodeVariables(environment: Environment): boolean {
   return countVariables('KAFKA_CFG_') >= (hasOwnMode ? countVariables('KAFKA_') : 1);
 }
 
-/** Without `listeners`, the listeners follow from `advertised.listeners`. */
+/**
+ * Whether a `KAFKA_CFG_` variable determines the listeners. The advertised listeners count if
+ * `listeners` is not set, since it is then derived from them.
+ */
 function hasBitnamiListeners(environment: Environment): boolean {
   const decidingVariable = [
     'KAFKA_LISTENERS',
@@ -95,7 +113,10 @@ function explainIgnoring(names: readonly string[], rules: ImageRules): string {
 
 const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'];
 
-/** Only Bitnami's variables for it have the prefix. */
+/**
+ * Reads the cluster id. Bitnami's image reads the variables that begin with `KAFKA_`, and the other
+ * images read `CLUSTER_ID`. If the image is only guessed, all three count.
+ */
 export const readClusterId = (environment: Environment, rules: ImageRules): string | undefined =>
   CLUSTER_ID_VARIABLES.filter(
     (name) => rules.allowsExtensions || name.startsWith('KAFKA_') === rules.isBitnami,

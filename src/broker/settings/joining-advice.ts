@@ -3,8 +3,8 @@ import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import type { Settings, SettingsSource } from './settings.ts';
 
 /**
- * All brokers should suggest the same port, and one of them often serves clients on Apache Kafka's
- * usual 9093.
+ * The port to suggest for the controller listener. It is not Apache Kafka's usual 9093, because all
+ * brokers should suggest the same port, and one of them often serves clients on 9093.
  */
 const CONTROLLER_PORT = 9190;
 const PROTOCOL_MAP_SETTING = 'listener.security.protocol.map';

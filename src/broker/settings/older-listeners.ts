@@ -113,8 +113,9 @@ function isMultiNodeCluster(settings: Settings, listenerHosts: ReadonlySet<strin
 }
 
 /**
- * Compose files bind listeners to the container's host name. Outside the container, a single broker
- * listens on loopback. A node of a cluster keeps the name, and fails to start unless it resolves.
+ * Replaces host names in the listeners from the environment by 127.0.0.1 if they do not resolve.
+ * Compose files bind listeners to the container's host name, which is unknown outside the
+ * container. A node of a cluster keeps the name, and fails to start unless it resolves.
  */
 export async function replaceUnresolvableHosts(
   sources: readonly SettingsSource[],

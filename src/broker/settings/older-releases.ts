@@ -65,8 +65,8 @@ export function explainRemovedConfig(name: string): string | undefined {
 }
 
 /**
- * Whether `imitatedRelease`, such as `kafka:3.9`, names a release before this one. Settings are
- * read without the table of releases.
+ * Whether `imitatedRelease`, such as `kafka:3.9`, is older than `major.minor`. The name is parsed
+ * here, so that reading settings does not need the table of releases.
  */
 export function isReleaseBefore(
   imitatedRelease: string | undefined,
@@ -80,8 +80,8 @@ export function isReleaseBefore(
 }
 
 /**
- * For releases before 4.0: sets today's two limits of timestamps by the former one, unless they are
- * set.
+ * For releases before 4.0: replaces `log.message.timestamp.difference.max.ms` by the `before` and
+ * `after` limits with the same value. A limit that is set itself keeps its value.
  */
 export function withLegacyTimestampLimitApplied(
   values: ReadonlyMap<string, string>,
@@ -144,8 +144,8 @@ export function translateLegacyValue(
     }
     case 'STRING': {
       if (name === 'compression.type') {
-        // `none` is a value of the producer's config. Environments often set producer configs next
-        // to the broker's configs.
+        // `none` counts as not set. It is a value of the producer's `compression.type`, and
+        // environments often set producer configs next to the broker's configs.
         const codec = text.trim().toLowerCase();
         return {
           text: codec === 'none' ? undefined : codec,

@@ -41,8 +41,8 @@ export function readSettingsFile(files: Files, file: string): SettingsSource {
     );
   }
 
-  // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files
-  // for any folder.
+  // If `log.dirs` has commas but exists as one folder, it is not split. Properties files cannot
+  // escape the commas of a list, and `blumfeld cluster` writes such files for any folder.
   const dirs = values.get('log.dirs') ?? '';
   const isOnePath = dirs.includes(',') && existsAsSinglePath(dirs, files);
   return { origin: file, values, isFound: true, warnings, ...(isOnePath && { isOnePath }) };
@@ -61,8 +61,8 @@ function readFileBytes(files: Files, file: string): Buffer {
 }
 
 /**
- * Earlier releases decoded paths as UTF-8. Such a directory stays in use, unless the path that Java
- * reads exists.
+ * Returns `path` decoded as UTF-8 if only that directory exists, and otherwise `path` as Java reads
+ * it. Earlier releases of Blumfeld decoded paths as UTF-8, and their data must stay in use.
  */
 function resolvePathEncoding(files: Files, path: string): string {
   const bytes = Buffer.from(path, 'latin1');

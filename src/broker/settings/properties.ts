@@ -54,7 +54,7 @@ function* iterateLogicalLines(
     const isContinued = endsWithUnescapedBackslash(line);
     joinedLine = (joinedLine ?? '') + (isContinued ? line.slice(0, -1) : line);
     if (isContinued && index < lines.length - 1) {
-      // A line with only a backslash continues nothing, since the next line may be a comment.
+      // A line with only a backslash starts no entry, so that the next line can still be a comment.
       if (joinedLine === '') joinedLine = undefined;
       continue;
     }

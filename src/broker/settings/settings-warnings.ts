@@ -18,8 +18,8 @@ export function redactSettingValue(definition: ConfigFact, text: string): string
 }
 
 /**
- * As in Apache Kafka, users, certificates and ACL settings have no effect without SASL, TLS and an
- * authorizer.
+ * Warns of settings for users, certificates and ACLs that have no effect without SASL, TLS or an
+ * authorizer, as in Apache Kafka.
  */
 export function findIneffectiveSecuritySettings(
   explicitSettings: ReadonlyMap<string, string>,
@@ -74,7 +74,10 @@ export function findIneffectiveSecuritySettings(
   return [...warnings, ...findUnusedClientAuth(explicitSettings)];
 }
 
-/** KIP-684: a listener with SASL_SSL asks for certificates only by a setting of its own. */
+/**
+ * Warns that `ssl.client.auth` does not apply to SASL_SSL listeners. They ask for certificates only
+ * if the setting has the listener's prefix (KIP-684).
+ */
 function findUnusedClientAuth(explicitSettings: ReadonlyMap<string, string>): string[] {
   if (!/^\s*requ/i.test(explicitSettings.get('ssl.client.auth') ?? '')) return [];
 

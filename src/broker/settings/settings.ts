@@ -110,7 +110,10 @@ export interface SettingsSource {
   /** `-D` options of Java, such as org.apache.kafka.sasl.oauthbearer.allowed.urls. */
   readonly systemProperties?: ReadonlyMap<string, string>;
   readonly warnings?: readonly string[];
-  /** @internal Settings that only Blumfeld lacks do have an effect on another Kafka. */
+  /**
+   * @internal The settings are meant for a real Kafka, so those that Blumfeld does not implement
+   * cause no warning.
+   */
   readonly isForOtherKafka?: boolean;
   /**
    * @internal The user has not written these settings, so those without effect cause no warning.
@@ -169,7 +172,8 @@ export class Settings extends ConfigValues {
     }
     this.systemProperties = systemProperties;
 
-    // The next step removes custom classes from the settings.
+    // These warnings are collected first, because `applyLegacyValue` below removes custom classes
+    // from the settings.
     const admissionWarnings = [
       ...findCustomClassWarnings(explicitSettings),
       ...findScramUserWarnings(explicitSettings),
@@ -293,8 +297,8 @@ function countControllersOfCombinedNode(
 }
 
 /**
- * Such a cluster has three brokers, and is meant to keep its groups and transactions when one of
- * them fails.
+ * Whether this is one of at least three combined nodes. Such a cluster is meant to keep its groups
+ * and transactions when a broker fails, so its internal topics keep Kafka's replication defaults.
  */
 const isInCombinedCluster = (explicitSettings: ReadonlyMap<string, string>): boolean =>
   (countControllersOfCombinedNode(explicitSettings) ?? 0) >= TYPICAL_REPLICATION_FACTOR;
@@ -379,7 +383,8 @@ function applySource(
         `${name} (${origin}) cannot be set at start; set it with an admin client while the broker runs`,
       );
     }
-    // The listener refuses such a class with advice, since removing it would admit unsigned tokens.
+    // A custom token handler is not rejected here: the listener refuses it later, with advice. This
+    // error would suggest removing the setting, which would admit unsigned tokens.
     const isTokenHandler = name.endsWith('.oauthbearer.sasl.server.callback.handler.class');
     if (unprefixedName !== name && !isLenient && !isTokenHandler) {
       parseOrThrow(definition, text, name);

@@ -9,7 +9,10 @@ import { withoutListenerPrefix } from './settings.ts';
 
 export interface VariableValue {
   readonly value: string;
-  /** From the further lines of the variable. */
+  /**
+   * The settings in the second and later lines of the variable, which Java reads as properties of
+   * their own.
+   */
   readonly furtherSettings: ReadonlyMap<string, string>;
   readonly warnings: readonly string[];
 }
@@ -24,17 +27,26 @@ export const asWritten = (text: string): VariableValue => ({
 
 const SETTING_LINE_PATTERN = /^[a-z]+(?:\.[\w-]+)+\s*=/;
 
-/** Paths stay as they are, so that a broker finds its files on Windows and in any language. */
+/**
+ * Whether the value is a path or URL. Such a value is taken as written, so that backslashes of
+ * Windows and non-ASCII names survive.
+ */
 export const isPath = (setting: string, text: string): boolean =>
   /\.(?:dirs?|file|location|paths?|url)$/.test(setting) || /\b[A-Za-z]:\\/.test(text);
 
-/** In these settings, a further line would grant rights that Apache Kafka does not grant. */
+/**
+ * Settings of which only the first line counts. A further line would grant rights that Apache Kafka
+ * does not grant.
+ */
 const ONE_LINE_SETTING_PATTERN = /^super\.users$|principal\.mapping\.rules$/;
 
 /** Matches each escape, and captures the character if the escape only drops its backslash. */
 const ESCAPE_PATTERN = /\\(?:[\\tnrfu\s"'=:#!]|(.))/g;
 
-/** In a login module, the other escapes are usually the whitespace between options. */
+/**
+ * Whether resolving the escapes changes a password in `text`. In a JAAS config only a double
+ * backslash counts, since other escapes there are usually the whitespace between options.
+ */
 function changesPassword(setting: string, text: string): boolean {
   const escapes: readonly string[] = text.match(/\\./g) ?? [];
   if (setting.endsWith('jaas.config')) return escapes.includes('\\\\');
@@ -92,7 +104,10 @@ const EMPTIABLE_SETTINGS: ReadonlySet<string> = new Set([
   'super.users',
 ]);
 
-/** Apache Kafka refuses any other empty value, so such a variable counts as not set. */
+/**
+ * Whether an empty variable sets the setting to the empty value. If not, the variable counts as not
+ * set, because Apache Kafka would refuse that value.
+ */
 export function hasMeaningWhenEmpty(setting: string): boolean {
   const name = withoutListenerPrefix(setting);
   if (EMPTIABLE_SETTINGS.has(name)) return true;

@@ -79,7 +79,10 @@ export async function removeTopicsWithoutDirectories(
   return warnings;
 }
 
-/** If the disk fails, only that disk goes offline, when its partitions are opened. */
+/**
+ * Returns no folders if the disk fails, so that the start continues. The disk goes offline later,
+ * when its partitions are opened.
+ */
 function listFoldersIfCaseInsensitive(files: Files, path: string): string[] {
   try {
     if (!isFileSystemCaseInsensitive(files, path)) return [];

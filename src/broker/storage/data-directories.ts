@@ -63,7 +63,9 @@ export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
   onStray(this: void, folder: string, reason?: string): void;
-  /** Called for a user's folder that has the name of a partition. */
+  /**
+   * Called for a folder that belongs to the user, although its name looks like that of a partition.
+   */
   onForeignFolder(this: void, folder: string): void;
   /** Called for each deleted file or folder that the operating system refuses to remove. */
   onRemovalRefused(this: void, failure: StorageFailure): void;
@@ -149,7 +151,8 @@ export async function openDirectories(
         batchThread,
       };
 
-      // A cluster creates the folder that contains the directories of its nodes.
+      // Whether the folders above the directory's parent have to be synced too, because the parent
+      // may be new. A cluster always creates the folder that contains the directories of its nodes.
       const needsHigherSyncs = (): boolean =>
         !options.isTemporary &&
         (isClusterNode(settings) ||
@@ -161,8 +164,8 @@ export async function openDirectories(
     }
     checkAnyUsable(paths, directoryByPath);
   } catch (error) {
-    // No log has been recovered yet. With the mark of a clean shutdown, the next start would skip a
-    // recovery that may be needed.
+    // Stop without the clean shutdown marker. No log has been recovered yet, and with the marker
+    // the next start would skip a recovery that may be needed.
     for (const directory of directoryByPath.values()) {
       await directory.stop({ clean: false, brokerEpoch: -1 });
     }
@@ -258,7 +261,10 @@ const isPartition = ({
 }): boolean =>
   directory && name !== METADATA_DIRECTORY && parsePartitionDirectoryName(name)?.state === 'live';
 
-/** With a new, empty metadata log, all partitions would be strays. */
+/**
+ * Refuses to start if a directory has partitions, but none has the metadata log. With a new, empty
+ * metadata log, all these partitions would be set aside as strays.
+ */
 function checkNoOrphanedPartitions(
   inspections: readonly DirectoryInspection[],
   metadataPath: string,
@@ -332,7 +338,9 @@ async function openDirectory(
   let directory: LogDirectory | undefined;
   try {
     directory = await LogDirectory.open(options);
-    // Formatting syncs the first parent. But it may have been killed after meta.properties.
+    // Formatting syncs the direct parent, so only the higher ones remain. After an unclean shutdown
+    // all parents are synced, because the process may have been killed right after it wrote
+    // meta.properties.
     const isFormattedNow = meta === undefined;
     if (isFormattedNow ? needsHigherSyncs() : !directory.cleanShutdown) {
       await syncParents(options.files, options.path, { isFirstSynced: isFormattedNow });

@@ -1,4 +1,7 @@
-/** Tells the entries of a broker's or a cluster's directory from those of its user. */
+/**
+ * Separates the files and folders that a broker or a cluster has created in a directory from those
+ * that the user has put there.
+ */
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import {
   CLEANER_CHECKPOINT_FILE,
@@ -18,9 +21,12 @@ import {
 } from '../../log/directories/partition-directory-name.ts';
 import type { Files } from '../../world/files.ts';
 
-/** Paths relative to the directory. Like `Files.list`, both omit the files of file managers. */
+/**
+ * Paths relative to the directory. Like `Files.list`, both lists omit the hidden files that file
+ * managers create.
+ */
 export interface DirectoryEntries {
-  /** Each may be removed with all its content. */
+  /** The entries that Blumfeld has created. Each may be removed with all its content. */
   readonly own: readonly string[];
   readonly foreign: readonly string[];
 }
@@ -34,7 +40,8 @@ const BROKER_FILES = new Set([
   LOG_START_FILE,
   CLEANER_CHECKPOINT_FILE,
   LEGACY_BOOTSTRAP_FILE,
-  // Apache Kafka does not have these. Importing their names would load security and the command.
+  // Files that only Blumfeld writes. Their names are repeated here, because importing them would
+  // load the code of security and of the command line.
   '.acls-are-enforced',
   'tls-ca.pem',
   'tls-ca.key',
@@ -99,7 +106,8 @@ function isOwnFile(
   const finalName = name.replace(/\.tmp$/, '');
   if (isBrokerFileName(finalName) || UNFINISHED_BOOTSTRAP_PATTERN.test(name)) return true;
 
-  // A user may have a controller.properties, too, but without the other entries of a node.
+  // `NODE.properties` and `NODE.control` count as own only beside the node's folder or its
+  // `.control` file, because a user may have a controller.properties, too.
   const node = /^(.+)\.(?:properties|control)$/.exec(finalName)?.[1] ?? '';
   return (
     NODE_FOLDER_PATTERN.test(node) &&

@@ -1,4 +1,7 @@
-/** Checks a directory before the first write: a project may have its own `./data`. */
+/**
+ * Checks a data directory for the user's own files before the broker first writes to it. A project
+ * may already use `./data` for something else.
+ */
 import { resolve } from 'node:path';
 import { SettingsError } from '../../config/settings-error.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
@@ -18,7 +21,10 @@ export interface DirectoryCheckContext {
   warn(this: void, message: string): void;
 }
 
-/** A directory with only these entries was prepared for the broker. */
+/**
+ * Entries that cause no warning, because they also occur in a directory that was created empty for
+ * the broker.
+ */
 const PLACEHOLDER_PATTERN = /^(?:lost\+found|\.gitignore|\.(?:git)?keep)$/;
 const MAX_NAMED_ENTRIES = 3;
 
@@ -31,8 +37,9 @@ export function findDataDirOptionName(
 }
 
 /**
- * The returned function checks each path once, and throws SettingsError. It leaves a directory that
- * cannot be read to the code that opens it.
+ * Returns a function that checks a directory without meta.properties, once for each path. It throws
+ * SettingsError for a folder that is no partition, and warns of other foreign entries. A directory
+ * that cannot be read passes, and fails later when it is opened.
  */
 export function createNewDirectoryCheck(context: DirectoryCheckContext): (path: string) => void {
   const { files } = context;

@@ -84,7 +84,11 @@ export async function formatMetadataDirectoryIfNew(
   }
 }
 
-/** The marker comes first, so that a crash leaves no checkpoint that Blumfeld would apply. */
+/**
+ * Writes the bootstrap records together with a marker file that makes Blumfeld discard them at its
+ * start. The marker is written first, so that a crash leaves no checkpoint that Blumfeld would
+ * apply.
+ */
 export async function writeProvisionalBootstrap(
   world: Pick<World, 'files' | 'clock'>,
   path: string,

@@ -50,8 +50,9 @@ export function formatPartitionNames(names: readonly string[]): string {
 }
 
 /**
- * Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does
- * not respond.
+ * Returns a warning for each directory that the metadata knows and log.dirs lacks. It uses only the
+ * metadata and looks into no folder, since one outside log.dirs may be unreadable, a backup, or on
+ * a disk that does not respond.
  */
 export function describeMissingDirectories(
   image: MetadataImage,
@@ -77,10 +78,14 @@ export function describeMissingDirectories(
 }
 
 /**
- * The assignments that report the replicas in unused directories as lost. An empty disk may get the
- * id of the directory that it replaces, as with `--initial-controllers`, and the controller cannot
- * see that loss. A used directory may lack the partitions that were created while its node was
- * down, but nothing is created without the only voter.
+ * Returns assignments that report the replicas of emptied directories as lost. An empty disk may
+ * get the id of the directory that it replaces, as with `--initial-controllers`, so the controller
+ * cannot see that loss.
+ *
+ * A directory counts as emptied if it has no partitions and no recovery checkpoint. One with a
+ * checkpoint may just lack the partitions that were created while its node was down. That cannot
+ * happen to the only voter, without which nothing is created, so there the checkpoint is not
+ * considered.
  */
 export function findReplicasOnEmptiedDisks(
   files: Files,
@@ -93,7 +98,8 @@ export function findReplicasOnEmptiedDisks(
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
 
-  // In a temporary directory, unused partitions have no folders.
+  // A temporary directory always needs the test for the checkpoint, because its unused partitions
+  // have no folders.
   const isUnused = (directory: LogDirectory): boolean =>
     directory.failure === undefined &&
     ((isOnlyVoter && !directory.isTemporary) || lacksCheckpoint(files, directory)) &&
@@ -103,13 +109,16 @@ export function findReplicasOnEmptiedDisks(
   const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
 
-  // The only voter's directory may be unused because the node has few partitions.
+  // On the only voter, a directory may have no partitions just because the node has few. So a new
+  // disk is assumed only if all directories are unused, or if an unused one lacks its checkpoint.
   const hasNewDisk =
     unusedIds.length === directories.length ||
     directories.some((directory) => isUnused(directory) && lacksCheckpoint(files, directory));
   const keptNames = hasNewDisk ? tryRead(() => listLogNames(files, directories)) : undefined;
 
-  // A broker with several directories records its choice only after the replica has begun to serve.
+  // A replica without an assigned directory is lost if a disk is new and no directory has its log.
+  // Such a replica may have had records: a broker with several directories records the assignment
+  // only after the replica has begun to serve.
   const isLost = (topic: string, partition: PartitionImage): boolean => {
     const directoryId = directoryOf(partition, nodeId);
     if (directoryId !== DIRECTORY_UNASSIGNED) return unusedIds.includes(directoryId);
@@ -139,7 +148,10 @@ function listLogNames(
   return new Set(logs.map(({ topic, partition }) => formatPartitionName(topic, partition)));
 }
 
-/** A failing disk goes offline when its logs are opened. */
+/**
+ * Returns undefined if the disk fails. The caller can go on, since the disk goes offline when its
+ * logs are opened.
+ */
 export function tryRead<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -35,8 +35,8 @@ interface NodeMetadata {
 }
 
 /**
- * Warns of missing logs, and returns the assignments that report them as lost. The only replica
- * needs no report.
+ * Warns of missing logs, and returns the assignments that report them to the controller as lost. A
+ * partition with a single replica gets only the warning.
  */
 export function findMissingLogs(
   files: Files,
@@ -91,12 +91,15 @@ function findMissingInDirectory(
 
       const folder = folderByPartition.get(name);
       const isReplicated = partition.replicas.length > 1;
-      // A look into each folder would delay the startup of a single broker.
+      // Only the folders of replicated partitions are checked for segments. Reading every folder
+      // would delay the startup of a single broker.
       const isMissing =
         folder === undefined || (isReplicated && isLogLost(files, directory, folder, topic.id));
       if (!isMissing) continue;
 
-      // A doubt must not keep a lost replica electable.
+      // The checkpoints may refer to a deleted topic of the same name. That excuse applies only to
+      // a single replica: a replicated one is reported even in doubt, so that it cannot be elected
+      // without its records.
       if (!isReplicated) {
         namesDeletedTopic ??= createDeletedNamesakeCheck(files, directory);
         if (namesDeletedTopic(topic, partition.index)) continue;
@@ -147,8 +150,9 @@ function mapLogFolders(
 type DeletedNamesakeCheck = (topic: TopicImage, index: number) => boolean;
 
 /**
- * A single broker deletes a topic without waiting for its checkpoints. It may then crash after it
- * has recorded a new topic of that name, and before it has created the folders.
+ * Creates the check for checkpoints that are left from a deleted topic. A single broker deletes a
+ * topic without waiting for its checkpoints to be rewritten. If it crashes after it has recorded a
+ * new topic of that name, but before it has created the folders, the log only seems to be missing.
  */
 function createDeletedNamesakeCheck(files: Files, directory: LogDirectory): DeletedNamesakeCheck {
   if (directory.cleanShutdown || directory.hasOtherBrokers()) return () => false;
@@ -161,7 +165,8 @@ function createDeletedNamesakeCheck(files: Files, directory: LogDirectory): Dele
 
   return (topic, index) => {
     const name = formatShortenedPartitionName(topic.name, index, 'delete');
-    // A move leaves a deleted folder of the same topic.
+    // The deleted folder must have another topic id, because a move between directories also leaves
+    // a deleted folder, of the same topic.
     return (deletedFoldersByName.get(name) ?? []).some((folder) =>
       belongsToOtherTopic(files, `${directory.path}/${folder.name}`, topic.id),
     );
@@ -169,8 +174,9 @@ function createDeletedNamesakeCheck(files: Files, directory: LogDirectory): Dele
 }
 
 /**
- * The checkpoints beside the folder of a deleted topic describe that topic. In another directory,
- * such a folder says nothing.
+ * Whether `folder` fails to hold the log that the checkpoints name. If the folder belongs to a
+ * deleted topic and is in the assigned directory, the checkpoints describe that topic, and nothing
+ * is lost. In another directory, such a folder does not explain the checkpoints.
  */
 function isLogLost(
   files: Files,
@@ -192,8 +198,9 @@ const lacksSegments = (files: Files, folder: string): boolean =>
   tryRead(() => files.list(folder))?.some(({ name }) => name.includes(LOG_SUFFIX)) === false;
 
 /**
- * The assignments that report lost logs as back. The last leader had nobody to copy records from,
- * so they are its own.
+ * Returns the assignments that withdraw the report of a lost log, for partitions whose last leader
+ * was this broker and whose log has records again. The broker had no leader to copy them from, so
+ * they must be its original records.
  */
 export function findRestoredLogs(
   partitions: Partitions,

@@ -1,6 +1,6 @@
 /**
- * Syncs the folders above a data directory. A power failure can otherwise take the name of the
- * directory, or of a new parent, and with it all synced records.
+ * Syncs the folders above a data directory. Otherwise a power failure can lose the directory entry
+ * of the data directory or of a new parent, and with it all synced records.
  */
 import { dirname, join, sep } from 'node:path';
 import { type Files, StorageFailure } from '../../world/files.ts';
@@ -12,8 +12,8 @@ function listParents(path: string): string[] {
 }
 
 /**
- * Whether a start, this one or a killed one, may create the parent of the directory. Such a parent
- * contains nothing but data directories.
+ * Whether the directory's parent may have been created by this start, or by an earlier one that was
+ * killed. That is assumed if the parent contains nothing but data directories.
  */
 export function mayHaveNewParent(
   files: Files,
@@ -40,7 +40,8 @@ export async function syncParents(
   const [first, ...higher] = listParents(path);
   await Promise.all([
     first === undefined || isFirstSynced ? undefined : files.syncDirectory(first),
-    // These may be on other file systems, such as a read-only root, which refuse a sync.
+    // Errors are ignored for the higher folders. They may be on other file systems, such as a
+    // read-only root, which refuse a sync.
     ...higher.map((folder) => files.syncDirectory(folder).catch(() => undefined)),
   ]);
 }

@@ -13,7 +13,8 @@ export function findRemovalFailure(
   files: Files,
   { path, directoryId }: LogDirectory,
 ): StorageFailure | undefined {
-  // The path itself may exist, as that of a disk that was unmounted.
+  // Look for the broker's files and not for the path, because the mount point of an unmounted disk
+  // still exists.
   const isMissing = (name: string): boolean => files.stat(`${path}/${name}`) === undefined;
   const isGone = tryRead(() => [META_PROPERTIES_FILE, LOCK_FILE].every(isMissing));
   if (isGone !== true || directoryId === DIRECTORY_LOST) return undefined;

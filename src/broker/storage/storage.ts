@@ -52,7 +52,7 @@ export async function openStorage(
   nodeListeners: NodeListeners,
   cleanups: Cleanup[],
 ): Promise<Storage> {
-  // Failures can be handled only once the partitions exist.
+  // Directory failures are queued until the partitions exist, which `handleDirectoryFailure` needs.
   const earlyFailures: [path: string, failure: StorageFailure][] = [];
   let onFailure = (path: string, failure: StorageFailure): void => {
     earlyFailures.push([path, failure]);
@@ -192,13 +192,14 @@ export async function openStorage(
       warnOfMissingDirectories(options, directories, controller.image);
     }
 
-    // A log drops its expired producers when it is opened.
+    // Apply the dynamic configs before the logs are opened, because a log drops its expired
+    // producers at that moment.
     configureDirectories(configs, directories);
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
 
-    // Logs that were reported as lost, and are back.
+    // Tell the controller about logs that were reported as lost, and that are back on disk.
     for (const restoredAssignment of findRestoredLogs(partitions, controller)) {
       assertNeverRejects(assignments.assign(restoredAssignment));
     }
@@ -273,7 +274,8 @@ async function openNode(
     const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
     return { ...node, ...(await createCombinedNodeServices(options, controller)) };
   } catch (error) {
-    // No cleanup knows the metadata log yet, and its timers would keep the process alive.
+    // Stop the metadata log here: it is not in `cleanups` yet, and its timers would keep the
+    // process alive.
     await controller.stop();
     throw error;
   }
@@ -371,8 +373,8 @@ async function subscribeToMetadata(
 }
 
 /**
- * A closed metadata log is no error here. Its failure is reported elsewhere, and the next start
- * records the state of the directories again.
+ * Logs `message` if `reportPromise` rejects, unless the metadata log is closed. A failure of that
+ * log is reported elsewhere, and the next start records the state of the directories again.
  */
 function logIfNotRecorded(
   options: StorageOptions,
@@ -467,7 +469,8 @@ async function stopDirectories(
   for (const directory of directories) {
     options.onStopStep?.(`syncs the logs in ${directory.path} to disk`);
 
-    // A clean shutdown would create parts of a removed directory again.
+    // A removed directory is stopped as unclean, because a clean shutdown would write files and so
+    // create parts of it again.
     const removal = findRemovalFailure(options.world.files, directory);
     if (removal !== undefined && directory.failure === undefined) failures.push(removal);
     await directory
@@ -513,8 +516,8 @@ interface StorageComponents {
 }
 
 /**
- * The partitions lose their leader. The broker stops if the metadata log or the last data directory
- * has failed.
+ * Takes the partitions of a failed directory offline, and tells the controller. Stops the broker
+ * instead if the directory has the metadata log, or was the last one online.
  */
 function handleDirectoryFailure(
   options: StorageOptions,
