@@ -66,8 +66,8 @@ export function validateDynamicBrokerConfigs(
 }
 
 /**
- * Apache Kafka resolves references to config providers in dynamic values. Here, the reference would
- * stay as text, and could become a password.
+ * Returns an error message if a dynamic value refers to a config provider. Apache Kafka resolves
+ * such references, but Blumfeld does not, so the reference's text could become a password.
  */
 export function findProviderReferenceProblem(
   layers: ConfigLayers,

@@ -1,7 +1,7 @@
 /**
- * The sizes at which the broker takes another path, often one that waits. They are no settings:
- * only the simulation changes them, so that its small logs take the paths of large ones. Read a
- * size where it is used, and keep no copy in a constant.
+ * Internal thresholds at which the broker switches to another code path, often an asynchronous one.
+ * They are no settings: only the simulation changes them, so that its small logs take the paths of
+ * large ones. Read a size where it is used, and keep no copy in a constant.
  */
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -35,11 +35,11 @@ const DEFAULT_SIZES = {
   maxOpenFiles: 1000,
   /** Longer work on one batch is left to a worker thread. */
   maxBlockingNs: 4 * 1024 * 1024,
-  /** The response to a larger creation does not wait for the folders. */
+  /** If a request creates more partition folders than this, its response does not wait for them. */
   maxEagerlyCreatedFolders: 50,
   /**
-   * The reply to a larger deletion does not wait until the directories are renamed. In Apache
-   * Kafka, no reply does.
+   * If a deletion renames more directories than this, its reply does not wait for the renames. In
+   * Apache Kafka, no reply does.
    */
   maxRenamesBeforeReply: 50,
   /** Other requests may be served after this many partitions of a new topic. */
@@ -55,7 +55,10 @@ const DEFAULT_SIZES = {
    * topics at a time.
    */
   subscribedTopicsPerStep: 2000,
-  /** A larger assignment would block the event loop for 10 ms or more. */
+  /**
+   * A larger group assignment is computed in a worker thread, because it would block the event loop
+   * for 10 ms or more.
+   */
   maxInlineAssignmentSize: 5000,
   /** A node that is behind reads this much committed metadata at once, which bounds its memory. */
   metadataReadBytes: MIB,

@@ -26,8 +26,8 @@ export interface ConfigReader {
 }
 
 /**
- * The brokers of the real cluster that is imitated. Only releases that do not limit
- * min.insync.replicas need the functions.
+ * The brokers of the real cluster that is imitated. The two functions are set only for releases
+ * that do not cap min.insync.replicas at the replication factor.
  */
 export interface ImitatedBrokers {
   readonly count: number;
@@ -36,8 +36,8 @@ export interface ImitatedBrokers {
   /** Receives the replication factor that was requested for a new topic. */
   recordReplicationFactor?(topic: string, topicId: string, replicationFactor: number): void;
   /**
-   * The number of replicas that the partition would have there. `registeredBrokerCount`: the number
-   * of brokers here.
+   * The number of replicas that the partition would have in the imitated cluster.
+   * `registeredBrokerCount` is the number of brokers that Blumfeld really has.
    */
   getReplicationFactor?(
     partition: {
@@ -57,7 +57,10 @@ export interface TopicCreationRules {
   readonly testNames: readonly NameMapping[];
   /** Whether the broker creates the topic before any client does. */
   isCreatedAtStart(name: string): boolean;
-  /** Also finds the topic that a name of the tests stands for. The result has that name. */
+  /**
+   * Returns the profile's topic for `name`, also if `--test-name` maps `name` to it. The result is
+   * called `name`.
+   */
   findProfileTopic(name: string): CreateTopicsRequest['topics'][number] | undefined;
 }
 
@@ -69,7 +72,7 @@ export interface BrokerConfigs extends ConfigReader {
   readonly isBeforeKafka4?: boolean;
   /** True if the imitated release accepts a `segment.bytes` below 1 MiB for topics. */
   readonly allowsSmallSegments?: boolean;
-  /** @internal Whether the broker imitates a release of Apache Kafka before this one. */
+  /** @internal Whether the broker imitates a release of Apache Kafka older than `major.minor`. */
   imitatesReleaseBefore?(major: number, minor: number): boolean;
   /** @internal Set only with a profile. */
   readonly imitatedBrokers?: ImitatedBrokers | undefined;

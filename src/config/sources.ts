@@ -62,7 +62,10 @@ export const BROKER_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
   BROKER_CONFIGS.map((definition) => [definition.name, definition]),
 );
 
-/** The layers may have invalid values, so a node reads its own with `buildConfigLayers`. */
+/**
+ * Returns the layers as they are stored, which may include invalid values. For the configs that a
+ * node applies, use `buildConfigLayers`.
+ */
 export function readStoredLayers(
   metadata: ConfigsByResource,
   nodeId: number,

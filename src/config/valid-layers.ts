@@ -36,7 +36,10 @@ type LayerSources = Parameters<typeof readStoredLayers>;
 
 const DYNAMIC_LAYERS: readonly DynamicLayer[] = ['perBroker', 'clusterDefault'];
 
-/** By static configs. Cached because handlers read configs on every request. */
+/**
+ * The latest check of each node, with the node's static configs as the key. Cached because handlers
+ * read configs on every request.
+ */
 const latestChecks = new WeakMap<ConfigLayers['properties'], CheckedLayers>();
 
 export function buildConfigLayers(...sources: LayerSources): ConfigLayers {
@@ -86,20 +89,25 @@ function listInvalidValues(layers: ConfigLayers): IgnoredConfig[] {
       const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
       if (definition === undefined) return [];
 
-      // The data may come from a broker that imitated an older release.
+      // Small segment sizes are accepted, because the data may come from a broker that imitated an
+      // older release.
       const result = parseConfigValue(withLegacyMinSegmentBytes(definition), text);
       return result.ok ? [] : [{ layer, name, problem: result.message }];
     }),
   );
 }
 
-/** Returns the dynamic configs without which the first broken rule would hold. */
+/**
+ * Finds the first rule between several configs that the layers break, and returns the dynamic
+ * configs whose removal resolves that problem.
+ */
 function findCauses(layers: ConfigLayers): IgnoredConfig[] {
   const names = [...new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys()])].filter(
     (name) => BROKER_CONFIGS_BY_NAME.has(name),
   );
 
-  // A new cluster stores min.insync.replicas with the value of the start, which has been checked.
+  // Skip the rules if every dynamic value equals its value at startup, which has been checked. That
+  // is the usual case, since a new cluster stores min.insync.replicas as a dynamic config.
   const hasNewValue = names.some((name) => {
     const startValue = layers.properties.get(name) ?? BROKER_CONFIGS_BY_NAME.get(name)?.default;
     return DYNAMIC_LAYERS.some((layer) => (layers[layer].get(name) ?? startValue) !== startValue);
@@ -107,7 +115,8 @@ function findCauses(layers: ConfigLayers): IgnoredConfig[] {
   const problem = hasNewValue ? findBrokerRequirementProblem(layers) : null;
   if (problem === null) return [];
 
-  // Both layers may have the same invalid value, so that neither is the cause alone.
+  // For each name, try to remove it from the first layer that has it, and then from both layers,
+  // since both may have the same invalid value.
   const candidates = names.flatMap((name) => {
     const configs = DYNAMIC_LAYERS.filter((layer) => layers[layer].has(name)).map((layer) => ({
       layer,
