@@ -1,4 +1,4 @@
-/** The parts of the `blumfeld` command that a container uses, as a real one uses its image. */
+/** The parts of the `blumfeld` command that stand in for the programs of a container's image. */
 import type { Environment } from '../basics/environment.ts';
 import type { KafkaImage } from '../broker/settings/image-rules.ts';
 import type { BrokerSources } from '../library/broker.ts';
@@ -8,7 +8,10 @@ export interface CommandLine {
   readonly toolNames: readonly string[];
   /** The internal command that runs a tool or the registry in a child process. */
   readonly childCommand: string;
-  /** Reads what `blumfeld start --in-container` would. */
+  /**
+   * Reads the broker's options from the file and the variables, as `blumfeld start --in-container`
+   * does.
+   */
   readStartOptions(
     propertiesFile: string | undefined,
     variables: Environment,

@@ -1,4 +1,7 @@
-/** The programs and files of a container's commands. They reach only Blumfeld's containers. */
+/**
+ * The programs and files that a shell command in a container can use. The programs can connect only
+ * to containers that Blumfeld serves.
+ */
 import { basename, dirname, resolve } from 'node:path';
 import type { Environment } from '../basics/environment.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
@@ -22,7 +25,7 @@ const PROBE_BY_NAME = new Map([
   ['cub', runCub],
 ]);
 
-/** That of Java clients. */
+/** How long a tool waits for its broker to start. Java clients have the same timeout. */
 const CONNECT_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 50;
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -96,7 +99,8 @@ export class CommandMachine implements ScriptMachine {
     const path = resolve('/', this.#workingDir, givenPath);
     const stat = files.stat(path);
 
-    // The image has further files in a folder that is not mounted.
+    // A folder outside the mounts counts as unknown, because the real image has files in it that
+    // Blumfeld lacks.
     if (stat === undefined || (stat.directory && !findMount(files.mounts, path))) return undefined;
     return { mode: files.readMode(path) };
   }
@@ -179,7 +183,8 @@ export class CommandMachine implements ScriptMachine {
   ): Promise<number> {
     const container = this.#container;
 
-    // The real tool tries again while the broker starts, but a child process keeps its first routes.
+    // Wait for the broker before the tool starts. The real tool would retry, but the child process
+    // gets its routes (the map from container addresses to local ports) only once.
     await this.poll(() => !this.peers.isAwaitingBroker(givenArgs), CONNECT_TIMEOUT_MS);
 
     const zooKeeperOwner = this.peers.findZooKeeperOwner();
@@ -193,7 +198,8 @@ export class CommandMachine implements ScriptMachine {
       return 0;
     }
 
-    // Through ZooKeeper, the real tool works whatever the broker advertises.
+    // If `--zookeeper` was replaced, the tool also gets routes to the broker's own and published
+    // addresses. The real tool talks to ZooKeeper, so it works whatever the broker advertises.
     const routes: Routes = {
       ...this.peers.buildRoutes(),
       ...(args !== givenArgs && {

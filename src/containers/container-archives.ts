@@ -19,7 +19,10 @@ const FILE_MODE = 0o644;
 /** Go marks a folder with the highest bit. */
 const FOLDER_MODE = 2 ** 31 + 0o755;
 
-/** `docker cp` asks for its target with HEAD, and takes a path that is not found for a file's. */
+/**
+ * Answers GET and HEAD for a path in the container. `docker cp` first asks for its target with
+ * HEAD, and treats a path that is not found as the name of a new file.
+ */
 export async function sendArchive(
   container: Container,
   request: EngineRequest,
@@ -87,7 +90,9 @@ function findType(container: Container, path: string): 'file' | 'directory' | un
   return isGivenFolder(container, path) ? 'directory' : undefined;
 }
 
-/** Whether the image or a mount brings this folder. */
+/**
+ * Whether the folder exists in the real image or as a mount point, or is a parent of such a folder.
+ */
 function isGivenFolder({ files, member }: Container, path: string): boolean {
   const folders = [...listImageFolders(member.image), ...files.mounts.map(({ target }) => target)];
   return folders.some((folder) => isWithin(folder, path));
@@ -144,7 +149,7 @@ async function extract(
 async function unpackArchive(archive: Buffer): Promise<Entry[]> {
   const entries = await readEntries(archive);
 
-  // A link could lead out of the container's folder.
+  // Only files and folders are accepted, because a link could lead out of the container's folder.
   const link = entries.find(({ header }) => header.type !== 'file' && header.type !== 'directory');
   if (link !== undefined) {
     throw createUnsupportedError(`copy ${link.header.name}, which is not a plain file`);

@@ -27,9 +27,12 @@ import { findImageScripts, selectRelease } from './images.ts';
 import type { RunOutcome } from './run-outcome.ts';
 
 export interface ServerContext {
-  /** The options of the broker of `run`. */
+  /** The options of the broker that `blumfeld run` starts. */
   readonly runBroker: BrokerSources;
-  /** Set if a container's own initial rebalance delay wins. It collects them as `name=value`. */
+  /**
+   * Set if a container's own initial rebalance delay takes precedence over that of the run. The
+   * delays that were kept are added to this set, as `name=value`.
+   */
   readonly keptDelays?: Set<string>;
   /** The images in `--testcontainers=IMAGE`. */
   readonly furtherImages: readonly string[];
@@ -44,7 +47,10 @@ export interface ServerContext {
 
 const DIRECTORY_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
-/** The libraries' own variables cause these warnings, which only the container's log gets. */
+/**
+ * Warnings that the variables of the Testcontainers libraries always cause. They go only to the
+ * container's log, and not to the user.
+ */
 const EXPECTED_WARNING_PATTERN =
   /no ZooKeeper|Apache Kafka has no such settings|may not have empty entries/;
 
@@ -55,7 +61,8 @@ export async function startContainerBroker(
   const { runBroker, warn } = context;
   const { image } = container.member;
   const { sources, topics, formatting, clusterId } = readImageOptions(container, context);
-  // The source `--data-dir` has the default of Blumfeld's image, which is not that of this one.
+  // Leave out the source `--data-dir`. It has the default directory of Blumfeld's own image, and
+  // not that of the container's image.
   const ownSources = sources.filter(({ origin }) => origin !== '--data-dir');
   const values = new Map(ownSources.flatMap((source) => [...source.values]));
   const hasZooKeeper = values.has('zookeeper.connect');
@@ -95,7 +102,8 @@ export async function startContainerBroker(
     formatting,
     ...(clusterId && { clusterId }),
     dataDir,
-    // Named volumes end with the run, too, and `chooseDataDir` refuses bind mounts.
+    // The data is always temporary: named volumes end with the run, too, and `chooseDataDir`
+    // refuses bind mounts.
     isTemporaryPath: () => true,
     configuredFiles: container.files,
     world: { network: container.ports.createBrokerNetwork(() => container.buildOwnRoutes()) },
@@ -135,7 +143,8 @@ function chooseRunSettings(
 
   for (const [name, value] of ownDelays) keptDelays.add(`${name}=${value}`);
   return {
-    // The flags that a report suggests must not bring the delay back.
+    // Exclude the rebalance delay from the worst case, so that the flags that a report suggests do
+    // not override the container's own delay.
     worstCase: worstCase && formatDelayExclusion(worstCase, 'rebalance'),
     sources: [{ origin: 'the container', values: new Map(ownDelays) }, ...overrides],
   };
@@ -195,7 +204,11 @@ function findSharedZooKeeper({ variables }: Container): string | undefined {
   return isLoopback(address?.split(':')[0] ?? '') ? undefined : address;
 }
 
-/** The data lasts as long as the volume around the image's own data directory, if there is one. */
+/**
+ * Chooses the folder for the broker's data. If the image's data directory is on a named volume, the
+ * data goes into that volume and lasts as long as it does. Otherwise it goes into the container's
+ * folder.
+ */
 function chooseDataDir(
   { files, folder, member }: Container,
   values: ReadonlyMap<string, string>,

@@ -22,7 +22,10 @@ export function checkContainerConfig(
   }
 }
 
-/** Those that can change the result of a test. Clients send empty values for all of them. */
+/**
+ * Lists the container's settings that Blumfeld does not apply, and that can change the result of a
+ * test. Empty values do not count, since clients send them for all of these settings.
+ */
 export function* listUnappliedSettings({ config, ports }: Container): Iterable<string> {
   const { VolumesFrom, RestartPolicy, Memory, NanoCpus, CpuQuota, Tmpfs, Mounts } =
     config.HostConfig ?? {};
@@ -39,7 +42,7 @@ export function* listUnappliedSettings({ config, ports }: Container): Iterable<s
   if (config.User) yield `the user ${config.User}`;
 }
 
-/** What Docker refuses, too. */
+/** Returns the error message for a request that Docker would refuse, too. */
 function findProblem(
   { WorkingDir, HostConfig }: ContainerConfig,
   name: string,
@@ -66,7 +69,11 @@ function findProblem(
   return undefined;
 }
 
-/** Docker would bring its own socket, and as root, it sees paths that this process may not. */
+/**
+ * Whether Docker would miss the source of a bind mount. `docker.sock` counts as present, since
+ * Docker has its own socket. So does a path that this process may not read, since Docker runs as
+ * root.
+ */
 function isMissingForDocker(path: string): boolean {
   try {
     return basename(path) !== 'docker.sock' && new NodeFiles().stat(path) === undefined;

@@ -9,7 +9,10 @@ import type { ContainerConfig } from './messages.ts';
 
 export class ContainerFiles extends ViewedFiles {
   readonly mounts: readonly ContainerMount[];
-  /** Those from an archive or `chmod`. No file of this machine gets them. */
+  /**
+   * The file modes that an archive or `chmod` has set. They are only recorded here, and never
+   * applied to this machine's files.
+   */
   readonly modeByPath = new Map<string, number>();
 
   constructor(root: string, volumesFolder: string, config: ContainerConfig) {
@@ -26,7 +29,10 @@ export class ContainerFiles extends ViewedFiles {
     return this.stat(path)?.directory === false;
   }
 
-  /** Whether the path leads to a folder of the tests' own, to which nothing may be written. */
+  /**
+   * Whether the path is in a bind mount, which is a folder of the user's that Blumfeld must not
+   * write to.
+   */
   isInBindMount(path: string): boolean {
     const mount = findMount(this.mounts, resolve('/', path));
     return mount !== undefined && mount.volumeName === undefined;

@@ -1,4 +1,7 @@
-/** Lists and prunes containers. The answers have those of Blumfeld and those of the engine. */
+/**
+ * Lists and prunes containers. The answers combine the containers that Blumfeld serves with those
+ * of the real container engine.
+ */
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import type { Container } from './container.ts';
 import { describeMounts, imageIdOf, summarizeContainer, summarizePorts } from './descriptions.ts';
@@ -32,7 +35,10 @@ const LIST_FILTERS = [
 ];
 const PORT_RANGE_PATTERN = /^(\d+)(?:-(\d+))?(?:\/(\w+))?$/;
 
-/** `findCreationMs` orders the containers of one second. */
+/**
+ * `findCreationMs` gives the exact creation time, to order containers that were created in the same
+ * second.
+ */
 export async function listContainers(
   request: EngineRequest,
   served: ServedContainers,
@@ -65,7 +71,8 @@ export async function listContainers(
 
 function readListFilters(request: EngineRequest): Filters {
   const filters = new Filters(request, LIST_FILTERS);
-  // They name one container, which only one of the two sides knows.
+  // These filters are refused, because they name a container that only Blumfeld or only the real
+  // engine knows.
   filters.refuse('before', 'since');
 
   filters.requireForm('status', /^(?:created|restarting|running|removing|paused|exited|dead)$/);
@@ -104,7 +111,10 @@ function matches(container: Container, filters: Filters): boolean {
   );
 }
 
-/** Docker takes a match of either filter. */
+/**
+ * As in Docker, a container passes if a port matches either the filter `expose` or the filter
+ * `publish`.
+ */
 function matchesPorts(container: Container, filters: Filters): boolean {
   const isInRange = (filter: string, port = 0): boolean =>
     filters.get(filter).some((range) => {

@@ -33,7 +33,10 @@ export class ContainerPeers {
     return Object.fromEntries(peers.flatMap((peer) => Object.entries(this.#buildRoutesTo(peer))));
   }
 
-  /** Undefined if the port is closed. Any other host may be a real container, so it is refused. */
+  /**
+   * Returns the container that listens at the address, or undefined if the port is closed. Throws
+   * for a host that is none of Blumfeld's containers, because it may be a real container.
+   */
   findListener(
     host: string,
     port: number,
@@ -64,7 +67,11 @@ export class ContainerPeers {
     return isInit && brokers.length > 0 && !brokers.some(({ isServing }) => isServing);
   }
 
-  /** The container whose broker answers for ZooKeeper, if only one can be meant. */
+  /**
+   * Returns the container whose broker handles a tool's `--zookeeper`. That is this container,
+   * unless it only runs a command. Then it is the only reachable broker that is configured for
+   * ZooKeeper.
+   */
   findZooKeeperOwner(): Container | undefined {
     if (!this.#container.isInit) return this.#container;
 

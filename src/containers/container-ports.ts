@@ -20,14 +20,23 @@ export class ContainerPorts {
   /** The host port that the tests ask for, by the container's port. 0 stands for a free one. */
   readonly #requestedHostPorts = new Map<number, number>();
   readonly #relayByPort = new Map<number, PortRelay>();
-  /** The start script advertises a published port after a restart, too. */
+  /**
+   * The host ports from before a stop. A restart reuses them, because the start script still
+   * advertises them.
+   */
   readonly #formerHostPorts = new Map<number, number>();
-  /** Nothing passes a port such as `8125/udp`, but libraries wait until it has a host port. */
+  /**
+   * Host ports of UDP and SCTP ports, such as `8125/udp`. No traffic is relayed for them, but
+   * libraries wait until each has a host port.
+   */
   readonly unrelayedHostPortByName = new Map<string, number>();
   readonly usesHostNetwork: boolean;
-  /** Those of the image and of the container, such as `9092/tcp`. */
+  /** The ports that the image and the container expose, such as `9092/tcp`. */
   readonly exposedNames: readonly string[];
-  /** Those of listeners without an advertised address. They advertise their relay. */
+  /**
+   * The ports of listeners without an advertised address. The broker advertises the relay's port
+   * for them.
+   */
   unadvertisedPorts: readonly number[] = [];
 
   constructor({ ExposedPorts, HostConfig }: ContainerConfig, imagePort: number) {
@@ -97,7 +106,10 @@ export class ContainerPorts {
     }
   }
 
-  /** Inside a container, `localhost` has the container's ports, and not the published ones. */
+  /**
+   * Maps `host:port`, for each of `hosts` and each port inside the container, to the port of its
+   * relay. A listener that advertises its relay is also reachable at that local address.
+   */
   buildRoutes(hosts: readonly string[]): Routes {
     return Object.fromEntries(
       [...this.#relayByPort].flatMap(([port, relay]) => [
@@ -107,7 +119,10 @@ export class ContainerPorts {
     );
   }
 
-  /** For a container in the network of this machine. */
+  /**
+   * Maps the local addresses of the published ports to their relays, for a client container that
+   * uses the host's network.
+   */
   buildPublishedRoutes(): Routes {
     const relays = [...this.#relayByPort].filter(
       ([port]) => this.usesHostNetwork || this.#requestedHostPorts.has(port),
@@ -115,7 +130,10 @@ export class ContainerPorts {
     return Object.fromEntries(relays.flatMap(([, relay]) => listLocalRoutes(relay)));
   }
 
-  /** With this network, the broker keeps its listeners' settings, but binds free ports. */
+  /**
+   * Returns a network in which the broker listens on the ports in its settings, while it really
+   * binds free ports on loopback behind the relays.
+   */
   createBrokerNetwork(getRoutes: () => Routes): GivenNetwork {
     const network = new RoutedNetwork(getRoutes);
     return {

@@ -10,7 +10,10 @@ import type { CommandLine } from './command-line.ts';
 import type { StreamName } from './output.ts';
 import type { Routes } from './routed-network.ts';
 
-/** The tests' own variables must not reach into a container. */
+/**
+ * Variables that the child process does not inherit, because those of the tests must not affect a
+ * container.
+ */
 const CLIENT_VARIABLE_PATTERN =
   /^(?:KAFKA_|SCHEMA_REGISTRY_|BLUMFELD_SCHEMA_|BLUMFELD_COMMAND_CONFIG$|NODE_OPTIONS$)/;
 
@@ -33,7 +36,8 @@ export function startContainerProcess(
   onOutput: (stream: StreamName, bytes: Buffer) => void,
   input?: Buffer,
 ): ContainerProcess {
-  // A container's NODE_OPTIONS or LD_PRELOAD would run its code on this machine.
+  // Only KAFKA_OPTS and the registry's variables are taken from the container. Its NODE_OPTIONS or
+  // LD_PRELOAD would run its code on this machine.
   const environment = Object.fromEntries([
     ...Object.entries(process.env).filter(([name]) => !CLIENT_VARIABLE_PATTERN.test(name)),
     ...Object.entries(variables).filter(([name]) => /^(?:KAFKA_OPTS$|SCHEMA_REGISTRY_)/.test(name)),
@@ -41,7 +45,7 @@ export function startContainerProcess(
 
   const args = [childCommand, JSON.stringify(machine), ...command];
   const child = forkChild(args, environment, input && 'pipe');
-  // A tool may end before it has read its input.
+  // Write errors are ignored, because a tool may end before it has read its input.
   child.stdin?.on('error', () => undefined).end(input);
   child.stdout?.on('data', (bytes: Buffer) => onOutput('stdout', bytes));
   child.stderr?.on('data', (bytes: Buffer) => onOutput('stderr', bytes));

@@ -19,7 +19,9 @@ import { createUnsupportedError } from './failures.ts';
 import type { Routes } from './routed-network.ts';
 
 const BROKERS_VARIABLE = 'SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS';
-/** Tests may start both containers at the same time. */
+/**
+ * How long the registry waits for its Kafka container, since tests may start both at the same time.
+ */
 const BROKER_TIMEOUT_MS = 10_000;
 /** The IP address that Blumfeld reports for each of its containers. */
 const CONTAINER_ADDRESS = '127.0.0.1';

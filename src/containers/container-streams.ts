@@ -30,7 +30,10 @@ export function sendLog({ log, config }: Container, request: EngineRequest): Pro
   return toStreamResponse(selectLines(), config.Tty === true, request);
 }
 
-/** Clients cut the time off by its length. A line has no details, but the blank after them. */
+/**
+ * Returns the prefix of a log line. The timestamp has Docker's nine decimals, because clients cut
+ * it off by its length. `details` adds only the separating blank, since lines have no details.
+ */
 function formatLinePrefix({ timeMs }: OutputPiece, request: EngineRequest): string {
   const time = new Date(timeMs).toISOString().replace('Z', '000000Z');
   return (
@@ -39,7 +42,10 @@ function formatLinePrefix({ timeMs }: OutputPiece, request: EngineRequest): stri
   );
 }
 
-/** Clients attach before a start, so that they miss nothing. */
+/**
+ * Streams the container's output. If it is not running, the stream waits for its next start,
+ * because clients attach before they start a container.
+ */
 export function attach(container: Container, request: EngineRequest): ProxyResponse {
   container.requireUnpaused();
 
@@ -66,7 +72,7 @@ export function reportExit(container: Container, { query }: EngineRequest): Prox
     throw new EngineError(400, `invalid condition: "${condition}"`);
   }
 
-  // A restart resets the exit code at once.
+  // The exit code is copied at the moment of the exit, because a restart resets it at once.
   let { exitCode } = container;
   const nextExitCount = container.startCount + (container.isRunning ? 0 : 1);
   const exit = container.waiters.waitUntil(() => {

@@ -3,13 +3,18 @@ import type { Connection } from '../world/network.ts';
 import type { ServerContext } from './container-broker.ts';
 import { type Container, type ContainerServer, PORT_BY_IMAGE_KIND } from './container.ts';
 
-/** Those of Confluent's image, of Bitnami's, and of the official one. */
+/**
+ * The variables for the client port in Confluent's image, in Bitnami's, and in the official one.
+ */
 const CLIENT_PORT_VARIABLES = ['ZOOKEEPER_CLIENT_PORT', 'ZOO_PORT_NUMBER', 'ZOO_PORT'];
 
 const NOTICE =
   'no container engine runs ZooKeeper, so its container runs nothing and counts as healthy; the brokers do not need it';
 
-/** Its ports accept connections, because libraries and scripts wait for that. */
+/**
+ * Opens ZooKeeper's ports, because libraries and scripts wait until they accept connections. A
+ * connection that sends data is noted and closed.
+ */
 export async function startContainerZooKeeper(
   container: Container,
   { warn, outcome }: ServerContext,

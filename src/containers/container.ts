@@ -51,7 +51,10 @@ export class Container {
   readonly ports: ContainerPorts;
   readonly member: NetworkMember;
   readonly log: Log;
-  /** They are checked after each change of the state. */
+  /**
+   * Waits for conditions on this container. The conditions are checked again after each change of
+   * its state.
+   */
   readonly waiters = new ConditionWaiters(this.#clock);
 
   status: 'created' | 'running' | 'paused' | 'exited' | 'removing' = 'created';
@@ -59,9 +62,12 @@ export class Container {
   startCount = 0;
   startedAtMs: number | undefined;
   finishedAtMs: number | undefined;
-  /** Those of the container, and then also those of its start script. */
+  /**
+   * The container's environment variables. Those that its start script sets are added when the
+   * script has been read.
+   */
   variables: Environment;
-  /** False if the start script passes over the step in which the image sets its own variables. */
+  /** False if the start script skips the step in which the image sets its default variables. */
   hasImagePresets = true;
   /** Whether its command starts no server, and the container ends with that command. */
   isInit = false;
@@ -128,7 +134,10 @@ export class Container {
     });
   }
 
-  /** The start script may be waiting for one of the new files. */
+  /**
+   * Changes the container's files, and then continues the start script, which may be waiting for
+   * one of the new files.
+   */
   changeFiles(change: (files: ContainerFiles) => Promise<void> | void): Promise<void> {
     return this.#change(async () => {
       if (this.status === 'removing') throw new EngineError(404, `No such container: ${this.id}`);
@@ -182,14 +191,21 @@ export class Container {
     });
   }
 
-  /** One change runs at a time, or a removal could miss a broker that is still starting. */
+  /**
+   * Runs the changes of this container one at a time. Otherwise a removal could miss a broker that
+   * is still starting.
+   */
   #change(run: () => Promise<void>): Promise<void> {
     const change = this.#lastChange.then(run).finally(() => this.waiters.recheckAll());
     this.#lastChange = change.catch(() => undefined);
     return change;
   }
 
-  /** A failure rejects the request, because a library would wait minutes for a line in the log. */
+  /**
+   * Follows the start script as far as the container's files allow, and starts the server at its
+   * end. A failure rejects the Docker API request, because a library would otherwise wait minutes
+   * for a line in the log.
+   */
   async #followStartScript(): Promise<void> {
     try {
       const command = this.kind === 'zookeeper' ? [] : listCommandWords(this.config);
@@ -224,13 +240,15 @@ export class Container {
   async #exit(exitCode: number, timeoutMs?: number): Promise<void> {
     if (!this.isRunning) return;
 
-    // Without its clients, the server has nothing more to wait for.
+    // After the timeout, the ports are closed. That disconnects the clients, so the server has
+    // nothing more to wait for and stops.
     let portsClosedByTimeout: Promise<void> | undefined;
     const kill = (): void => void (portsClosedByTimeout = this.ports.close());
     const killTimer = timeoutMs === undefined ? undefined : this.#clock.after(timeoutMs, kill);
 
     try {
-      // After a kill, clients must not get the responses of a clean shutdown.
+      // Close the ports first if the container is killed, has failed or is paused, so that clients
+      // do not get the responses of a clean shutdown.
       if (exitCode !== EXIT_CODE_AFTER.stop || this.status === 'paused') {
         await this.ports.close();
       }
