@@ -26,21 +26,19 @@ export function verdictsOfFile(file: string, results: readonly Result[], correct
   ];
 }
 
-/** Each new row under "When you update" needs a correction, and each correction a new row. */
+/** Each new row under "When you update" names its wrong result, and each correction has such a row. */
 export function verdictsOfChangelog(released: string, current: string, corrections: readonly Correction[]): Result[] {
-  const added = stepsOf(current);
-  // A new row may begin like an old one, so each old row is removed once.
-  for (const step of stepsOf(released)) if (added.includes(step)) added.splice(added.indexOf(step), 1);
-  const listed = corrections.map(({ ifYou }) => ifYou);
+  const rows = listNewRows(released, current);
+  const steps = rows.map(([ifYou]) => ifYou);
   return [
     verdictOf(
-      'each new row of "When you update" is a correction',
-      added.filter((step) => !listed.includes(step)),
-      `keep the released behaviour, or name its wrong result in ${LIST}`,
+      'each new row of "When you update" names a wrong result',
+      rows.filter(([, , wrongResult]) => !wrongResult).map(([ifYou = '']) => ifYou),
+      'keep the released behaviour, or name the wrong result and who says so in a third cell',
     ),
     verdictOf(
       'each correction has a new row in "When you update"',
-      listed.filter((step) => !added.includes(step)),
+      corrections.flatMap(({ ifYou }) => (ifYou === null || steps.includes(ifYou) ? [] : ifYou)),
       `add the row to CHANGELOG.md, or remove the entry from ${LIST}`,
     ),
   ];
@@ -57,12 +55,15 @@ function verdictOf(name: string, wrong: readonly string[], remedy: string): Resu
   return { name, fault: wrong.length === 0 ? undefined : wrong.map((one) => `"${one}": ${remedy}`).join('\n') };
 }
 
-/** The first cell of each row. A line outside the table counts as a whole. */
-function stepsOf(changelog: string): string[] {
-  return changelog
-    .split(/^#+ /m)
+/** Returns the cells of each row above the section of the last release. A line outside the tables counts as one cell. */
+function listNewRows(released: string, current: string): string[][] {
+  const releasedHeading = /^## .*\n/m.exec(released)?.[0] ?? '';
+  const [newText = ''] = current.split(releasedHeading);
+  return newText
+    .split(/^#{1,3} /m)
     .filter((section) => section.startsWith('When you update'))
     .flatMap((section) => section.split('\n').slice(1))
-    .map((line) => (/^\|(.*?)(?<!\\)\|/.exec(line)?.[1] ?? line).trim())
-    .filter((step) => !/^(?:if you|-*)$/.test(step));
+    .filter((line) => !/^(?:$|#### |\| if you \||\|-)/.test(line))
+    .map((line) => line.replace(/^\|/, '').split(/(?<!\\)\|/))
+    .map((cells) => cells.map((cell) => cell.trim()));
 }

@@ -8,7 +8,7 @@ import { changedTests, testReader } from '../../compat/released/test-code.ts';
 import { type Result, verdictOfNames, verdictsOfChangelog, verdictsOfFile } from '../../compat/released/verdicts.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 
-const CORRECTIONS = [{ ifYou: 'count', wrongResult: 'one too many', tests: ['a.ts: counts'] }];
+const CORRECTIONS = [{ ifYou: 'count', tests: ['a.ts: counts'] }];
 const passes = (verdicts: readonly Result[]): boolean[] => verdicts.map(({ fault }) => fault === undefined);
 const importOf = (names: string, path: string): string => `import { ${names} } from ${JSON.stringify(path)};`;
 
@@ -94,11 +94,16 @@ describe('the tests of the last release', () => {
     expect(passes(['a.ts', 'b.ts'].map((file) => verdictOfNames([file], CORRECTIONS)))).to.deep.equal([true, false]);
   });
 
-  it('need a correction for each new row of "When you update", and the reverse', () => {
-    const section = '## 1\n\n- News.\n\n### When you update\n\n| if you | then |\n|---|---|\n| count | expect less |\n\n';
-    expect(passes(verdictsOfChangelog(section, section + section, CORRECTIONS))).to.deep.equal([true, true]);
-    expect(passes(verdictsOfChangelog(section, section + section, []))).to.deep.equal([false, true]);
-    expect(passes(verdictsOfChangelog(section, section, CORRECTIONS))).to.deep.equal([true, false]);
+  it('need a wrong result in each new row of "When you update", and a new row for each correction', () => {
+    const sectionOf = (version: number, line: string) =>
+      `## ${version}\n\n- News.\n\n### When you update\n\n#### If you count\n\n| if you | then |\n|---|---|\n${line}\n\n`;
+    const released = sectionOf(1, '| count | expect less |');
+    const passesWith = (line: string) => passes(verdictsOfChangelog(released, sectionOf(2, line) + released, CORRECTIONS));
+
+    expect(passesWith('| count | expect less | One too many. Apache Kafka says so |')).to.deep.equal([true, true]);
+    expect(passesWith('| count | expect a \\| less |')).to.deep.equal([false, true]);
+    expect(passesWith('Count again.')).to.deep.equal([false, false]);
+    expect(passes(verdictsOfChangelog(released, released, CORRECTIONS))).to.deep.equal([true, false]);
   });
 
   it('name what a hook that never ends has left open', () => {
