@@ -34,7 +34,7 @@ __all__ = [
     "NeedsBlumfeldError",
     "WaitTimeoutError",
 ]
-__version__ = "1.5.0"
+__version__ = "1.6.0"
 
 _MODULES = {
     "AsyncBlumfeld": "aio",
