@@ -85,7 +85,10 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
     this.#leaderPartitionByIndex.delete(partition.index);
   }
 
-  /** Deletes the records of all partitions, unless `stays`. Only for those without followers. */
+  /**
+   * Deletes the records of all partitions, except those for which `stays` returns true. Use it only
+   * for partitions without followers.
+   */
   async clear(stays?: (index: number) => Promise<boolean>): Promise<void> {
     for (const partition of [...this.#leaderPartitionByIndex.values()]) {
       if (partition.log.logEndOffset === 0 && !this.#hostByIndex.has(partition.index)) continue;
@@ -135,7 +138,8 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
     if (existingHost !== undefined && existingHost.state !== 'closed') return existingHost;
 
     const partition = this.#leaderPartitionByIndex.get(index);
-    // The host of a partition that this broker still leads is closed only if it failed to load.
+    // A closed host of a partition that this broker still leads has failed to load. It is returned
+    // as it is, and the load is not repeated.
     if (partition === undefined || existingHost !== undefined) return existingHost;
 
     const host = this.#options.openHost(partition);

@@ -15,7 +15,8 @@ export function toErrorResult(error: ErrorCode): {
 /** Maps errors of the coordinator's partition to errors for its clients. */
 export function toCoordinatorError(error: ErrorCode): ErrorCode {
   switch (error) {
-    // The transaction coordinator did not answer. Older clients do not retry on this error.
+    // NETWORK_EXCEPTION means that the transaction coordinator did not answer. Older clients do not
+    // retry on it, so they get an error on which they do.
     case ErrorCode.NETWORK_EXCEPTION:
       return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:

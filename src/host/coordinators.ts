@@ -35,7 +35,8 @@ export interface CoordinatorsOptions
 }
 
 /**
- * Requests of the control interface, `explain`, resets and the schema registry to other brokers.
+ * The APIs that this broker calls on other brokers, for the control interface, `explain`, resets
+ * and the schema registry.
  */
 export type RemoteBrokerApi =
   | 'consumerGroupDescribe'

@@ -195,7 +195,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       return;
     }
 
-    // A new leader may have records that are not written to disk yet.
+    // A new leader may have records that are not written to disk yet, so the replay waits for them.
     partition.onWritten(log.logEndOffset, (failure) => {
       if (incarnation !== this.#incarnation) return;
       if (failure === ErrorCode.NONE) this.#startReplay(incarnation, log);
@@ -207,8 +207,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     this.#replayAndActivate(incarnation, log).catch((failure: unknown) => {
       if (incarnation !== this.#incarnation) return;
 
-      // The partition has moved to another log directory while it was loading, and its old files
-      // are deleted.
+      // If the partition has moved to another log directory during the replay, its old files are
+      // deleted. Load it again from the new log.
       if (this.#options.partition.isLeader && this.#options.partition.log !== log) {
         return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
       }
@@ -222,7 +222,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     this.#options.onLoadFailure(failure);
   }
 
-  /** Damaged records may violate any invariant of the machine. Without them, the error is a bug. */
+  /**
+   * Closes the host if it has replayed a damaged batch, whose records may violate any invariant of
+   * the machine. Without such a batch, `failure` is a bug and is thrown again.
+   */
   #failIfDamaged(failure: unknown): void {
     if (!this.#hasReplayedDamage) throw failure;
     this.#fail(failure);
@@ -318,7 +321,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const encodedRecords = this.#encodeRecords(step.records);
     if (encodedRecords === undefined) return ErrorCode.MESSAGE_TOO_LARGE;
 
-    // Only a single batch survives a crash or a change of the leader entirely or not at all.
+    // An atomic step is written as one batch, because only a single batch is kept or lost as a
+    // whole in a crash or a change of the leader.
     const batches = step.isAtomic ? [encodedRecords] : this.#splitIntoBatches(encodedRecords);
     for (const batchRecords of batches) {
       const records = batchRecords.map(({ key, value }) => ({ key, value, timestamp }));
@@ -349,7 +353,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     return ErrorCode.NONE;
   }
 
-  /** Undefined if a client's string does not fit. In a timer, an exception would end the broker. */
+  /**
+   * Returns undefined if a string from a client is too long to encode. It does not throw, because
+   * an exception in a timer would end the broker.
+   */
   #encodeRecords(records: readonly Record[]): EncodedRecord<Record>[] | undefined {
     try {
       return records.map((record) => {
@@ -475,7 +482,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   /**
-   * Applied records were lost before they were committed, so the machine no longer matches the log.
+   * Discards the machine, and loads a new one if this broker still leads. The old machine has
+   * applied records that were lost before their commit, so it does not match the log.
    */
   #handleCommitFailure(failure: ErrorCode): void {
     this.#reset(failure);

@@ -111,7 +111,7 @@ export interface UnstoredAssignment {
 export type RefusedProtocol = 'consumer' | 'share' | 'streams';
 
 const MAX_RECORDED_EVICTIONS = 200;
-/** The error of an expression that the worker thread could not compile. */
+/** The error message for a regular expression that the worker thread could not compile. */
 const REGEX_TOO_LARGE_MESSAGE = 'expression too large';
 
 const NO_ERRORS: ReadonlyMap<string, ErrorCode> = new Map();
@@ -265,8 +265,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Thousands of groups take several slices. The next change has to wait for the returned promise,
-   * or a new topic of the same name could lose its offsets.
+   * Tells the machine of each partition about changed topics. With thousands of groups, this takes
+   * several time slices. The caller must wait for the returned promise before it reports the next
+   * change, or a new topic with the name of a deleted one could lose its offsets.
    */
   onTopicsChanged(change: TopicsChange): void | Promise<void> {
     const submissions = forEachStepwise([...this.topic.listPartitionHosts()], (host) =>
@@ -308,8 +309,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Keeps the members of all groups while the clock advances by this time, except those whose
-   * clients are gone.
+   * Extends the sessions of all members by `extensionMs`, so that they stay in their groups when
+   * the clock is advanced by that time. `disconnectedMembers` get no extension.
    */
   extendMemberSessions(extensionMs: number, disconnectedMembers: ReadonlySet<string>): void {
     for (const host of this.topic.listPartitionHosts()) {
@@ -455,7 +456,8 @@ export class GroupCoordinator {
     request: Request<'consumerGroupHeartbeat'>,
     client: GroupClient,
   ): Promise<Response<'consumerGroupHeartbeat'>> {
-    // Only new members of version 0 need an id, and random ids cost more than a heartbeat.
+    // Generate an id only for a new member that sends none (version 0), because generating a random
+    // id costs more than handling a heartbeat.
     const generatedUuid = request.memberId === '' ? randomUuid(this.#options.random) : '';
 
     const { subscribedTopicRegex: expression } = request;
@@ -486,8 +488,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Does most of the work for many topics in advance, in small parts, and yields to other requests
-   * between them.
+   * Prepares a subscription to many topics before its heartbeat is submitted: sorts the names, and
+   * passes them to the machine in small parts. Yields to other requests between the parts.
    */
   async #prepareTopicNames(names: readonly string[], index: number): Promise<string[]> {
     const { clock } = this.#options;
@@ -529,8 +531,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * The request contains both the name and the id of each topic. Old clients send an empty group
-   * id.
+   * The request contains both the name and the id of each topic. An empty group id is accepted,
+   * because old clients send one.
    */
   async commitOffsets(
     request: Request<'offsetCommit'>,
@@ -546,8 +548,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * `verify` checks the partition of `__consumer_offsets`. The request contains the name and the id
-   * of each topic.
+   * `verify` checks that the group's partition of `__consumer_offsets` is part of the transaction.
+   * The request contains the name and the id of each topic.
    */
   async commitInTransaction(
     request: Request<'txnOffsetCommit'>,
@@ -599,13 +601,17 @@ export class GroupCoordinator {
     const host = this.topic.getOrOpenHost(index);
     const error = (await host?.completeTransaction(marker)) ?? ErrorCode.NOT_COORDINATOR;
 
-    // The sender of a marker expects the errors of a partition, and retries on this one.
+    // The sender of a marker expects the errors of a partition, not those of a coordinator. It
+    // retries on NOT_LEADER_OR_FOLLOWER.
     const isCoordinatorUnavailable =
       error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || error === ErrorCode.NOT_COORDINATOR;
     return isCoordinatorUnavailable ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error;
   }
 
-  /** All versions return one error for the whole group. */
+  /**
+   * Fetches the offsets of one group. In all versions of OffsetFetch, a failure is one error for
+   * the whole group.
+   */
   async fetchOffsets(
     group: Request<'offsetFetch'>['groups'][number],
     requireStable: boolean,
@@ -742,7 +748,10 @@ function buildErrorDescription(
   return { errorCode, groupId, groupState: '', protocolType: '', protocolData: '', members: [] };
 }
 
-/** Consumers before 3.9 do not retry OffsetFetch on COORDINATOR_NOT_AVAILABLE. */
+/**
+ * Like `toCoordinatorError`, but maps to NOT_COORDINATOR instead of COORDINATOR_NOT_AVAILABLE, on
+ * which consumers before 3.9 do not retry OffsetFetch.
+ */
 function toOffsetFetchError(error: ErrorCode): ErrorCode {
   const mappedError = toCoordinatorError(error);
   return mappedError === ErrorCode.COORDINATOR_NOT_AVAILABLE && error !== mappedError

@@ -24,7 +24,7 @@ export interface GroupWorkerTaskResults {
   readonly match: string;
 }
 
-/** The kind of these messages to a worker thread. */
+/** The `kind` of the messages that carry a `GroupWorkerTask` to a worker thread. */
 export const GROUP_WORK_MESSAGE_KIND = 'groupWork';
 
 export function runGroupWorkerTask(

@@ -111,7 +111,8 @@ async function fetchRemoteLatestOffsets(
     topics,
   });
 
-  // The response overwrites this error for every partition that it contains.
+  // Every partition starts with REQUEST_TIMED_OUT. The next loop overwrites that error for the
+  // partitions in the response.
   for (const { topic, index } of requestedPartitions) {
     offsetByPartition.set(`${topic}/${index}`, {
       errorCode: ErrorCode.REQUEST_TIMED_OUT,

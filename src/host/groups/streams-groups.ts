@@ -70,8 +70,8 @@ const EMPTY_HEARTBEAT_RESPONSE = {
 };
 
 /**
- * The internal topics that are being created or could not be created. Every heartbeat requests
- * missing topics again.
+ * Tracks the internal topics that are being created or could not be created. Every heartbeat
+ * requests the missing topics again, and those requests must not start a second creation.
  */
 class TopicCreationTracker {
   readonly #inFlightTopics = new Set<string>();

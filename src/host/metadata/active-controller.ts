@@ -61,8 +61,9 @@ const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
 };
 
 /**
- * Apache Kafka collects the records of this time in one batch (controller.quorum.append.linger.ms).
- * With a batch every millisecond, a follower with small fetches would never catch up.
+ * The shortest time between two NoOpRecords. Apache Kafka collects records for this long in one
+ * batch (controller.quorum.append.linger.ms). With a batch every millisecond, a follower with small
+ * fetches would never catch up.
  */
 const MIN_NO_OP_INTERVAL_MS = 25;
 
@@ -118,8 +119,8 @@ export class ActiveController {
   *#runActivation(initialDecisions: readonly ControllerWriteOperation<unknown>[]): StepwiseTask {
     const { state, quorum } = this.#options;
     if (state.inTransaction) {
-      // The previous leader died in the middle of a transaction. New records must not become part
-      // of it.
+      // The previous leader died in the middle of a metadata transaction. Abort it, so that new
+      // records do not become part of it.
       yield* this.#appendDecision(
         { records: [ABORT_TRANSACTION_RECORD], reply: null },
         ignoreResult,
@@ -128,7 +129,8 @@ export class ActiveController {
 
     for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
 
-    // Brokers that died under an earlier controller are fenced after a full session timeout.
+    // Start a session for each broker, so that those that died under an earlier controller are
+    // fenced after a full session timeout.
     this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
   }
 
@@ -172,7 +174,8 @@ export class ActiveController {
       };
       yield* publisher.add({ records, controlRecords: [], sizeInBytes, ...lastRecordInfo }, settle);
     } catch (error) {
-      // If the log has records that `latestImage` lacks, later decisions could contradict them.
+      // Stop the quorum if anything was appended: the log then has records that `latestImage`
+      // lacks, and later decisions could contradict them.
       if (quorum.log.endOffset !== endOffset) quorum.fail(error);
       throw error;
     }
@@ -183,14 +186,17 @@ export class ActiveController {
     if (reason !== undefined) throw reason;
   }
 
-  /** Other nodes measure their lag by the time of the last record (KIP-835). */
+  /**
+   * Appends a NoOpRecord at regular intervals, because other nodes measure their lag by the time of
+   * the last record (KIP-835).
+   */
   #scheduleNoOpRecord(): void {
     const { brokerConfigs, quorum } = this.#options;
     const intervalMs = brokerConfigs.int('metadata.max.idle.interval.ms');
     if (intervalMs <= 0 || this.#endReason !== undefined) return;
 
     this.#idleTimer = quorum.steadyClock.after(Math.max(intervalMs, MIN_NO_OP_INTERVAL_MS), () => {
-      // This fails only at the end of the epoch.
+      // The append fails only when the epoch has ended, so its error is ignored.
       this.perform(() => ({ records: [NO_OP_RECORD], reply: null })).catch(() => undefined);
       this.#scheduleNoOpRecord();
     });

@@ -138,7 +138,8 @@ export class BrokerLifecycle {
     this.#triggerHeartbeat();
     await this.#waitUntil(() => this.#phase !== 'caughtUp');
 
-    // The response to the heartbeat may overtake the record that unfences the broker.
+    // Also wait for the record that unfences the broker, because the response to the heartbeat may
+    // arrive before it.
     await Promise.race([
       this.#options.waitUntilUnfencedInMetadata(this.#epoch),
       this.#waitUntil(() => this.#phase !== 'serving'),
@@ -258,14 +259,15 @@ export class BrokerLifecycle {
       (this.#phase === 'caughtUp' && this.#wantsToServe);
     if (isWaiting) return computeBackoffMs(1, this.#heartbeatCount++, TRANSITION_HEARTBEAT_MS);
 
-    // The session is running out, or the broker is fenced already. The channel has waited for its
-    // own backoff.
+    // Repeat an unanswered heartbeat at once, because the session is running out or the broker is
+    // fenced already. The channel has already waited for its own backoff.
     return this.#isLastHeartbeatUnanswered ? 1 : this.#options.heartbeatIntervalMs;
   }
 
   async #sendHeartbeat(): Promise<void> {
     this.#isLastHeartbeatUnanswered = false;
-    // This broker would not learn of the partitions that it gets, so it lets its session expire.
+    // While its metadata log hangs, this broker would not learn of the partitions that it is
+    // assigned. It sends no heartbeat, so that its session expires.
     if (this.#phase === 'serving' && this.#options.isStalled?.() === true) return;
 
     const { channel, brokerId, heartbeatIntervalMs, maxElectionMs = 0 } = this.#options;
@@ -277,7 +279,7 @@ export class BrokerLifecycle {
       wantFence: !this.#wantsToServe,
       wantShutDown: this.#phase === 'leaving',
       offlineLogDirs: this.#options.getOfflineLogDirIds(),
-      // The broker does not know these until it has read its dynamic configs.
+      // The broker knows its cordoned directories only after it has read its dynamic configs.
       cordonedLogDirs: this.#wantsToServe ? this.#options.getCordonedLogDirIds() : null,
     };
 

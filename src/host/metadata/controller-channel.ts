@@ -41,7 +41,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Requests to other controllers fail at once, since a controller that is gone may never respond.
+   * Sets the leader for all channels, and closes their connections to other controllers. Pending
+   * requests to those fail at once, since a controller that is gone may never respond.
    */
   setLeader(leader: Address | undefined): void {
     this.#sharedState.leader = leader;

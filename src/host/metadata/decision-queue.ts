@@ -13,7 +13,7 @@ interface QueuedOperation {
 
 export class DecisionQueue {
   readonly #clock: TimeSlicerClock;
-  /** The first one is running. */
+  /** The first operation in the list is the one that is running. */
   readonly #operations: QueuedOperation[] = [];
 
   constructor(clock: TimeSlicerClock) {

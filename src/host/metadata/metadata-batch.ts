@@ -35,8 +35,8 @@ export interface BatchHeaderInfo {
 const MAX_RECORDS_PER_BATCH = 10_000;
 
 /**
- * A metadata transaction makes several batches atomic (KIP-868), if the cluster's metadata.version
- * supports it.
+ * Splits the records into batches. Several batches are wrapped in a metadata transaction, which
+ * makes them atomic (KIP-868), if the cluster's metadata.version supports it.
  */
 export function splitIntoBatches(
   drafts: readonly MetadataRecordDraft[],

@@ -16,8 +16,9 @@ export const LEGACY_BOOTSTRAP_FILE = 'bootstrap.checkpoint';
 export const BOOTSTRAP_SNAPSHOT_ID = { endOffset: 0, epoch: 0 };
 
 /**
- * Marks a bootstrap checkpoint that counts only if Apache Kafka starts first. Blumfeld takes the
- * voter and the default feature levels from the options of its first start instead.
+ * Marks a bootstrap checkpoint that is used only if Apache Kafka is the first to start on the
+ * directory. If Blumfeld starts first, it discards the checkpoint, and takes the voter and the
+ * default feature levels from its options.
  */
 export const PROVISIONAL_MARKER_FILE = 'provisional-bootstrap';
 
@@ -25,7 +26,10 @@ const hasProvisionalMarker = (files: Files, metadataDirectory: string): boolean 
   files.stat(metadataDirectory)?.directory === true &&
   files.stat(`${metadataDirectory}/${PROVISIONAL_MARKER_FILE}`) !== undefined;
 
-/** A provisional checkpoint on which no node has started is no metadata log. */
+/**
+ * Whether the directory has a metadata log. A provisional bootstrap checkpoint alone does not
+ * count, since no node has started on it.
+ */
 export function hasMetadataLog(files: Files, logDirectory: string): boolean {
   const directory = `${logDirectory}/${METADATA_DIRECTORY}`;
   if (files.stat(directory)?.directory !== true) return false;
@@ -37,7 +41,10 @@ export function hasMetadataLog(files: Files, logDirectory: string): boolean {
     .some(({ name }) => name !== PROVISIONAL_MARKER_FILE && !name.startsWith(checkpointName));
 }
 
-/** Once Apache Kafka has started, its log depends on the checkpoint, and only the marker goes. */
+/**
+ * Removes a provisional bootstrap checkpoint and its marker. If Apache Kafka has already started on
+ * the directory, only the marker is removed, because the log depends on the checkpoint.
+ */
 export async function discardProvisionalBootstrap(
   files: Files,
   logDirectory: string,
@@ -48,7 +55,8 @@ export async function discardProvisionalBootstrap(
     return files.remove(`${directory}/${PROVISIONAL_MARKER_FILE}`);
   }
 
-  // A crash must not leave the checkpoint without its marker.
+  // Remove the checkpoint before the marker, so that a crash cannot leave the checkpoint without
+  // its marker.
   files.remove(`${directory}/${formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID)}`);
   await files.syncDirectory(directory);
   await files.removeLater(directory);

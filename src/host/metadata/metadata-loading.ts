@@ -1,6 +1,6 @@
 /**
- * Opens a metadata log, finds out which place this node has in its quorum, and loads what is known
- * to be committed.
+ * Opens a metadata log, finds out whether this node is a voter or an observer of its quorum, and
+ * loads the records that are known to be committed.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -56,8 +56,8 @@ export interface MetadataLoadOptions {
    */
   readonly controllerEndpoint: ControllerEndpoint;
   /**
-   * True if no setting names the host of `controllerEndpoint`. The node then keeps its entry in the
-   * voter set.
+   * True if no setting names the host of `controllerEndpoint`. The node then does not replace its
+   * endpoint in the voter set with the guessed one.
    */
   readonly isEndpointGuessed?: boolean;
   /**
@@ -84,8 +84,8 @@ type Membership = Pick<
 export interface LoadedMetadata {
   readonly log: ReplicatedLog;
   /**
-   * The whole log for the only voter. Other nodes have their newest snapshot, until a leader tells
-   * them the high watermark.
+   * The loaded metadata. The only voter of a quorum has replayed its whole log. Other nodes have
+   * only their newest snapshot, until a leader tells them the high watermark.
    */
   readonly state: MetadataState;
   /** Bytes in the log between the newest snapshot and the end of `state`. */
@@ -148,7 +148,8 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
   const isNew = newestSnapshot === undefined && log.logEndOffset === 0;
   const { isOnlyVoter, ...membership } = resolveMembership(options, replicatedLog, state, isNew);
 
-  // With other voters, the end of the log may be uncommitted, and a later leader may replace it.
+  // Only the sole voter replays its log here. With other voters, the end of the log may be
+  // uncommitted, and a later leader may replace it.
   const bytesSinceSnapshot = isOnlyVoter ? await replayLog(log, state) : 0;
   if (isOnlyVoter && state.committedImage.features.size > 0) {
     checkMetadataVersion(state.committedImage.featureLevel(METADATA_VERSION), directory.path);
@@ -174,10 +175,12 @@ const hasOtherNodesConfigured = ({
   configuredVoters.some(({ id }) => id !== nodeId);
 
 /**
- * A power failure can take the end of a segment and leave the next segment. No record after such a
- * gap was acknowledged, and none can be applied or replicated. The snapshot covers gaps before
- * `fromOffset`. A gap with another cause hides acknowledged records, which a node without others
- * cannot fetch again.
+ * Truncates the log at the first gap between two segments. A power failure can lose the end of a
+ * segment and keep the next segment. No record after such a gap was acknowledged, and none can be
+ * applied or replicated. Gaps before `fromOffset` are ignored, because the snapshot covers them.
+ *
+ * Throws if no power failure explains the gap and there is no other node to fetch from, because
+ * acknowledged records would be lost.
  */
 async function truncateAtGap(
   options: MetadataLoadOptions,
@@ -215,7 +218,8 @@ async function alignLogWithSnapshot(
   { endOffset, epoch }: SnapshotId,
 ): Promise<void> {
   if (log.logStartOffset > endOffset) {
-    // An observer has never counted for a commit, and can fetch everything again.
+    // An observer can discard its log: it has never counted for a commit, and can fetch everything
+    // again.
     if (options.isController === false) return log.truncateFullyAndStartAt(endOffset);
 
     const exampleName = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 });
@@ -230,8 +234,8 @@ async function alignLogWithSnapshot(
   const hasEpochMismatch =
     endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
 
-  // A follower has stopped between the download of its leader's snapshot and the removal of its own
-  // records.
+  // The log and the snapshot disagree if a follower has stopped after it downloaded its leader's
+  // snapshot, but before it removed its own records. Remove them now.
   if (endsBeforeSnapshot || hasEpochMismatch) {
     const canFetchAgain = hasOtherNodesConfigured(options) || hasBootstrapServers(options);
     if (canFetchAgain) return log.truncateFullyAndStartAt(endOffset);
@@ -243,7 +247,7 @@ async function alignLogWithSnapshot(
   );
 }
 
-/** Returns the number of bytes. */
+/** Applies the records after the snapshot to `state`. Returns the number of bytes read. */
 async function replayLog(log: Log, state: MetadataState): Promise<number> {
   const fromOffset = state.committedImage.offset + 1;
   let bytes = 0;
@@ -258,7 +262,7 @@ async function replayLog(log: Log, state: MetadataState): Promise<number> {
   return bytes;
 }
 
-/** The record is damaged, or from a newer version. */
+/** The error for a record that is damaged, or that a newer version has written. */
 const createUnreadableLogError = ({ directory }: Log, offset: number, cause: unknown): Error =>
   new Error(
     `${directory} cannot be read at offset ${offset}: ${getErrorMessage(cause)}; restore it from a copy`,
@@ -310,7 +314,8 @@ function resolveMembership(
     otherVoters.length === 0 &&
     matchesReplica(firstVoter, createLocalVoter(directory.directoryId, []));
 
-  // The ports of a single broker often change, and no other voter needs them.
+  // A `self` without endpoints leaves this node's entry in the voter set unchanged. The sole voter
+  // does so, because the ports of a single broker often change and no other voter needs them.
   const keepsEndpoints = isOnlyVoter || options.isEndpointGuessed === true;
   const self = createLocalVoter(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
   return { self, isController, listenerName, staticVoters, storedElection, isOnlyVoter };

@@ -86,8 +86,8 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   /** With `--worst-case`: makes metadata changes visible late, to expose races in clients. */
   readonly worstCaseDelays?: WorstCaseDelays | undefined;
   /**
-   * The only voter calls it with the metadata that the log already contains, before anything is
-   * written to it.
+   * Called only if this node is the only voter: with the metadata that the log already contains,
+   * before anything is written to the log.
    */
   onLoaded?(image: MetadataImage): void;
   /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */
@@ -110,8 +110,8 @@ export class MetadataLog implements Controller, Metadata {
   readonly log: Log;
   readonly quorum: QuorumDriver;
   /**
-   * Raised if clients may know an earlier topic of the same name, since they would ignore the new
-   * topic's metadata.
+   * The leader epoch with which new partitions begin. It is raised if clients may know an earlier
+   * topic of the same name, since they would ignore metadata with a lower epoch.
    */
   firstLeaderEpoch = 0;
   readonly #options: MetadataLogOptions;
@@ -142,7 +142,6 @@ export class MetadataLog implements Controller, Metadata {
         random,
         configs,
         clusterId: directory.clusterId,
-        // Passes on the quorum's log messages.
         report: (...args) => options.report?.(...args),
       },
       log,
@@ -152,7 +151,8 @@ export class MetadataLog implements Controller, Metadata {
           if (this.isOnlyVoter || this.isActive) this.#publisher.addControlBatch(batch);
         },
         onFailure: (error) => {
-          // The only voter reports other failures through `open` or through its directory.
+          // The only voter does not call `onFailure` for a failure that is reported otherwise:
+          // `open` rejects during startup, and the directory reports a StorageFailure.
           const isUnreported = this.#isOpen && !(error instanceof StorageFailure);
           if (!this.isOnlyVoter || isUnreported) options.onFailure?.(error);
         },
@@ -304,8 +304,9 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Undefined unless the active controller's image is frozen. Resolves when the image has the
-   * decisions of that time.
+   * Returns undefined unless this node is the active controller and `withMetadataFrozen` delays its
+   * image. Otherwise resolves when the delay has ended and the image has the records that were
+   * committed by then.
    */
   waitUntilImageUpdatesResume(): Promise<unknown> | undefined {
     const { conditionWaiters, state } = this.quorum;
@@ -365,7 +366,9 @@ export class MetadataLog implements Controller, Metadata {
   async #stop(): Promise<void> {
     try {
       if (this.isOnlyVoter && this.failure === undefined) {
-        // Fencing writes a record for each partition. The empty change waits for earlier ones, too.
+        // Skip the fencing if the data is about to be deleted and no other broker reads it, because
+        // fencing writes a record for each partition. An empty change still waits for earlier
+        // operations.
         const hasNoReader = this.willBeDeletedAfterStop && this.image.brokers.size === 1;
         if (hasNoReader) await this.submitInternalChange(() => ({ records: [], reply: null }));
         else await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
@@ -425,8 +428,8 @@ export class MetadataLog implements Controller, Metadata {
     this.#publisher.replyToCommittedBeforeApply();
     if (this.#controller !== undefined || !quorum.isLeader) return;
 
-    // All records of the only voter are committed with its first sync, so it need not wait for that
-    // sync.
+    // A leader becomes the active controller once a record of its epoch is committed. The only
+    // voter does not wait for that, because its first sync commits all of its records.
     const isEpochCommitted = quorum.isOnlyVoter || getLeaderHighWatermark(quorum.state) >= 0;
     if (isEpochCommitted && this.#publisher.isAtLogEnd) this.#activate();
   }
@@ -467,7 +470,10 @@ export class MetadataLog implements Controller, Metadata {
     for (const stopTask of this.#taskStopCallbacks.splice(0)) stopTask();
   }
 
-  /** Only the first leader of a cluster finds no features. */
+  /**
+   * Returns the bootstrap records if the image has no features, which is the case only for the
+   * first leader of a cluster. Later leaders only check metadata.version.
+   */
   #bootstrap({ image }: CreateTopicsContext): ControllerResult<null> {
     const { files, directory, brokerConfigs, initialFeatures } = this.#options;
     if (image.features.size > 0) {

@@ -68,7 +68,10 @@ export class MetadataPublisher {
   #appliedOffset: number;
   #freezeCount = 0;
   #isPublishing = false;
-  /** With `--worst-case`: the records whose replies have preceded the image. */
+  /**
+   * Set while `--worst-case` keeps the records below `endOffset` out of `committedImage`, although
+   * their operations have already been answered.
+   */
   #delayedPublication: { readonly delay: StepDelay; readonly endOffset: number } | undefined;
   #areSnapshotsEnabled = false;
   #isSnapshotDue = false;
@@ -161,8 +164,9 @@ export class MetadataPublisher {
   }
 
   /**
-   * With other voters, the controller serves the whole cluster. Its replies must not wait while
-   * this node's broker starts.
+   * Answers committed operations that wait only for `committedImage`: those without records, and
+   * all while the image is frozen. With other voters, the controller serves the whole cluster, so
+   * its replies must not wait while this node's broker starts.
    */
   replyToCommittedBeforeApply(): void {
     if (this.#options.quorum.isOnlyVoter) return;
@@ -239,8 +243,9 @@ export class MetadataPublisher {
       const chunks = await runInTimeSlices(decodeAndMergeLeaderChanges(decoders), slicer);
 
       for (const chunk of chunks) {
-        // A new leader needs `latestImage` at once. Otherwise the preparations get an image without
-        // later changes.
+        // Wait until the previous chunk is published, so that `beforeChangeHooks` get an image
+        // without later changes. A new leader does not wait, because it needs `latestImage` at
+        // once.
         const isRunning = await this.#waitUntil(() => this.#isIdle || quorum.isLeader);
         if (!isRunning) return;
 
@@ -282,7 +287,8 @@ export class MetadataPublisher {
 
       if (!this.#isSnapshotDue || quorum.isStopped) continue;
       this.#isSnapshotDue = false;
-      // The image lacks the records of an open transaction, so a snapshot here would lose them.
+      // Take no snapshot during a metadata transaction: the image lacks its records, so the
+      // snapshot would lose them.
       if (state.isCommittedImageMidTransaction) continue;
 
       if (quorum.isOnlyVoter) {
@@ -310,7 +316,7 @@ export class MetadataPublisher {
     return entry?.upcomingChanges !== undefined && this.#isCommitted(entry);
   }
 
-  /** Joins as many operations as possible. */
+  /** Returns the longest run of pending entries that can be published as one change. */
   #collectNextGroup(): readonly PendingEntry[] {
     const group: PendingEntry[] = [];
     for (const entry of this.#pendingEntries) {
@@ -359,7 +365,10 @@ export class MetadataPublisher {
     this.#checkSnapshotDue();
   }
 
-  /** The next committed record ends the delay, so that delays do not add up. */
+  /**
+   * For `--worst-case`: answers the operations of `group`, and then waits for `delay` before they
+   * are published. The next committed record ends the delay, so that delays do not add up.
+   */
   async #settleThenDelay(delay: StepDelay, group: readonly PendingEntry[]): Promise<void> {
     const { quorum } = this.#options;
     const endOffset = group.at(-1)?.endOffset ?? 0;
@@ -381,8 +390,9 @@ export class MetadataPublisher {
     const { state, quorum, clock } = this.#options;
     let preview = { changes: upcomingChanges, image: state.latestImage };
 
-    // New logs must not get the partitions or configs of later records, which another leader may
-    // replace.
+    // Give the hooks an image with only this group's records. `latestImage` also has uncommitted
+    // ones, which another leader may replace, and new logs must not get their partitions or
+    // configs.
     if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions)) {
       const chunks = group.flatMap(({ chunk }) => chunk ?? []);
       preview = await runInTimeSlices(state.preview(chunks), new ClockTimeSlicer(clock));
@@ -401,9 +411,10 @@ const addsPartitions = ({ kind }: MetadataChange): boolean =>
   kind === 'topicCreated' || kind === 'partitionsAdded';
 
 /**
- * Listeners have to see a topic before its deletion, and a new topic of the same name can be
- * prepared only afterwards. The chunks from other leaders may be far apart in time, so each is a
- * change of its own.
+ * Whether the entry must not be published together with others. That applies to the deletion of a
+ * topic: listeners have to see the topic before it, and a new topic of the same name can be
+ * prepared only afterwards. It also applies to changes from other leaders, which have no `settle`,
+ * because they may be far apart in time.
  */
 function mustPublishAlone({ upcomingChanges = [], settle }: PendingEntry): boolean {
   return settle === undefined

@@ -49,7 +49,10 @@ export function formatSnapshotName({ endOffset, epoch }: SnapshotId): string {
   return `${paddedOffset}-${paddedEpoch}.checkpoint`;
 }
 
-/** A follower may write its own snapshot with the same id during a download. */
+/**
+ * The file name of a snapshot that is being downloaded. It differs from the usual `.part` name,
+ * because a follower may write its own snapshot with the same id during the download.
+ */
 export function formatDownloadName(id: SnapshotId): string {
   return formatSnapshotName(id).replace('.', '-download.') + PARTIAL_SNAPSHOT_SUFFIX;
 }
@@ -240,7 +243,8 @@ export function removeStaleSnapshotFiles(
     }
   }
 
-  // The records between such a snapshot and the log are gone, so no replay can start from it.
+  // Remove the snapshots that end before the log starts. The records between them and the log are
+  // gone, so no replay can start from them.
   for (const id of listSnapshots(files, directory)) {
     if (id.endOffset < logStartOffset) files.remove(`${directory}/${formatSnapshotName(id)}`);
   }

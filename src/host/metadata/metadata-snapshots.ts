@@ -96,8 +96,8 @@ export class MetadataSnapshots {
   get isDue(): boolean {
     const { maxBytesBetweenSnapshots, maxIntervalMs } = this.#options.rules;
     if (this.#bytesSinceSnapshot === 0 || this.#isWritingSnapshot) return false;
-    // A new cluster has no metadata.version, in which records could be written, until its bootstrap
-    // records are committed.
+    // Take no snapshot before the bootstrap records of a new cluster are committed: until then,
+    // there is no metadata.version that determines the format of the records.
     if (this.#options.state.committedImage.features.size === 0) return false;
 
     const isIntervalElapsed =
@@ -106,8 +106,9 @@ export class MetadataSnapshots {
   }
 
   /**
-   * Nothing may be committed until `onWritten` is called or the promise resolves. Undefined if no
-   * new snapshot is needed. Rejects with StorageFailure.
+   * Writes a snapshot of `committedImage`. The caller must not change that image until `onWritten`
+   * is called or the promise resolves. Resolves with undefined if no new snapshot is needed.
+   * Rejects with StorageFailure.
    */
   async takeSnapshot(onWritten?: () => void): Promise<SnapshotId | undefined> {
     const { files, clock, log, state } = this.#options;
@@ -145,8 +146,8 @@ export class MetadataSnapshots {
     const { files, clock, log, rules } = this.#options;
     const { directory } = log;
     const snapshotIds = listSnapshots(files, directory);
-    // The newest snapshot always stays. Followers are offered a new one only after its sync, and
-    // need the log until then.
+    // The newest snapshot always stays. Delete nothing while a snapshot is being written: followers
+    // are offered it only after its sync, and need the log until then.
     if (snapshotIds.length < 2 || this.#isWritingSnapshot) return;
 
     const sizes = new Map<SnapshotId, number>();
@@ -176,7 +177,8 @@ export class MetadataSnapshots {
     for (const [index, id] of ids.entries()) {
       const nextId = ids[index + 1];
       if (nextId === undefined) return;
-      // A snapshot that a follower has just fetched replaces the log a moment later.
+      // A snapshot above the high watermark is one that this follower has just fetched, and it is
+      // about to replace the log. Delete nothing before it until then.
       if (nextId.endOffset > this.#options.log.highWatermark) return;
       if (!mayDelete(id)) return;
 
@@ -186,7 +188,8 @@ export class MetadataSnapshots {
 
   #deleteBefore(id: SnapshotId, olderIds: readonly SnapshotId[]): void {
     const { files, log } = this.#options;
-    // A follower's log may start at the snapshot that it has fetched.
+    // The log of a follower may already start at the snapshot, if it has fetched that from its
+    // leader.
     if (log.logStartOffset < id.endOffset) log.advanceLogStartOffset(id.endOffset);
     log.deleteOldSegments();
 

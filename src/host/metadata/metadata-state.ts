@@ -26,8 +26,8 @@ import {
 import type { SnapshotId } from './metadata-snapshot.ts';
 
 /**
- * Decoded records that change an image together: those of batches or an operation, or those that
- * lead to a snapshot.
+ * Decoded records that are applied to an image together: the records of one or more batches, of one
+ * controller operation, or the differences between the image and a snapshot.
  */
 export interface DecodedLogChunk {
   readonly records: readonly MetadataRecord[];
@@ -36,7 +36,7 @@ export interface DecodedLogChunk {
   readonly epoch: number;
   readonly timestampMs: number;
   readonly sizeInBytes: number;
-  /** A snapshot ends an open transaction. */
+  /** True for the differences to a snapshot. They end any open metadata transaction. */
   readonly isSnapshot?: boolean;
 }
 
@@ -92,7 +92,7 @@ function belongsToElection({ kind, value }: MetadataRecord): boolean {
   return ELECTION_RECORD_KINDS.has(kind);
 }
 
-/** Returns at most one chunk. */
+/** Merges the chunks into one. Returns an empty list if there are none. */
 function mergeChunks(chunks: readonly DecodedLogChunk[]): readonly DecodedLogChunk[] {
   const lastChunk = chunks.at(-1);
   if (lastChunk === undefined) return [];
@@ -113,7 +113,7 @@ export class MetadataState {
   #latestReplay = new MetadataReplay(new MetadataImage());
   #committedReplay = new MetadataReplay(this.committedImage);
 
-  /** Another object after `rewindToCommittedImage`. */
+  /** `rewindToCommittedImage` replaces this image with a new object. */
   get latestImage(): MetadataImage {
     return this.#latestReplay.image;
   }
@@ -168,7 +168,7 @@ export class MetadataState {
     this.committedTimestampMs = timestampMs;
   }
 
-  /** What these chunks will make of `committedImage`, in an image of its own. */
+  /** Applies the chunks to a copy of `committedImage`, and returns the copy and the changes. */
   *preview(
     chunks: readonly DecodedLogChunk[],
   ): StepwiseTask<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
@@ -220,7 +220,8 @@ export class MetadataState {
 }
 
 /**
- * Omits the records of a bootstrap checkpoint, because the first leader copies them into the log.
+ * Loads a snapshot into `state`. Of a bootstrap checkpoint, only the control records are loaded,
+ * because the first leader copies its other records into the log.
  */
 export function loadSnapshot(
   state: MetadataState,

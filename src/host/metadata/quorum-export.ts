@@ -73,8 +73,9 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
 }
 
 /**
- * Only the snapshot names the new voters, so it skips one offset. Otherwise a broker that has the
- * whole old log would never fetch it, and Apache Kafka could not find the active controller.
+ * The id of the exported snapshot, which ends one offset after the old log. Only the snapshot names
+ * the new voters. Without the extra offset, a broker that has the whole old log would never fetch
+ * it, and Apache Kafka could not find the active controller.
  */
 const exportedSnapshotIdOf = ({ id }: MetadataCopy): SnapshotId => ({
   ...id,

@@ -48,7 +48,7 @@ export function voterFromRecord({
   return { id: voterId, directoryId: voterDirectoryId, endpoints, minVersion, maxVersion };
 }
 
-/** Apache Kafka writes version 0 in dynamic quorums, too. */
+/** Builds a LeaderChange record of version 0, which Apache Kafka writes in dynamic quorums, too. */
 export function buildLeaderChangeRecord(
   leaderId: number,
   voterIds: readonly number[],

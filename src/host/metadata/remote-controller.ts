@@ -77,7 +77,7 @@ export class RemoteController implements Controller, Metadata {
   /** AlterPartition uses separate connections, so that slow topic creations do not delay it. */
   readonly #isrChannel: ControllerChannel;
   readonly #senderByOperation: SenderByOperation;
-  /** The pending call that all callers share until its request is sent. */
+  /** The pending result of `upToDate`, which all callers share until its Fetch request is sent. */
   #pendingCatchUp: Promise<void> | undefined;
   #hasAbandonedRequests = false;
 
@@ -185,8 +185,8 @@ export class RemoteController implements Controller, Metadata {
   }
 
   /**
-   * The controller answers the requests of a connection in their order, and starts none of a closed
-   * connection.
+   * Waits with one more request to the controller. That is enough, because the controller answers
+   * the requests of a connection in their order, and starts no request of a closed connection.
    */
   async waitForAbandonedRequests(): Promise<void> {
     if (!this.#hasAbandonedRequests) return;

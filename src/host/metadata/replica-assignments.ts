@@ -1,6 +1,6 @@
 /**
- * Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in
- * Kafka's AssignmentsManager.
+ * Reports to the controller which log directory holds each replica (KIP-858). Assignments of one
+ * turn of the event loop share a request, as in Kafka's AssignmentsManager.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -26,8 +26,9 @@ export class ReplicaAssignments {
     { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }
   >();
   /**
-   * Assignments of replicas that have lost their directory. Apache Kafka's controller would record
-   * them too early.
+   * Assignments that are held back until the replica has caught up after the loss of its directory.
+   * Apache Kafka's controller would record them too early, when the replica could replace an intact
+   * one as the leader.
    */
   readonly #deferredByPartition = new Map<string, ReplicaAssignment>();
   #sendPromise: Promise<void> = Promise.resolve();
@@ -42,8 +43,8 @@ export class ReplicaAssignments {
     this.#controller = controller;
     this.#warn = warn;
 
-    // A replica is assigned again after each change of its partition, but not after the other
-    // replicas have lost their brokers.
+    // Check the deferred assignments again when a broker changes. `assign` is called after each
+    // change of a partition, but not when the brokers of its other replicas are lost.
     controller.onChange((changes) => {
       if (this.#deferredByPartition.size === 0) return;
       if (!changes.some(({ kind }) => kind === 'brokerChanged')) return;

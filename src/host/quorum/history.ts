@@ -1,11 +1,12 @@
 /**
  * Compares this node's metadata log with a leader's, before the node takes anything from that
- * leader. Controllers that have lost their directories begin another history with the same offsets
- * and epochs, so only the bytes tell the two apart.
+ * leader. Controllers that have lost their directories begin another history: a log with other
+ * records at the same offsets and epochs. Only the bytes tell two histories apart.
  *
- * The high watermark is not stored. But a controller appends only when its LeaderChange record is
- * committed, so a batch of metadata proves this commit. Every leader of that epoch or a later one
- * has the same LeaderChange batch (Q4 in SPEC.md).
+ * The comparison needs a batch that is known to be committed, but the high watermark is not stored.
+ * A controller appends metadata only when its LeaderChange record is committed, so a batch of
+ * metadata proves that commit. Every leader of that epoch or a later one has the same LeaderChange
+ * batch (Q4 in SPEC.md).
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
@@ -38,7 +39,9 @@ type FetchBatch = (
 /** `leaderBehind`: the leader lacks committed records, as a former leader does until it resigns. */
 type HistoryComparison = 'same' | 'diverged' | 'leaderBehind' | 'noResponse';
 
-/** A batch of this log. All records before it are committed. */
+/**
+ * A batch of this node's log that is compared with the leader's. All earlier records are committed.
+ */
 interface LogSample {
   readonly precedingEnd: EndOffsetAndEpoch;
   readonly batch: RecordBatch | undefined;
@@ -52,13 +55,13 @@ export class LogHistoryCheck {
   readonly #fetchBatch: FetchBatch;
   readonly #wakeMachine: () => void;
   /**
-   * The leader that has this history. After a failed fetch or a pause, another process may have its
-   * address and epoch.
+   * The leader whose log has matched this node's. It is checked again after a failed fetch or after
+   * `untilMs`, because another process may by then have its address and epoch.
    */
   #trustedLeader:
     | { readonly address: string; readonly epoch: number; readonly untilMs: number }
     | undefined;
-  /** By address. One leader may have several. */
+  /** The leaders that lack committed records, by address. One leader may have several addresses. */
   readonly #laggingLeaderByAddress = new Map<
     string,
     { readonly epoch: number; readonly sinceMs: number; readonly isOverdue: boolean }
@@ -71,8 +74,9 @@ export class LogHistoryCheck {
   }
 
   /**
-   * A voter calls this before its first message, whose epoch would depose the leader of another
-   * history. The driver fails if there is such a leader.
+   * Asks the other voters for their leader, and compares its log with this node's. The driver fails
+   * if that leader has another history. A voter calls this before its first message, because the
+   * epoch in that message would depose such a leader.
    */
   async verifyBeforeVoting(): Promise<void> {
     const driver = this.#driver;
@@ -131,7 +135,8 @@ export class LogHistoryCheck {
 
     if (response?.errorCode !== ErrorCode.NONE) {
       if (trustedLeader !== undefined) this.#trustedLeader = undefined;
-      // This node would wait for ever for a leader of its own epoch.
+      // The leader's epoch is lower than this node's. Check its history, or this node could wait
+      // for ever for a leader of its own epoch.
       if (response?.errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH && response.leader.id >= 0) {
         await this.#verifyLeader(peerAddress, response.leader.epoch);
       }
@@ -173,8 +178,9 @@ export class LogHistoryCheck {
   }
 
   /**
-   * A former leader resigns without a majority. If its process was paused, it answers once more
-   * before that.
+   * Whether the leader has lacked committed records for too long to be merely a former leader,
+   * which resigns when it has no majority. The first overdue answer is tolerated, because a former
+   * leader whose process was paused answers once more before it resigns.
    */
   #isPersistentlyBehind(address: string, epoch: number): boolean {
     const { state, steadyClock } = this.#driver;
@@ -198,7 +204,8 @@ export class LogHistoryCheck {
     const newestSamples = await collectUpTo(Infinity);
     const isBehind = newestSamples.some(({ precedingEnd }) => precedingEnd.epoch > epoch);
     const samples = isBehind ? await collectUpTo(epoch) : newestSamples;
-    // Even without a sample, the answer has to show that this address leads.
+    // Fetch once even without a sample, because only a response shows that this address is a
+    // leader.
     const samplesToCheck =
       isBehind && samples.length === 0
         ? [{ precedingEnd: LOG_START, batch: undefined, isCommitted: false }]
@@ -219,15 +226,18 @@ export class LogHistoryCheck {
     if (isStopped) return undefined;
 
     const recordsPromise = log.read(offset, 1, 'logEnd');
-    // The machine times a read from its next step on. An observer takes no step while this check
-    // holds back the result of its fetch, so it would never notice that the disk hangs.
+    // Wake the machine, which starts the timeout of a pending read only at its next step. An
+    // observer takes no step while this check holds back the result of its fetch, so it would never
+    // notice that the disk hangs.
     if (log.oldestPendingRead !== undefined && !isAwaitingStart) this.#wakeMachine();
 
     return parseBatches(await recordsPromise)[0];
   }
 }
 
-/** Undefined if the answer shows nothing, as when the leader names its snapshot. */
+/**
+ * Returns undefined if the response decides nothing, as when the leader only names its snapshot.
+ */
 function compareSample(
   { precedingEnd, batch, isCommitted }: LogSample,
   result: QuorumRequestResult,
@@ -255,9 +265,9 @@ function compareSample(
 }
 
 /**
- * The first two batches of the last epoch up to `maxEpoch` that has metadata: a leader with a
- * snapshot does not serve offset 0. Without such an epoch, the batches on both sides of the
- * snapshot's end.
+ * Selects the batches to compare: the first two of the last epoch up to `maxEpoch` that has
+ * metadata. The start of the log would not do, because a leader with a snapshot does not serve
+ * offset 0. Without such an epoch, selects the batches on both sides of the snapshot's end.
  */
 async function collectSamples(
   log: ReplicatedLog,
@@ -271,7 +281,7 @@ async function collectSamples(
       startOffset === 0
         ? LOG_START
         : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
-    // The log may begin in the middle of its first epoch.
+    // Skip an epoch whose preceding epoch is unknown: the log may begin in the middle of it.
     if (epoch > maxEpoch || precedingEnd.epoch < 0) continue;
 
     const firstBatch = await readBatchAt(startOffset);

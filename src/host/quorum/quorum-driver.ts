@@ -2,8 +2,8 @@
  * Runs the quorum machine on the metadata log and on `quorum-state`. This is all that a single
  * voter needs. `quorum-network.ts` adds messages, timers and the writes of a follower.
  *
- * Invariants: the listener hears of a step after its effects have started. Appended records are
- * synced at the end of the turn, together. A failure is final.
+ * Invariants: the listener is told of a step of the machine after the step's effects have started.
+ * Appended records are synced together, at the end of the event loop's turn. A failure is final.
  */
 import { ConditionWaiters } from '../../basics/conditions.ts';
 import { asError } from '../../basics/thrown.ts';
@@ -75,11 +75,14 @@ export class QuorumDriver {
   readonly options: QuorumDriverOptions;
   readonly log: ReplicatedLog;
   readonly state: Quorum;
-  /** As at startup. Such a quorum does not grow, because its leader adds no voters. */
+  /**
+   * Whether this node was the only voter at startup. That stays true, because a sole voter adds no
+   * other voters.
+   */
   readonly isOnlyVoter: boolean;
   /** For timeouts. Tests do not move this clock. */
   readonly steadyClock: Clock;
-  /** Checked after every step. */
+  /** Callers that wait for a condition. Their conditions are checked after every step. */
   readonly conditionWaiters: ConditionWaiters;
   remote: QuorumRemote | undefined;
   /**
@@ -144,7 +147,7 @@ export class QuorumDriver {
     return this.#failure ?? this.log.log.failure;
   }
 
-  /** The level of the last record, committed or not. */
+  /** The kraft.version at the end of the log, committed or not: 1 if the log names the voters. */
   get kraftVersion(): number {
     return this.log.voters === undefined ? 0 : 1;
   }
@@ -192,7 +195,7 @@ export class QuorumDriver {
 
   /** Appends a batch of this leader's epoch, and sets its base offset. */
   append(batch: Buffer): void {
-    // The checksum does not cover this field.
+    // The base offset can be overwritten in place, because the checksum does not cover it.
     batch.writeBigInt64BE(BigInt(this.log.endOffset));
     this.log.appendAsLeader(batch, this.state.epoch);
     this.#scheduleSync();
@@ -302,8 +305,8 @@ export class QuorumDriver {
       this.kraftVersion,
     );
 
-    // The machine holds its messages until now. A node that forgot its vote in a crash could vote
-    // twice in one epoch.
+    // The machine holds back its messages until it gets `stored`, because a node that forgot its
+    // vote in a crash could vote twice in one epoch.
     this.#handleInput({ kind: 'stored' });
   }
 
@@ -329,8 +332,8 @@ export class QuorumDriver {
     const { log } = this;
     while (!this.isStopped && log.syncedOffset < log.endOffset) {
       const syncPromise = log.sync();
-      // The other voters sync the records at the same time. An observer of the only voter gets them
-      // with their commit instead.
+      // Offer the records to the other voters before the sync ends, so that they sync in parallel.
+      // The only voter skips that: its observers get the records once they are committed.
       if (!this.isOnlyVoter) this.#handleInput({ kind: 'logChanged' });
       await syncPromise;
       this.#handleInput({ kind: 'logChanged' });

@@ -62,8 +62,8 @@ const getOnlyItem = <T>(items: readonly T[] | undefined): T | undefined =>
 const toEndpoint = ({ name, host, port }: Endpoint): Endpoint => ({ name, host, port });
 
 /**
- * The caller reaches this node at the address that it has used, also if this node does not know its
- * own address.
+ * The address of the leader for a response. If this node leads, it names the address at which the
+ * caller has reached it, which works even if this node does not know its own address.
  */
 function buildNodeEndpoints(
   { id, endpoints }: Leader,
@@ -149,7 +149,8 @@ const handleEndQuorumEpoch: QuorumHandler<'endQuorumEpoch'> = (request, context)
         epoch: leaderEpoch,
         endpoints: request.leaderEndpoints.map(toEndpoint),
       },
-      // Version 0 has the first list, and later versions have the second.
+      // Version 0 has only `preferredSuccessors`, and later versions have only
+      // `preferredCandidates`.
       successors: [
         ...preferredSuccessors.map((id) => ({ id, directoryId: ZERO_UUID })),
         ...preferredCandidates.map(({ candidateId, candidateDirectoryId }) => ({
@@ -229,7 +230,10 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
 
 const withoutRack = <T extends object>(node: T) => ({ ...node, rack: null });
 
-/** In a later epoch, the log may have other records at this offset. */
+/**
+ * Returns no records if the epoch has changed during the read, because the log may then have other
+ * records at this offset.
+ */
 async function readRecords(driver: QuorumDriver, epoch: number, offset: number, maxBytes: number) {
   const records = driver.isStopped ? NO_BYTES : await driver.log.read(offset, maxBytes, 'logEnd');
   return driver.state.epoch === epoch ? records : NO_BYTES;

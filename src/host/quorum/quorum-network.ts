@@ -47,8 +47,8 @@ const REMEDY_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
 ]);
 
 /**
- * The only voter never gives up its leadership, since its broker is registered once. It grants no
- * vote.
+ * Fixed answers of a sole voter to election requests. It never gives up its leadership, since it
+ * registers its broker only once. A Vote gets no error, but is not granted.
  */
 const SOLE_VOTER_ERROR_BY_REQUEST: Partial<Record<QuorumRequest['kind'], ErrorCode>> = {
   vote: ErrorCode.NONE,
@@ -107,11 +107,12 @@ export class QuorumNetwork implements QuorumRemote {
       ...connectionOptions,
       requestTimeoutMs,
       connectTimeoutMs: Math.min(connectionOptions.connectTimeoutMs, requestTimeoutMs),
-      // The machine waits between its attempts.
+      // The pool needs no backoff, because the quorum machine itself waits between its attempts.
       backoffMs: 0,
     });
 
-    // The voter with an earlier release's log (`legacyLeaderId`) gets a message from the machine.
+    // The voter whose log an earlier release wrote as the only controller (`legacyLeaderId`) needs
+    // no check. If another node leads, the machine itself fails with a message for the operator.
     const skipsHistoryCheck =
       !isVoter(driver.state) ||
       driver.log.endOffset === 0 ||
@@ -128,7 +129,8 @@ export class QuorumNetwork implements QuorumRemote {
   /** Answers the request of another node. */
   async handleRequest(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
-    // Voters that start together ask each other for a leader, and must not wait for each other.
+    // Answer an anonymous fetch at once. Voters that start together send these to ask each other
+    // for a leader, and must not wait for each other.
     if (driver.isAwaitingStart && request.kind === 'fetch' && request.replica.id < 0) {
       return this.#buildUnavailableResponse();
     }
@@ -229,7 +231,8 @@ export class QuorumNetwork implements QuorumRemote {
     if (effect.kind === 'writeSnapshot') return this.#download.write(effect, bytes);
 
     log.appendAsFollower(bytes, effect.epoch);
-    // The next fetch tells the leader that this node has the records, and may commit them.
+    // Sync before the next fetch, which tells the leader that this node has the records. The leader
+    // may then commit them.
     await log.sync();
   }
 
@@ -263,7 +266,8 @@ export class QuorumNetwork implements QuorumRemote {
   async #request(destination: Address, request: QuorumRequest): Promise<QuorumRequestResult> {
     if (this.#peers === undefined || this.#driver.isStopped) return { kind: 'failure' };
 
-    // The leader holds a fetch, and with it all later requests of the connection.
+    // Fetches use a connection of their own, because the leader delays its response to a fetch, and
+    // with it all later responses on that connection.
     const connectionKind = isFetchRequest(request) ? 'log' : 'election';
     const key = `${connectionKind} ${formatHostAndPort(destination)}`;
     const peer = this.#peers.getPeer(key, destination);

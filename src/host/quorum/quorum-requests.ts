@@ -237,7 +237,7 @@ async function sendFetch(
       ? [{ nodeId: currentLeader.leaderId, ...peer.address }]
       : [];
 
-  // The log keeps the bytes, and the memory of the response is used again.
+  // Copy the records, because the log keeps the bytes and the memory of the response is reused.
   const bytes = Buffer.from(partitionData.records ?? []);
   const hasSnapshot = snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n;
   const response: QuorumResponse = {

@@ -1,6 +1,6 @@
 /**
- * What the metadata quorum offers to request handlers and to the composition of a node (KIP-595,
- * KIP-853).
+ * The interfaces of the metadata quorum for request handlers and for the code that starts a node
+ * (KIP-595, KIP-853).
  */
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 

@@ -24,7 +24,10 @@ export interface Snapshot {
 
 const NO_BATCHES = Buffer.alloc(0);
 
-/** The metadata log has no gaps, so a wrong base offset shows, although no checksum covers it. */
+/**
+ * Cuts `bytes` off before the first damaged batch. No checksum covers the base offset, but a wrong
+ * one is detected because the metadata log has no gaps.
+ */
 function trimAtDamage(bytes: Buffer, fromOffset: number): Buffer {
   let nextOffset = fromOffset;
   let endPosition = 0;
@@ -46,10 +49,13 @@ export class ReplicatedLog implements QuorumLog {
   snapshot: SnapshotId | undefined;
   #voterHistory: VoterSetFromLog[] = [];
   #leaderChanges: { readonly offset: number; readonly voterIds: readonly number[] }[] = [];
-  /** A sync that began before a truncation says nothing about the records after it. */
+  /**
+   * Lets `sync` notice a truncation during its flush. Such a sync does not cover the records that
+   * were appended after the truncation.
+   */
   #truncationCount = 0;
   #pendingTruncation: Promise<void> | undefined;
-  /** The reads that wait for the disk, with their numbers, oldest first. */
+  /** The reads that wait for the disk, each with its sequence number, oldest first. */
   readonly #pendingReads = new Map<Promise<unknown>, number>();
   #readCount = 0;
 
@@ -74,8 +80,9 @@ export class ReplicatedLog implements QuorumLog {
     const fromOffset = snapshot?.id.endOffset ?? 0;
     if (fromOffset >= log.logEndOffset) return replicatedLog;
 
-    // Recovery has verified the checksums, but they do not cover the base offset. The replay would
-    // skip a batch that seems to precede the snapshot, and with it perhaps a topic or an ACL.
+    // Check the base offsets. Recovery has verified the checksums, but they do not cover that
+    // field. The replay would skip a batch that seems to precede the snapshot, and with it perhaps
+    // a topic or an ACL.
     let nextOffset = fromOffset;
     try {
       for await (const batch of log.readBatches(fromOffset)) {
@@ -242,7 +249,8 @@ export class ReplicatedLog implements QuorumLog {
 
   /** Replaces all records by a snapshot whose file is durable. */
   async replaceWithSnapshot(snapshot: Snapshot): Promise<void> {
-    // Segments are deleted one by one. A crash must not leave one that starts after the snapshot.
+    // First remove the records after the snapshot. Segments are deleted one by one, and a crash
+    // must not leave one that starts after the snapshot.
     if (this.endOffset > snapshot.id.endOffset) await this.truncateTo(snapshot.id.endOffset);
 
     await this.#truncate(async () => {
@@ -282,7 +290,8 @@ export class ReplicatedLog implements QuorumLog {
     this.#truncationCount++;
     this.syncedOffset = Math.min(this.syncedOffset, log.logEndOffset);
 
-    // Otherwise a power failure could bring back removed records behind those that replace them.
+    // Sync the truncation, or a power failure could bring back removed records after those that
+    // replace them.
     await Promise.all([
       // false: without the offset and time indexes.
       log.segmentList().at(-1)?.sync(false),
@@ -302,7 +311,10 @@ export class ReplicatedLog implements QuorumLog {
     for (const batch of parseBatches(records)) this.#trackControlRecords(batch);
   }
 
-  /** The records of a snapshot have offsets of their own, which `logOffset` replaces. */
+  /**
+   * Notes the Voters and LeaderChange records of a batch. For a batch of a snapshot, whose offsets
+   * are not those of the log, pass the `logOffset` at which to note them.
+   */
   #trackControlRecords(batch: RecordBatch, logOffset?: number): void {
     if (!batch.isControl) return;
 

@@ -66,7 +66,8 @@ export class SnapshotDownload {
       file.close();
     }
 
-    // A damaged file must not get the name of a snapshot, or this node would not start again.
+    // Read and check the file before the rename. With a damaged file under the name of a snapshot,
+    // this node would not start again.
     const batches = readSnapshot(files, log.directory, id, formatDownloadName(id));
     files.rename(partialPath, `${log.directory}/${formatSnapshotName(id)}`);
     this.#partialFilePath = undefined;

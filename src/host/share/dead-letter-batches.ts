@@ -1,4 +1,4 @@
-/** Builds the batches for a dead-letter queue, in slices. */
+/** Builds the batches for a dead-letter queue, and yields to other requests at intervals. */
 import type { RecordStateChange } from '../../partition/share/record-state.ts';
 import type { DeadLetterSource } from '../../partition/share/share-partition.ts';
 import { buildBatch, encodeRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
@@ -23,7 +23,10 @@ interface DeadLetterBatch {
   readonly completedChangeCount: number;
 }
 
-/** A batch is encoded, and may be compressed by the log, without a pause. */
+/**
+ * Batches are kept small, because encoding one, and compressing it in the log, blocks the event
+ * loop.
+ */
 const TARGET_BATCH_BYTES = 32 * 1024;
 
 export async function* buildDeadLetterBatches(
@@ -34,7 +37,8 @@ export async function* buildDeadLetterBatches(
   const { clock, maxBytes, shouldCopyRecords } = options;
   const timeSlicer = new ClockTimeSlicer(clock);
   const originals = new OriginalRecordReader(source.partition, timeSlicer);
-  // One request may reject records of many partitions, whose first slices would add up.
+  // Yield before any work. One request may reject records of many partitions, and their first time
+  // slices would add up to one long block of the event loop.
   await timeSlicer.yieldToEventLoop();
 
   const timestamp = clock.now();
@@ -59,7 +63,7 @@ export async function* buildDeadLetterBatches(
     const recordBytes = measureRecordBytes({ key, value, timestamp, headers }, 0);
     if (BATCH_HEADER_BYTES + recordBytes > maxBytes) return headersOnlyRecord;
 
-    // A view would keep its whole decompressed batch in memory.
+    // Copy key and value, because a view would keep its whole decompressed batch in memory.
     return { key: key && Buffer.from(key), value: value && Buffer.from(value), timestamp, headers };
   };
 

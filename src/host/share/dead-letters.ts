@@ -96,7 +96,8 @@ export class DeadLetterWriter {
     } catch (reason) {
       if (this.#isInterrupted(source)) return 'interrupted';
 
-      // One record may be the cause, such as a record without a key for a compacted topic.
+      // Send the changes of a refused batch one by one, because a single record may be the cause,
+      // such as a record without a key for a compacted topic.
       const unwrittenChanges = changes.slice(writtenCount);
       if (reason instanceof RefusedDeadLetters && unwrittenChanges.length > 1) {
         return this.#sendSeparately(source, unwrittenChanges);
@@ -137,7 +138,8 @@ export class DeadLetterWriter {
     const { image, stopSignal } = this.#options;
     if (stopSignal.aborted) return true;
 
-    // A deleted topic has no next leader.
+    // A lost leadership is an interruption only if the topic still exists. A deleted topic has no
+    // next leader that could write the dead letters.
     const isLeader = partition.checkLeader(leaderEpoch) === ErrorCode.NONE;
     return !isLeader && image.topicsById.has(partition.topicId);
   }
@@ -274,7 +276,7 @@ export class DeadLetterWriter {
   ): Promise<number> {
     const localPartition = this.#options.partitions.findById(topicId, index);
     if (localPartition?.isLeader === true) {
-      // The log modifies the batch, and a retry needs the original.
+      // Append a copy, because the log modifies the batch and a retry needs the original.
       const result = localPartition.append(Buffer.from(batch), {
         requiredAcks: -1,
         origin: 'client',

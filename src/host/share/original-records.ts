@@ -34,7 +34,8 @@ export class OriginalRecordReader {
         if (this.#timeSlicer.shouldYield()) await this.#timeSlicer.yieldToEventLoop();
       }
     } catch (error) {
-      // A dead letter without a copy is better than none: its headers identify the record.
+      // Ignore the error: a dead letter without the original key and value is better than none,
+      // since its headers identify the record.
       if (error instanceof DecodeError) this.#partition.log.reportDamage(offset, error.reason);
     }
 
@@ -50,7 +51,8 @@ export class OriginalRecordReader {
 
     this.#batchLastOffset = batch.lastOffset;
     const { log } = this.#partition;
-    // The copy would get a new checksum, so its readers could not notice the damage.
+    // Do not copy from a damaged batch. The dead letter would get a new checksum, so its readers
+    // could not notice the damage.
     if (!batch.isValid) return log.reportDamage(batch.baseOffset, 'the checksum does not match');
 
     this.#laterRecords = (await log.decodeRecords(batch))[Symbol.iterator]();
@@ -60,11 +62,12 @@ export class OriginalRecordReader {
   async #readBatch(offset: number): Promise<RecordBatch | undefined> {
     const { log } = this.#partition;
     try {
-      // A delivered record is committed, even if a new leader's high watermark is still below it.
+      // Read up to the log end: a delivered record is committed, even if a new leader's high
+      // watermark is still below it.
       const read = await log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
       return [read.records].flat().flatMap(parseBatches)[0];
     } catch (error) {
-      // The partition has moved to another log directory during the read.
+      // Read again if the partition has moved to another log directory during the read.
       if (this.#partition.log !== log) return this.#readBatch(offset);
       throw error;
     }

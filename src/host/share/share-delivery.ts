@@ -34,11 +34,10 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
 
   return {
     getGroupLimits: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
-    // The start offset of a group is determined only once, and the config may have just been set
-    // through another broker.
+    // Waits for the latest metadata before it reads share.auto.offset.reset. The start offset of a
+    // group is determined only once, and the config may have just been set through another broker.
     loadOffsetReset: async (groupId) => {
       try {
-        // Waits until this broker has applied all committed metadata.
         await controller.upToDate?.();
       } catch (error) {
         if (error instanceof ControllerUnavailable) return undefined;
@@ -47,7 +46,8 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
 
       return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
-    // After a test has reset or restored the broker, a group starts at the end offset of that time.
+    // After a test has reset or restored the broker, `latest` means the end offset that the
+    // partition had at the reset or restore.
     latestOffsetOf: (groupId, partition) =>
       options.partitions.getEndOffsetAtReset?.(groupId, partition),
     isReadCommitted: (groupId) => {

@@ -102,7 +102,8 @@ function describePartition(
     };
   }
 
-  // Members acknowledge in any order, so records after the start offset may be complete already.
+  // Subtract the records after the start offset that are complete already: members acknowledge in
+  // any order.
   const lag = latestOffset.offset - Number(startOffset) - state.deliveryCompleteCount;
   return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: ErrorCode.NONE };
 }

@@ -1,6 +1,6 @@
 /**
- * The five requests for share-group state as data: each lists partitions and gets a result for each
- * of them.
+ * Describes each of the five APIs for share-group state as a `ShareStateOperation`, so that one
+ * implementation serves them all. Each request lists partitions and gets a result for each of them.
  */
 import type { ShareInput, ShareReply } from '../../machine/share/input.ts';
 import {
@@ -48,7 +48,7 @@ export interface PartitionRequest {
 export interface ShareStateOperation<P extends PartitionRequest, R extends PartitionResponse> {
   /** Apache Kafka's name for the operation, as in the messages of its clients. */
   readonly rpcName: string;
-  /** What the coordinator reports that it is unable to do. */
+  /** Completes the error message `Unable to …`. */
   readonly action: string;
   toMachineInput(key: SharePartitionKey, partitionRequest: P): ShareInput;
   /** `reply` is undefined after an error. */

@@ -31,8 +31,8 @@ export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | und
     };
   }
 
-  // Kafka never writes ShareUpdate records without a value, and cannot load a partition that
-  // contains one.
+  // Skip a ShareUpdate record without a value. Kafka never writes one, and cannot load a partition
+  // that contains one.
   if (record.value === null) return undefined;
   return { kind: 'update', key: partitionKey, update: toShareUpdate(record.value) };
 }

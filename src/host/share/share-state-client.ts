@@ -119,8 +119,9 @@ export class ShareStateClient extends BaseSharePersister {
   }
 
   /**
-   * A coordinator may receive the metadata of a new topic later than this broker. The empty group
-   * id never has a state, so retries for it would only block the client's connection.
+   * UNKNOWN_TOPIC_OR_PARTITION is retried if this broker knows the topic, because the coordinator
+   * may receive the metadata of a new topic later. It is not retried for the empty group id, which
+   * never has a state: retries would only block the client's connection.
    */
   #isRetriable(
     { groupId, topicId }: SharePartitionKey,
@@ -148,8 +149,9 @@ export class ShareStateClient extends BaseSharePersister {
       if (error !== ErrorCode.NONE) {
         responseByItem.set(item, buildErrorResponse(operation, item, error));
       } else if (stopSignal.aborted) {
-        // A share partition rolls back the writes that the stop has cancelled, which may archive
-        // records without a dead letter. A later write would store that.
+        // Send nothing once the broker is stopping. A share partition rolls back the writes that
+        // the stop has cancelled, which may archive records without a dead letter. A later write
+        // would store those records as archived.
         const response = buildErrorResponse(operation, item, ErrorCode.COORDINATOR_NOT_AVAILABLE);
         responseByItem.set(item, response);
       } else if (leader === nodeId || getRemotePeer === undefined) {

@@ -1,6 +1,6 @@
 /**
- * Writes markers to partitions of other brokers. All markers of one turn for a broker share a
- * WriteTxnMarkers request.
+ * Writes transaction markers to partitions of other brokers. All markers for a broker in one turn
+ * of the event loop share a WriteTxnMarkers request.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
@@ -17,11 +17,11 @@ interface PendingMarker {
   readonly resolve: (error: ErrorCode) => void;
 }
 
-/** A change of leaders takes less time. */
+/** Failures are logged only after this time, which is longer than a change of leaders takes. */
 const WARN_AFTER_MS = 10_000;
 /**
- * Retries follow each other faster, even if each waits for its timeout. A later failure has a new
- * cause.
+ * A failure this long after the previous one begins a new streak. Retries follow each other faster
+ * than this, even if each waits for its timeout.
  */
 const FAILURE_STREAK_EXPIRY_MS = 120_000;
 
@@ -134,7 +134,8 @@ export class RemoteMarkerWriter {
         this.#recordFailure(brokerId, `it returns ${ERROR_NAMES.get(firstError) ?? firstError}`);
       }
     } catch (error) {
-      // The coordinator retries until every partition has its marker.
+      // A connection failure is only recorded, because the coordinator retries until every
+      // partition has its marker.
       if (!(error instanceof ConnectionFailure)) throw error;
       this.#recordFailure(brokerId, error.message);
     }

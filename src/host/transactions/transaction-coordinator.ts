@@ -187,8 +187,8 @@ export class TransactionCoordinator {
       producerEpoch,
       committed,
       transactionVersion,
-      // Partitions refuse a lower epoch than they have seen. Otherwise the late marker of a former
-      // coordinator could end the producer's next transaction.
+      // The coordinator epoch fences former coordinators: a partition refuses a lower one than it
+      // has seen. Otherwise a late marker could end the producer's next transaction.
       coordinatorEpoch: partition.leaderEpoch,
     };
 
@@ -240,8 +240,8 @@ export class TransactionCoordinator {
     try {
       freshProducerId = await this.#options.nextProducerId();
     } catch {
-      // The metadata log is closed, which is reported elsewhere. The state machine retries the
-      // abort.
+      // No producer id is available because the metadata log is closed, which is reported
+      // elsewhere. The state machine retries the abort.
       return;
     }
 
@@ -334,7 +334,8 @@ export class TransactionCoordinator {
     if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientTransactionVersion);
 
     const result = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
-      // A commit of an interrupted transaction would publish only a part of its records.
+      // An interrupted transaction is always aborted, because a commit would publish only a part of
+      // its records.
       const shouldCommit = isCommit && !isInterrupted;
       return {
         kind: 'end',
@@ -351,8 +352,8 @@ export class TransactionCoordinator {
     this.#interruptedIds.delete(transactionalId);
     if (!isCommit) return toProducerIdentityResult(result);
 
-    // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of
-    // EndTxn are fatal.
+    // The client asked for a commit and got an abort. Return an error after which it aborts and
+    // continues (KIP-890, KIP-360). Most other errors of EndTxn are fatal.
     const error =
       clientTransactionVersion === 0
         ? ErrorCode.UNKNOWN_PRODUCER_ID
@@ -401,7 +402,10 @@ export class TransactionCoordinator {
     };
   }
 
-  /** Deletes the transactional ids of all partitions, unless `stays`. Only without followers. */
+  /**
+   * Deletes the transactional ids of all partitions, except those partitions for which `stays`
+   * returns true. Use it only for partitions without followers.
+   */
   clear(stays?: (index: number) => Promise<boolean>): Promise<void> {
     return this.topic.clear(stays);
   }

@@ -81,8 +81,8 @@ export class TransactionMarkers {
     const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return result.error;
 
-    // A change of leaders could drop a marker that is not committed. If the coordinator counted it
-    // as written, the transaction would stay open in this partition.
+    // Wait for the commit, because a change of leaders could drop an uncommitted marker. If the
+    // coordinator counted it as written, the transaction would stay open in this partition.
     return new Promise((resolve) => partition.onCommitted(result.lastOffset + 1, resolve));
   }
 
