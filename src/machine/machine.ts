@@ -1,9 +1,10 @@
 /**
- * The interface between a pure state machine, such as a coordinator, and its host. The machine
- * takes input and the current time, and returns records to append, replies and effects.
+ * The interface between a pure state machine, such as a coordinator, and its host, which runs it on
+ * a partition. The machine takes input and the current time, and returns records to append, replies
+ * and effects.
  *
- * Invariants: all other methods change volatile state only; only `apply` and `applyTransactionEnd`
- * change durable state, both live and during a replay; between a step and the `apply` of its
+ * Invariants: only `apply` and `applyTransactionEnd` change durable state, both live and during a
+ * replay. All other methods change volatile state only. Between a step and the `apply` of its
  * records, the host makes no other call.
  */
 import type { ErrorCode } from '../wire/generated/errors.ts';

@@ -128,7 +128,8 @@ export function handleDeleteGroups(
     if (group === undefined) return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
 
-    // The offsets in open transactions go, too. Otherwise a later commit would bring them back.
+    // Also delete the group's offsets in open transactions, or a later commit would bring them
+    // back.
     const offsetStores = [durable.offsets, ...durable.openTransactions.values()];
     for (const [topic, partitions] of collectPartitionsWithOffsets(offsetStores, groupId)) {
       for (const partition of partitions) {
@@ -214,7 +215,8 @@ function invalidateTopicMetadata(context: GroupStepContext, change: TopicsChange
     const group =
       findGroupOfType<ConsumerGroup>(context, 'consumer', groupId) ??
       findGroupOfType<ShareGroup>(context, 'share', groupId);
-    // An empty group matches no topic, so each later change would visit it again.
+    // Drop the entry of an empty group, too. It matches no topic, so it would otherwise stay in the
+    // map, and each later change would visit it again.
     const isStillFresh =
       group !== undefined &&
       group.members.size > 0 &&

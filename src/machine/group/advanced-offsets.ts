@@ -1,4 +1,7 @@
-/** Moves groups to the ends of partitions that a test has cleared. Apache Kafka has no such step. */
+/**
+ * Advances the committed offsets of groups to the ends of partitions that a test has cleared.
+ * Apache Kafka has no such step.
+ */
 import { NO_EPOCH } from '../../wire/special-values.ts';
 import type { GroupInput, PartitionOffset } from './input.ts';
 import { isTopicIdMismatch } from './offsets.ts';
@@ -34,8 +37,10 @@ export function advanceEmptyGroups(
 }
 
 /**
- * A group with a protocol type has subscribed to whole topics. The consumers of other groups assign
- * partitions manually.
+ * Selects the end offsets of the partitions that the group has consumed. A group with a protocol
+ * type has subscribed to whole topics, so one committed offset selects all partitions of its topic.
+ * Other groups assign partitions manually, so only the partitions with a committed offset are
+ * selected.
  */
 function selectConsumedEnds(
   context: GroupStepContext,

@@ -1,6 +1,7 @@
 /**
- * Finds a group's topics in a change of thousands. The machines of all partitions get the same
- * change, so they share its index.
+ * Finds which of a group's topics a metadata change affects, even if it changes thousands of
+ * topics. The machines of all partitions get the same `TopicsChange`, so they share one index of
+ * it.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';

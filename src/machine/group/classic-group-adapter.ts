@@ -84,8 +84,9 @@ export class ClassicGroupAdapter implements Group {
     // offsets of their new owner.
     if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
 
-    // While a rebalance is prepared, members commit before they give up their partitions. After the
-    // join phase they have the new generation, but no assignment yet.
+    // Accept commits in PreparingRebalance, when members commit before they give up their
+    // partitions. Refuse them in CompletingRebalance, when members have the new generation but no
+    // assignment yet.
     return group.phase.state === 'CompletingRebalance'
       ? ErrorCode.REBALANCE_IN_PROGRESS
       : ErrorCode.NONE;

@@ -20,7 +20,7 @@ export interface StoredClassicGroup {
   readonly value: GroupMetadataValue | null;
 }
 
-/** Dead is missing because a dead group is not kept in memory. */
+/** Kafka's state Dead has no phase here, because a dead group is not kept in memory. */
 export type ClassicGroupPhase =
   | { readonly state: 'Empty' }
   | {

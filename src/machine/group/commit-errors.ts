@@ -18,7 +18,10 @@ export function checkCommitWithoutGroup(
   return supportsKip848Errors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
 }
 
-/** Before version 3 of TxnOffsetCommit a producer could not name its consumer group member. */
+/**
+ * Whether the commit names no member of the group. Before version 3 of TxnOffsetCommit, a producer
+ * could not name one.
+ */
 export function isCommitWithoutMember(
   request: Pick<
     Request<'offsetCommit'>,

@@ -158,7 +158,7 @@ export function hasAssignmentIntervalElapsed(
   { timeMs }: { readonly timeMs: number },
   { assignmentIntervalMs }: EpochGroupSettings,
 ): boolean {
-  // Members would get no partitions until a clock that was set back has caught up.
+  // If the clock was set back, do not wait: members would get no partitions until it has caught up.
   if (assignmentTimestampMs === 0 || timeMs < assignmentTimestampMs) return true;
 
   return timeMs >= assignmentTimestampMs + assignmentIntervalMs;

@@ -90,10 +90,16 @@ export type GroupStep = MachineStep<GroupRecord, GroupReply, GroupFollowUp, Grou
 /** A group as stored in the log, once the code of its type is loaded. */
 export type LoadedGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
-/** Other clients wait during a step, and thousands of members may miss their deadlines together. */
+/**
+ * Limits the deadlines that one step handles. Other clients wait during a step, and thousands of
+ * members may miss their deadlines together.
+ */
 const MAX_EPOCH_ALARMS_PER_STEP = 500;
 
-/** Their records are independent of each other, and may be too many for one batch. */
+/**
+ * Inputs whose records may be split into several batches: the records are independent of each
+ * other, and may be too many for one batch.
+ */
 const BULK_INPUT_KINDS: ReadonlySet<GroupInput['kind']> = new Set([
   'topicsChanged',
   'expire',
@@ -146,7 +152,6 @@ export class GroupMachine
   readonly #findLoadedProtocol = (type: EpochGroupType) =>
     type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type];
 
-  /** The epoch group types are consumer, share and streams. */
   #getProtocol(type: EpochGroupType): EpochGroupProtocol {
     return type === 'consumer' ? CONSUMER_PROTOCOL : requireGroupProtocol(this.protocols, type);
   }
@@ -198,7 +203,8 @@ export class GroupMachine
         for (const member of group.members.values()) {
           renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
         }
-        // The limit has been lowered. The rebalance turns away the members that no longer fit.
+        // group.max.size has been lowered since the group was stored. A rebalance turns away the
+        // members that do not fit.
         if (group.members.size > this.config.groupMaxSize) prepareRebalance(context, group);
       }
     });
@@ -254,9 +260,10 @@ export class GroupMachine
 
         if (context.records.length === 0) return this.#handleEpochDeadlines(context, epochAlarms);
 
-        // These records are independent of each other, and may be too many for one batch. The
-        // removal of a member must not be split with them: without the group's next epoch, nobody
-        // would get the member's partitions.
+        // The records of classic deadlines and of the expiry are independent of each other, and may
+        // be split into several batches. So leave `epochAlarms` to the next step: the removal of a
+        // member must be in one batch with the group's next epoch, or nobody would get the member's
+        // partitions.
         isAtomic = context.records.length === 1;
         makeAlarmsDue(context, epochAlarms);
       },
@@ -280,7 +287,8 @@ export class GroupMachine
       }
     }
 
-    // It comes last, because the other follow-ups give the members a whole new session.
+    // Add this follow-up last. If the records cannot be stored, the earlier follow-ups give the
+    // members a whole new session, and this one makes their deadlines due again.
     if (alarms.length > 1) context.followUps.push({ kind: 'severalDeadlines', alarms });
   }
 
@@ -482,8 +490,9 @@ function makeAlarmsDue({ volatile, now }: GroupStepContext, alarms: readonly Epo
 }
 
 /**
- * Members that were loaded together miss their deadlines together. If their removal is too large
- * for a batch, the same attempt would fail after every session timeout.
+ * Handles the deadlines again, half as many in a step, if the removal of their members was too
+ * large for a batch. Members that were loaded together miss their deadlines together, so the same
+ * attempt would otherwise fail after every session timeout.
  */
 function retryWithFewerAlarms(
   context: GroupStepContext,
@@ -502,7 +511,8 @@ function onAlarm(
   alarm: Exclude<GroupAlarm, { kind: 'firstAssignment' }>,
 ): void {
   switch (alarm.kind) {
-    // The group has become a classic group since then.
+    // Ignore these deadlines of consumer groups: the group has become a classic group since they
+    // were set.
     case 'revocation':
     case 'rejoin':
     case 'resync':

@@ -28,7 +28,7 @@ export interface SessionContext {
   /** State that is not stored in the log. */
   readonly volatile: {
     readonly alarms: Alarms<GroupAlarm>;
-    /** Deadlines that are set before this time count from it. */
+    /** A deadline that is set before this time starts to count only at this time. */
     readonly deadlinesPausedUntilMs: number;
   };
 }
@@ -45,7 +45,7 @@ export interface Group {
   describe?(): Response<'describeGroups'>['groups'][number];
   isSubscribedTo(topic: string): boolean;
 
-  /** A commit counts as a heartbeat. */
+  /** Called for an OffsetCommit, which counts as a heartbeat of its member. */
   renewMemberSession?(sessions: SessionContext, memberId: string): void;
   checkCommit(request: Request<'offsetCommit'>, apiVersion: number): ErrorCode;
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode;

@@ -1,6 +1,6 @@
 /**
- * The inputs and replies of the group machine, and the callbacks that it needs once its records are
- * committed.
+ * The inputs and replies of the group machine, and its follow-ups: values that it gets back once
+ * the records of a step are committed or have failed.
  */
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
@@ -42,8 +42,8 @@ export type GroupInput =
       readonly resolvedRegexes: ReadonlyMap<string, ResolvedRegex>;
     }
   /**
-   * Prepares a member's subscription to many topics, some topics at a time. The last of these
-   * inputs also contains all names.
+   * Hashes a part of the many topics to which a member is about to subscribe, so that its heartbeat
+   * takes less time. The last input of the series contains `allTopicNames`.
    */
   | {
       readonly kind: 'lookAhead';
@@ -101,8 +101,8 @@ export type GroupInput =
       readonly offsets: readonly PartitionOffset[];
     }
   /**
-   * Like `advanceOffsets`, for the partitions that each of these groups has read. Ends after the
-   * group with which it reaches `maxOffsetCount`.
+   * Like `advanceOffsets`, for the partitions that each of these groups has read. Skips the
+   * remaining groups once `maxOffsetCount` offsets are committed.
    */
   | {
       readonly kind: 'advanceEmptyGroups';
@@ -111,8 +111,8 @@ export type GroupInput =
       readonly maxOffsetCount: number;
     }
   /**
-   * Keeps all members until the clock has advanced by this time, except those whose clients are
-   * gone. Tests use it.
+   * Postpones the deadlines of all members by `durationMs`, except those of
+   * `disconnectedMemberIds`. Tests use it when they advance the clock.
    */
   | {
       readonly kind: 'keepMembers';
@@ -193,7 +193,10 @@ export type GroupFollowUp =
    * set again.
    */
   | { readonly kind: 'deadlines'; readonly groupId: string }
-  /** The records result from these deadlines. Fewer of them may fit into a batch. */
+  /**
+   * The step has handled these deadlines together. If its records are too large for a batch, it is
+   * repeated with fewer of them.
+   */
   | { readonly kind: 'severalDeadlines'; readonly alarms: readonly EpochAlarm[] }
   /** A consumer group that has requested `resolveExpressions`. */
   | { readonly kind: 'expressions'; readonly groupId: string }
@@ -208,7 +211,7 @@ export type GroupEffect =
   | MemberEvictedEffect
   | { readonly kind: 'share'; readonly effect: InitializeShareStateEffect };
 
-/** Remember that a member was removed because it missed a deadline. */
+/** Asks the coordinator to note that a member was removed because it missed a deadline. */
 export interface MemberEvictedEffect {
   readonly kind: 'evicted';
   readonly groupId: string;

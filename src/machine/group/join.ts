@@ -82,7 +82,7 @@ export function handleJoinGroup(
     return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.UNKNOWN_MEMBER_ID));
   }
 
-  // An empty group of another type gives way to the classic group. Its offsets stay.
+  // Replace an empty group of another type with a classic group. Its offsets stay.
   if (existingGroup !== undefined) context.records.push(...existingGroup.buildTombstones());
   const group = newClassicGroup(groupId, context.now.timeMs);
   context.volatile.groups.set(groupId, group);
@@ -248,7 +248,7 @@ function updateMember(
   member.pendingJoinRequestId = requestId;
 }
 
-/** Copies, so that a member does not keep its request's frame in memory. */
+/** Copies the protocols, so that a member does not keep the buffer of its request in memory. */
 function copyProtocols(request: Request<'joinGroup'>): readonly JoinProtocol[] {
   return request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) }));
 }
@@ -326,8 +326,8 @@ function replaceStaticMember(
     case 'Stable':
       break;
     case 'CompletingRebalance':
-      // The leader may already have received the old member id, and would assign nothing to the new
-      // one.
+      // Rebalance, because the leader may already have received the old member id, and would assign
+      // nothing to the new one.
       return prepareRebalance(context, group);
     case 'PreparingRebalance':
       return completeJoinWhenAllHaveJoined(context, group);
@@ -371,7 +371,8 @@ export function onStaticMemberStored(
 ): void {
   const group = context.volatile.groups.get(followUp.groupId);
   const member = group?.members.get(followUp.memberId);
-  // If a rebalance has begun meanwhile, it answers the join.
+  // If a rebalance has begun meanwhile, the JoinGroup is answered at the end of its join phase
+  // instead.
   if (group?.phase.state !== 'Stable' || member?.pendingJoinRequestId !== followUp.requestId) {
     return;
   }

@@ -88,7 +88,7 @@ function storeAssignment(
   );
 
   context.records.push(record);
-  // A follow-up comes back to the state machine once the append has succeeded or failed.
+  // The follow-up leads to `onAssignmentStored` or `onAssignmentNotStored`.
   context.followUps.push({
     kind: 'assignment',
     groupId: group.groupId,
@@ -159,7 +159,7 @@ export function onAssignmentStored(context: GroupStepContext, followUp: Assignme
       protocolName,
       assignment: member.assignment,
     });
-    // The session may have expired during the pending sync.
+    // Renew the session, whose deadline may have passed while the SyncGroup was pending.
     if (completePendingSync(context, member, response)) {
       renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     }

@@ -131,7 +131,8 @@ export function handleOffsetFetch(
   const topics = groupRequest.topics ?? listCommittedTopics(offsets);
 
   const response = topics.map(({ name, topicId, partitionIndexes }) => {
-    // The offsets of a deleted topic remain if their tombstones were refused.
+    // Look up the topic's current id, to hide the offsets of a deleted topic of the same name.
+    // Those remain if the write of their tombstones has failed.
     const id = topicId === ZERO_UUID ? (context.topics.getByName(name)?.id ?? ZERO_UUID) : topicId;
     const partitions = partitionIndexes.map((partitionIndex) => {
       // An open transaction may still move this offset. A consumer that began at the old one would
@@ -199,8 +200,8 @@ export function handleOffsetDelete(
   }
 
   const topics = request.topics.map((topic) => {
-    // Without its offsets, a running consumer would skip or repeat records after the next
-    // rebalance.
+    // Keep the offsets of a subscribed topic. Without them, a running consumer would skip or repeat
+    // records after the next rebalance.
     const errorCode = group.isSubscribedTo(topic.name)
       ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
       : ErrorCode.NONE;

@@ -1,6 +1,6 @@
 /**
- * How groups of older releases check members. Source: GroupCoordinator.scala of Apache Kafka 2.8,
- * 3.0 and 3.3.
+ * How older releases of Apache Kafka check the members of a group, for a broker that imitates one.
+ * Source: GroupCoordinator.scala of Apache Kafka 2.8, 3.0 and 3.3.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
@@ -24,7 +24,10 @@ export function getEffectiveInstanceId(
   return isIgnored ? null : groupInstanceId;
 }
 
-/** Returns undefined if today's rules apply. */
+/**
+ * The error that the imitated release returns for an OffsetCommit; undefined if the usual rules
+ * apply.
+ */
 export function checkCommitAsOlderRelease(
   { config }: GroupStepContext,
   group: Group | undefined,
@@ -39,7 +42,10 @@ export function checkCommitAsOlderRelease(
     : undefined;
 }
 
-/** Returns undefined if today's rules apply. */
+/**
+ * The error that the imitated release returns for a TxnOffsetCommit; undefined if the usual rules
+ * apply.
+ */
 export function checkTxnCommitAsOlderRelease(
   context: GroupStepContext,
   group: Group | undefined,

@@ -1,6 +1,6 @@
 /**
- * What the group machine needs from each type of group with epochs. The code of consumer groups is
- * always loaded. The code of share groups (KIP-932) and streams groups (KIP-1071) is loaded with
+ * What the group machine needs from consumer, share and streams groups. The code of consumer groups
+ * is always loaded. The code of share groups (KIP-932) and streams groups (KIP-1071) is loaded with
  * the first group of that type; until then, a replay keeps their records.
  */
 import type { TopicsChange } from '../machine.ts';

@@ -18,13 +18,16 @@ export type EpochGroupType = Exclude<GroupType, 'classic'>;
 /** Types of groups whose code is loaded with the first group of that type. */
 export type LazyLoadedGroupType = Exclude<EpochGroupType, 'consumer'>;
 
-/** The type of the group that the record belongs to. The group must be a group with epochs. */
+/**
+ * The type of the group that the record belongs to. Only for records of consumer, share and streams
+ * groups.
+ */
 export function getRecordGroupType({ kind }: GroupRecord): EpochGroupType {
   if (kind.startsWith('ConsumerGroup')) return 'consumer';
   return kind.startsWith('ShareGroup') ? 'share' : 'streams';
 }
 
-/** Whether the record removes a group with epochs. */
+/** Whether the record removes a consumer, share or streams group. */
 export function isGroupTombstone({ kind, value }: GroupRecord): boolean {
   return value === null && /^(?:Consumer|Share|Streams)GroupMetadata$/.test(kind);
 }
@@ -43,8 +46,8 @@ export interface StoredOffset {
   /** ZERO_UUID when unknown. */
   readonly topicId: string;
   /**
-   * Offset of the record itself. If a partition has several commits, the latest record is valid,
-   * transactional or not.
+   * The offset of the commit's record in `__consumer_offsets`. Of several commits for a partition,
+   * the one with the highest record offset is valid, transactional or not.
    */
   readonly recordOffset: number;
 }

@@ -21,11 +21,15 @@ export interface GroupVolatileState {
   readonly topics: TopicMetadataCache;
   /** Assignments of consumer groups that another thread computes, by group id. */
   readonly pendingAssignments: Map<string, PendingAssignment>;
-  /** Time at which a share group's record of its states was last written, by group id. */
+  /** The time at which each share group's `partitionStates` were last written, by group id. */
   readonly shareStateWriteTimesMs: Map<string, number>;
-  /** Deadlines that are set earlier count from this time on. */
+  /** A deadline that is set before this time starts to count only at this time. */
   deadlinesPausedUntilMs: number;
-  /** Lower from a batch that was too large until all passed deadlines are handled. */
+  /**
+   * How many deadlines of consumer, share and streams groups one step handles. It is lowered when
+   * the records of a step are too large for a batch, and restored once all passed deadlines are
+   * handled.
+   */
   maxEpochAlarmsPerStep: number;
 }
 
@@ -173,8 +177,8 @@ export function completePendingSync(
 }
 
 /**
- * A group or a member has at most one deadline of each kind. The length separates the ids, which
- * may contain spaces.
+ * The key of a deadline: a group or a member has at most one of each kind. The key contains the
+ * length of the group id to keep the two ids apart, since they may contain spaces.
  */
 export function buildDeadlineKey(kind: GroupAlarm['kind'], groupId: string, memberId = ''): string {
   return `${kind} ${groupId.length} ${groupId} ${memberId}`;

@@ -15,7 +15,8 @@ export type StreamsInput =
   | { readonly kind: 'describe'; readonly groupIds: readonly string[] };
 
 /**
- * All types of groups share one set of reply kinds, so the names of these kinds contain the type.
+ * The kinds have `streams` in their names, because the replies of all types of groups form one
+ * union.
  */
 export type StreamsReply =
   | {

@@ -6,11 +6,14 @@
 import { type TopicNames, isLargeSet, areTopicNamesEqual, haveCommonName } from './topic-names.ts';
 
 export interface Subscriptions {
-  /** Number of members that name each topic, without those that name a large set. */
+  /**
+   * Number of members that name each topic. Members with a large set of names are counted in
+   * `memberCountByLargeTopicSet` instead.
+   */
   readonly memberCountByTopic: Map<string, number>;
   /**
-   * Number of members that name all topics of a large set. Counting each of a hundred thousand
-   * names would take long.
+   * Number of members that subscribe to each large set of names (`isLargeSet`). The set is counted
+   * as a whole, because counting each of a hundred thousand names would take long.
    */
   readonly memberCountByLargeTopicSet: Map<TopicNames, number>;
   /** Number of expressions that match each topic. */

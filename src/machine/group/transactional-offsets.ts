@@ -34,7 +34,7 @@ export function handleTxnOffsetCommit(
     return replyWithError(context, requestId, reportedError);
   }
 
-  // null: these offsets have no explicit expiry time.
+  // TxnOffsetCommit has no retention time, so the offsets get no expiry timestamp.
   const topics = commitTopicOffsets(context, request, null);
   queueReply(context, requestId, {
     kind: 'commitInTransaction',

@@ -92,7 +92,8 @@ function buildErrorResponse(partitionIndex: number, errorCode: ErrorCode): Parti
 }
 
 /**
- * If a leader reports a higher epoch than this controller knows, there must be a newer controller.
+ * Returns NOT_CONTROLLER if the leader reports a higher epoch than this controller knows, because
+ * there must then be a newer controller.
  */
 function validatePartitionRequest(
   brokerId: number,
@@ -105,8 +106,8 @@ function validatePartitionRequest(
     return ErrorCode.NOT_CONTROLLER;
   }
 
-  // A former leader, or a request that is based on an outdated ISR, could put a replica into the
-  // ISR that lacks committed records.
+  // Refuse a former leader, and a request that is based on an outdated ISR. Either could put a
+  // replica into the ISR that lacks committed records.
   if (leaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   if (brokerId !== partition.leader) return ErrorCode.INVALID_REQUEST;
   if (partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION;
@@ -119,8 +120,8 @@ function validatePartitionRequest(
   const isRecovering = partitionRequest.leaderRecoveryState === 1;
   if (isRecovering && (isr.length > 1 || !partition.recovering)) return ErrorCode.INVALID_REQUEST;
 
-  // A follower with another broker epoch has restarted since the leader saw it catch up, and may
-  // have lost records. In the ISR, it could be elected.
+  // Refuse a follower whose broker epoch has changed: it has restarted since the leader saw it
+  // catch up, and may have lost records. In the ISR, it could be elected.
   const isEligible = newIsrWithEpochs.every(({ brokerId: member, brokerEpoch }) => {
     const broker = image.brokers.get(member);
     return (

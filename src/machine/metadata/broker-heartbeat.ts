@@ -147,7 +147,7 @@ export function fenceStaleBroker(
   { intervalMs }: { readonly intervalMs: number },
   context: ControllerContext,
 ): ControllerResult<{ readonly fencedBrokerId: number | undefined }> {
-  // Otherwise, a stall of the controller itself would fence healthy brokers.
+  // Extend the sessions first, or a stall of the controller itself would fence healthy brokers.
   context.sessions.extendSessionsAfterStall(context.monotonicMs, intervalMs);
   const oldestSession = context.sessions.findOldestSession(context.image);
   if (oldestSession === undefined || oldestSession.expiresAtMs >= context.monotonicMs) {

@@ -81,7 +81,8 @@ function buildShutdownRecords(
   const mayLackRecords = (partition: PartitionImage): boolean => {
     if (!hasElr) return false;
     if (!wasCleanShutdown) return true;
-    // A broker with several directories can stop cleanly, and come back without one of them.
+    // Even after a clean shutdown, a replica lacks records if the broker comes back without its log
+    // directory.
     return (
       partition.replicas.length > 1 && !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)
     );
@@ -186,8 +187,9 @@ export function unregisterBroker(
 }
 
 /**
- * Whether this is the epoch of the broker's latest registration, which the image of the handlers
- * may still lack.
+ * Whether `brokerEpoch` is that of the broker's latest registration. This is a controller
+ * operation, because the committed image, which request handlers read, may still lack that
+ * registration.
  */
 export function isCurrentBroker(
   { brokerId, brokerEpoch }: { readonly brokerId: number; readonly brokerEpoch: number },

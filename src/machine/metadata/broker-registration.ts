@@ -52,7 +52,8 @@ function validateRegistration(
   const isOtherIncarnation =
     existingBroker !== undefined && existingBroker.incarnationId !== request.incarnationId;
 
-  // Two live processes with one id would both act as the leader of the same partitions.
+  // Refuse a second process while the first is alive, or both would act as the leader of the same
+  // partitions.
   const isIdInUse =
     isOtherIncarnation &&
     !existingBroker.fenced &&

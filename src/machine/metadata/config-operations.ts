@@ -143,7 +143,8 @@ function toStoredConfigs(
   { resourceType, configs }: Resource,
   { brokerConfigs }: ConfigValidationContext,
 ): Resource['configs'] {
-  // An imitated older release accepts a smaller segment.bytes, which needs an internal config.
+  // When the broker imitates an older release, it accepts a segment.bytes below the current
+  // minimum. Such a value is stored in an internal config.
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
     ? rewriteSmallSegmentBytesConfigs(configs)
     : configs;
@@ -392,8 +393,9 @@ function validateConfigValues(
   const isBroker = resourceType === ConfigResourceType.BROKER;
   for (const { value: config } of records) {
     const { name, value } = config;
-    // The ELR is safe only if leaders and the controller use the same minimum. Without one value
-    // for the cluster, each node could use its own.
+    // With eligible leader replicas (ELR), min.insync.replicas must have one value for the cluster.
+    // Otherwise each node could use its own, and the ELR is safe only if leaders and the controller
+    // use the same minimum.
     if (isBroker && name === MIN_ISR_CONFIG && isElrEnabled(context.image)) {
       if (resourceName !== '') {
         return createInvalidConfigError(

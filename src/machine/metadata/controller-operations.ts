@@ -55,7 +55,7 @@ export function unregisterController(
     return { records: [], reply: { error: ErrorCode.UNSUPPORTED_VERSION, message } };
   }
 
-  // This check comes first, since the controller of a single node is not registered.
+  // Check this before the registration, because the controller of a single node is not registered.
   if (controllerId === nodeId) {
     return {
       records: [],

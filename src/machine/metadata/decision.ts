@@ -12,7 +12,10 @@ export interface ControllerContext {
   readonly brokerConfigs: BrokerConfigs;
   /** Id of this node, which is the controller, and may be a broker. */
   readonly nodeId: number;
-  /** Default: none. The broker of the only voter is registered directly, and has no session. */
+  /**
+   * The ids of the quorum's other voters. Default: none. A sole voter registers its own broker
+   * directly, and that broker has no session.
+   */
   readonly otherVoterIds?: readonly number[];
   /** Whether all voters are known to support kraft.version 1. Default: true. */
   canUpgradeQuorum?(): boolean;

@@ -181,7 +181,8 @@ const getLongConfig = (
   { brokerConfigs }: ControllerContext,
   name: 'delegation.token.max.lifetime.ms' | 'delegation.token.expiry.time.ms',
 ) =>
-  // `long` would clamp the largest LONG, which users set for tokens that never expire.
+  // Parse the text, because `brokerConfigs.long` would clamp the largest LONG, which users set for
+  // tokens that never expire.
   BigInt(brokerConfigs.string(name));
 
 function checkTokensEnabled(

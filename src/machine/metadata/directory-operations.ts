@@ -63,7 +63,8 @@ export function assignReplicasToDirs(
     const { directoryId: directory } = assignment;
     const isOnline = isDirectoryOnline(directory, broker.logDirs);
     if (isOnline && mustCatchUpBeforeDirAssignment(context.image, partition, brokerId, directory)) {
-      // With its new directory on record, the replica could be elected while it lacks records.
+      // Do not record the new directory yet, or the replica could be elected while it lacks
+      // records.
       return ErrorCode.REPLICA_NOT_AVAILABLE;
     }
 

@@ -126,7 +126,8 @@ function updateFeature(
     return buildInvalidUpdateError(update, "Can't downgrade to a newer version.");
   }
 
-  // The imitated release shows this level already. A record would change the real level.
+  // Write no record if only the imitated release shows this level: it would change the stored
+  // level.
   if (level === currentLevel && level !== storedLevel) return { records: [] };
   if (name === METADATA_VERSION) return updateMetadataVersion(update, storedLevel);
   if (name === KRAFT_VERSION_FEATURE) return updateKraftVersion(update, currentLevel, context);

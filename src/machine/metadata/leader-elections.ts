@@ -158,8 +158,8 @@ export function balanceLeaders(
 
 /**
  * Runs every `unclean.leader.election.interval.ms`. Elects any live replica for partitions without
- * a leader, if their topic allows unclean elections. The topic may have allowed them only after it
- * lost its last leader.
+ * a leader, if their topic allows unclean elections. This check is needed because a topic may be
+ * configured to allow them after a partition has lost its last leader.
  */
 export function electUncleanLeaders(
   _request: null,

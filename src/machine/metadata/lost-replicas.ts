@@ -1,7 +1,7 @@
 /**
- * Replicas that have lost their log directory. The metadata goes on naming the old directory, which
- * the broker's registration lacks, until the replica has caught up. So no controller elects the
- * replica, whether it has restarted or is Apache Kafka's.
+ * The rules for replicas that have lost their log directory. Until such a replica has caught up,
+ * the metadata goes on naming its old directory, which the broker's registration lacks. That keeps
+ * every controller from electing the replica, even one that has restarted, or one of Apache Kafka.
  */
 import {
   DIRECTORY_LOST,
@@ -13,7 +13,10 @@ import type { MetadataImage } from './image.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
-/** A broker that is down counts as having the directories of its last registration. */
+/**
+ * Whether the replica's directory is online. For a broker that is down, the directories of its last
+ * registration count as online.
+ */
 export function hasOnlineDirectory(
   { brokers }: MetadataImage,
   partition: PartitionImage,
@@ -26,8 +29,8 @@ export function hasOnlineDirectory(
 }
 
 /**
- * Whether the replica has lost its directory, and has not caught up since. The only replica has
- * nothing to catch up with.
+ * Whether the replica has lost its directory, and has not caught up since. False for the only
+ * replica of a partition, which has nothing to catch up with.
  */
 export function isOutOfSyncAfterDirectoryLoss(
   image: MetadataImage,
@@ -35,7 +38,8 @@ export function isOutOfSyncAfterDirectoryLoss(
   brokerId: number,
 ): boolean {
   const { replicas, isr, leader, lastKnownElr } = partition;
-  // Without eligible leader replicas, the last leader stays in the ISR, whatever happens to its
+  // Being in the ISR proves nothing if the partition has neither a leader nor a `lastKnownElr`:
+  // without eligible leader replicas, the last leader stays in the ISR, whatever happens to its
   // directory.
   const isInSync = isr.includes(brokerId) && (leader !== NO_LEADER || lastKnownElr.length > 0);
   return replicas.length > 1 && !isInSync && !hasOnlineDirectory(image, partition, brokerId);
@@ -73,7 +77,10 @@ export function findLastKnownLeader({
     : undefined;
 }
 
-/** With DIRECTORY_UNASSIGNED, the last leader reports that its lost log is back. */
+/**
+ * Whether the partition's last leader reports that its lost log is back, which it does by assigning
+ * the replica to DIRECTORY_UNASSIGNED.
+ */
 const isLostLogRestored = (
   partition: PartitionImage,
   brokerId: number,
@@ -84,8 +91,8 @@ const isLostLogRestored = (
   findLastKnownLeader(partition) === brokerId;
 
 /**
- * Whether the replica could replace an intact one as the leader if this directory were recorded
- * now.
+ * Whether the replica must catch up before `directoryId` is recorded, because it could otherwise
+ * replace an intact replica as the leader.
  */
 export function mustCatchUpBeforeDirAssignment(
   image: MetadataImage,
@@ -99,8 +106,9 @@ export function mustCatchUpBeforeDirAssignment(
 }
 
 /**
- * If no replica has kept its directory, the last leader starts the partition again, once all others
- * are reported lost. It has the best log if the directories have only changed their ids.
+ * Whether the replica's new directory must not be recorded yet, although no replica of the
+ * partition has kept its directory. The last leader goes first, once all other replicas are
+ * reported lost, because it has the best log if the directories have only changed their ids.
  */
 export function mustAwaitOtherReplicaLossReports(
   image: MetadataImage,
@@ -113,7 +121,8 @@ export function mustAwaitOtherReplicaLossReports(
   ) {
     return false;
   }
-  // This replica had caught up, but its directory was not recorded yet.
+  // A replica in the ELR need not wait: it had caught up, and only its directory was not recorded
+  // yet.
   if (partition.elr.includes(brokerId)) return false;
 
   const areOthersLost = partition.replicas.every(

@@ -31,7 +31,10 @@ export function resolveReplicationFactor(
   );
 }
 
-/** Places the new topics of one request. On a single broker, equal topics get equal partitions. */
+/**
+ * Returns a function that places the partitions of one request's new topics. On a single broker,
+ * topics with the same partition count and replication factor share one result.
+ */
 export function createPartitionPlacer(
   context: ControllerContext,
 ): (topic: Request<'createTopics'>['topics'][number]) => PartitionCreationTask {

@@ -141,7 +141,8 @@ function maybeCompleteReassignment(target: TargetPartitionState): TargetPartitio
   const replicas = target.replicas.filter(isRetained);
   const isr = target.isr.filter(isRetained);
 
-  // With fewer replicas the ISR may shrink, so all remaining ones have to be in sync.
+  // If the reassignment reduces the number of replicas, the ISR may shrink, so all remaining
+  // replicas have to be in sync. Otherwise only the added ones have to be.
   const requiredInSyncReplicas =
     addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(isRetained);
   if (isr.length === 0 || !requiredInSyncReplicas.every((broker) => isr.includes(broker))) {

@@ -131,7 +131,10 @@ export function buildPartitionChangeRecord(
   return toChangeRecord(context, topic, partition, change, directory);
 }
 
-/** A replica whose directory was offline may lead as soon as it has an online one. */
+/**
+ * The partition with the replica's new directory, if its old one is not online. The election uses
+ * this result, so that the replica may lead as soon as it has an online directory.
+ */
 function withRestoredDirectory(
   { image }: ControllerContext,
   partition: PartitionImage,

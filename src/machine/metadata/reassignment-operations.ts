@@ -122,7 +122,8 @@ function cancelReassignment(
     return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
 
-  // If only the added replicas are in sync, dropping them can lose committed records.
+  // Refuse unless unclean elections are allowed: if only the added replicas are in sync, dropping
+  // them can lose committed records.
   if (isr.length === 0 && !allowsUncleanElection(context, topic)) {
     const messagePrefix = `Unable to revert partition assignment for ${topic.name}:${partition.index}`;
     return createApiError(

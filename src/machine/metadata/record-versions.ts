@@ -96,7 +96,8 @@ export function buildPartitionRecord(
     partitionEpoch: partition.partitionEpoch,
   };
 
-  // Spreads would take much longer, and there may be thousands of partitions.
+  // Assign the fields one by one, because object spreads would take much longer for thousands of
+  // partitions.
   const { elr, lastKnownElr } = partition;
   if (version >= 1) value.directories = getDirectoriesOrDefault(partition);
   if (version >= 2 && elr.length > 0) value.eligibleLeaderReplicas = elr;

@@ -11,7 +11,9 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export interface RemainingBroker {
   readonly nodeId: number;
-  /** False, too, if the metadata lacks the broker's last start, or no data directory was found. */
+  /**
+   * Also false if the metadata lacks the broker's last start, or if no data directory was found.
+   */
   readonly hasStoppedCleanly: boolean;
 }
 
@@ -60,7 +62,8 @@ export function fenceOtherBrokers(
     .map(({ id }) => id)
     .sort((a, b) => a - b);
 
-  // A broker that crashed may have lost records, so it must not become the last one in an ISR.
+  // Fence the remaining broker first if it crashed. It may have lost records, so it must not become
+  // the last member of an ISR.
   const fencingOrder = hasStoppedCleanly ? otherIds : [nodeId, ...otherIds];
   const context = createControllerContext(image, nodeId, random);
   for (const brokerId of fencingOrder) {
@@ -72,7 +75,10 @@ export function fenceOtherBrokers(
   return otherIds;
 }
 
-/** A data directory has no static configs, so only those in the metadata apply. */
+/**
+ * Builds a context without static broker configs, which a data directory does not store. Only the
+ * configs in the metadata apply.
+ */
 function createControllerContext(
   image: MetadataImage,
   nodeId: number,

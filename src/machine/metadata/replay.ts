@@ -45,7 +45,8 @@ export class MetadataReplay {
   }
 
   /**
-   * Others can see half a change at each `yield`, so this is not for an image that handlers read.
+   * Replays the records in steps. The image shows half a change at each `yield`, so do not use this
+   * on an image that request handlers read.
    */
   *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): StepwiseTask {
     const apply = (record: MetadataRecord): void => this.image.apply(record, changes);

@@ -20,7 +20,8 @@ export function createReplicaPlacer(
   );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
 
-  // Brokers that exist only in an imitated cluster count for the limit, and get no replicas.
+  // Brokers that exist only in an imitated cluster raise the allowed replication factor, but get no
+  // replicas.
   const imitatedBrokerCount = context.brokerConfigs.imitatedBrokers?.count ?? 0;
   const profileOnlyBrokerCount = Math.max(0, imitatedBrokerCount - context.image.brokers.size);
 
@@ -37,8 +38,9 @@ export function createReplicaPlacer(
 }
 
 /**
- * A broker is fenced when its controlled shutdown is over, but its registration keeps the flag
- * until it registers again. Source: BrokerHeartbeatManager.touch in Apache Kafka.
+ * Whether the broker is in controlled shutdown. `inControlledShutdown` alone does not tell: it
+ * stays set until the broker registers again, while the broker is fenced when its shutdown is over.
+ * Source: BrokerHeartbeatManager.touch in Apache Kafka.
  */
 const isShuttingDown = ({ inControlledShutdown, fenced }: BrokerImage): boolean =>
   inControlledShutdown && !fenced;

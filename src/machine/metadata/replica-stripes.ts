@@ -43,7 +43,8 @@ export class StripedReplicaPlacer {
    * `replicationFactor` brokers.
    */
   next(replicationFactor: number): readonly number[] {
-    // Every unfenced broker has led a partition. Another order avoids the same sets of replicas.
+    // Shuffle once every unfenced broker has led a partition, so that the same sets of replicas do
+    // not repeat.
     if (
       this.#placedSinceShuffleCount === this.#unfencedBrokerCount &&
       this.#unfencedBrokerCount > 1

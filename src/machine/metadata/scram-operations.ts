@@ -113,7 +113,8 @@ function validateUpsertion({ iterations, saltedPassword }: Upsertion): ApiError 
 
   if (iterations < MIN_SCRAM_ITERATIONS) return buildCredentialError('Too few iterations');
   if (iterations > MAX_ITERATIONS) return buildCredentialError('Too many iterations');
-  // Java's Mac rejects an empty key, and Kafka does not handle that.
+  // Java's Mac rejects an empty key, and Kafka does not catch that exception. Return the error that
+  // Kafka returns.
   return saltedPassword.length === 0
     ? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }
     : undefined;

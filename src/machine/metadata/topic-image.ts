@@ -64,17 +64,23 @@ class ListInterner<T> {
 export const brokerLists = new ListInterner<number>();
 export const directoryLists = new ListInterner<string>();
 
-/** Only the image itself may use this. */
+/** Only `MetadataImage` may change a topic through this type. */
 export interface MutableTopicImage extends TopicImage {
   readonly partitions: Map<number, PartitionImage>;
 }
 
-/** Partitions that are created together often differ only in their index. */
+/**
+ * The last result of `toPartitionImage`. It is reused for the next record, because partitions that
+ * are created together often differ only in their index.
+ */
 let lastConversion:
   | { readonly record: PartitionRecord; readonly image: PartitionImage }
   | undefined;
 
-/** Each result is a new object, since the controller tells partitions apart by their images. */
+/**
+ * Returns a new object on each call, because the controller tells partitions apart by object
+ * identity.
+ */
 export function toPartitionImage(record: PartitionRecord): PartitionImage {
   if (lastConversion !== undefined && haveSamePartitionState(lastConversion.record, record)) {
     return { ...lastConversion.image, index: record.partitionId };
@@ -137,8 +143,9 @@ export function applyPartitionChange(
 }
 
 /**
- * Before metadata.version 3.7-IV2, a record changes the number of replicas without naming their
- * directories.
+ * If no directory is known, returns DIRECTORY_MIGRATING once for each replica. The length may need
+ * that correction: before metadata.version 3.7-IV2, a record changes the number of replicas without
+ * naming their directories.
  */
 function normalizeDirectories(
   directories: readonly string[],

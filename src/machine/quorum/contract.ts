@@ -61,8 +61,9 @@ export interface ElectionState {
   readonly leaderId: number;
   readonly votedFor: ReplicaKey | undefined;
   /**
-   * `currentVoters` in version 0 of the file; empty if a file has version 1. Store exactly these
-   * ids: they are fewer than the static voters while the rule for data of earlier releases applies.
+   * `currentVoters` in version 0 of the file; empty if a file has version 1. The host must store
+   * exactly these ids. While one voter may hold records that it committed alone in an earlier
+   * release (see `founder.ts`), they name only that voter.
    */
   readonly voterIds: readonly number[];
 }
@@ -91,7 +92,7 @@ export interface QuorumLog {
    * offset is below `endOffset`.
    */
   readonly syncedOffset: number;
-  /** The number of the oldest read that waits for the disk. Each read has another number. */
+  /** A number that identifies the oldest read of the log that still waits for the disk. */
   readonly oldestPendingRead?: number | undefined;
   /** The newest snapshot, but never the bootstrap checkpoint. */
   readonly snapshot: EndOffsetAndEpoch | undefined;

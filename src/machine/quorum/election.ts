@@ -78,8 +78,9 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
   }
   if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
 
-  // A candidate with a log shows that the cluster exists, so an empty voter must not bootstrap a
-  // new one.
+  // A candidate with an empty log suggests a new cluster, so this voter stops abstaining. A
+  // candidate with a log shows that the cluster exists, so an empty voter must not bootstrap a new
+  // one.
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     stopAbstainingFromElections(quorum);
@@ -87,7 +88,8 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
     recordVoterMayHaveLog(quorum, candidate.id);
   }
 
-  // A voter that may have lost its disk could help to elect a leader that lacks committed records.
+  // A voter that started with an empty log abstains for a while. It may have lost its disk, and
+  // could help to elect a leader that lacks committed records.
   if (isAbstaining(quorum)) return { errorCode, isGranted: false };
   return {
     errorCode,
@@ -96,7 +98,8 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
 }
 
 function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
-  // Otherwise, one voter with a bad connection could depose a leader that works.
+  // Refuse while the leader is alive, or one voter with a bad connection could depose a leader that
+  // works.
   const hasLiveLeader =
     quorum.role === 'leader' || (quorum.role === 'follower' && quorum.leaderContact === 'alive');
   if (hasLiveLeader) return false;
@@ -107,15 +110,17 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
     quorum.role === 'prospective' && rivalVoter !== undefined
       ? findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, rivalVoter.endpoints))
       : undefined;
-  // The rival is up and has no leader, so it would now grant this node's request.
+  // If the requester's log is behind, send it this node's own pre-vote request without a backoff.
+  // It is up and has no leader, so it would now grant that request.
   if (logComparison < 0 && channel !== undefined) channel.nextSendAllowedAtMs = quorum.nowMs;
 
-  // If two requests cross, both voters would become candidates and split the vote. The lower id
-  // goes first.
+  // If the pre-vote requests of two voters cross, both would become candidates and split the vote.
+  // So the voter with the lower id refuses, and goes first.
   const areRequestsConcurrent =
     channel?.inFlight !== undefined &&
     quorum.nowMs - channel.inFlight.sentAtMs < estimateRoundTripMs(quorum);
-  // So would two empty voters that wait for the same third one.
+  // Two empty voters that both wait for a third one before they bootstrap a cluster would also
+  // split the vote. Here, too, the lower id goes first.
   const isBootstrappingCluster =
     quorum.role === 'prospective' &&
     quorum.log.endOffset === 0 &&
@@ -132,8 +137,9 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
 }
 
 function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
-  // A voter of Apache Kafka that has lost an election asks for it again after a restart, although
-  // it has the winner's records.
+  // Grant no vote in an epoch that already has a leader, or from which the candidate has records.
+  // After a restart, a voter of Apache Kafka asks for votes again in an election that it has lost,
+  // although it has the winner's records.
   if (quorum.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
   // With a second vote in one epoch, two candidates could each have a majority.
   if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
@@ -194,8 +200,9 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
 }
 
 /**
- * A leader refuses a pre-vote and is not disturbed by it. A controller of an earlier release does
- * not answer at all.
+ * Sends a pre-vote request to the leader, to find out whether it was elected. An elected leader
+ * refuses the request and is not disturbed by it. A controller of an earlier release, which led
+ * without an election, does not answer at all.
  */
 export function probeLeader(quorum: Quorum): void {
   const needsProofOfElection =
@@ -249,7 +256,8 @@ export function handleVoteResponse(
     quorum.hasAgreedByVoterId.set(id, true);
   } else if (isValidResponse && !request.isPreVote) {
     quorum.hasAgreedByVoterId.set(id, false);
-    // The vote may be split, and the voter that would decide it may be down.
+    // After a refused vote, retry sooner than the election timeout: the vote may be split, and the
+    // voter that would decide it may be down.
     quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + pickElectionBackoffMs(quorum));
   }
 }
@@ -259,8 +267,9 @@ export function handleVoteFailure(quorum: Quorum, { voter }: VoteRequest): void 
 }
 
 /**
- * A voter of Apache Kafka 3.9 cannot protect a live leader, so its consent is assumed only after
- * the whole fetch timeout.
+ * Counts a voter without pre-votes (Apache Kafka 3.9) as having granted one, but only after the
+ * leader has been silent for the whole fetch timeout. Such a voter cannot refuse in order to
+ * protect a live leader.
  */
 export function assumePreVoteGranted(quorum: Quorum, { voter }: VoteRequest): void {
   if (quorum.role !== 'prospective') return;

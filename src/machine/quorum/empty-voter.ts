@@ -1,8 +1,8 @@
 /**
  * The rules for a voter that starts with an empty log. It may have lost its disk, and with it
- * records that were committed and votes that it has given. So it leaves the election to the other
- * voters for a while, and founds no cluster while another voter objects. SPEC.md has the rules and
- * their limits.
+ * committed records and its votes. So it abstains: it leaves the election to the other voters for a
+ * while. It also bootstraps no new cluster while another voter may have a log, which counts as an
+ * objection. SPEC.md has the rules and their limits.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
@@ -43,7 +43,8 @@ export const getVoterResponseTimeoutMs = ({
 }): number => Math.ceil(electionTimeoutMs / 2);
 
 /**
- * Called when a voter has shown a log, or has refused a pre-vote, as every voter with a log does.
+ * Makes an empty voter wait for `voterId` without a time limit. Called when that voter has shown a
+ * log, or has refused a pre-vote, as every voter with a log does for an empty candidate.
  */
 export function recordVoterMayHaveLog(quorum: Quorum, voterId: number): void {
   if (listOtherVoters(quorum).some(({ id }) => id === voterId)) {
@@ -52,7 +53,8 @@ export function recordVoterMayHaveLog(quorum: Quorum, voterId: number): void {
 }
 
 /**
- * A voter that was down before there was a majority may have started since, so it is asked again.
+ * Stops waiting for an unreachable voter, if a majority has granted its pre-votes. Before that, the
+ * failure is forgotten: the voter may start in the meantime, so it is asked again.
  */
 export function recordVoterUnreachable(
   quorum: Quorum,

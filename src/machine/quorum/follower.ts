@@ -43,7 +43,8 @@ const getLeaderAddress = (quorum: Quorum): Address | undefined =>
 
 /** The work of every step, unless the node is a candidate, a leader or resigned. */
 export function pollFollower(quorum: Quorum): void {
-  // The leader takes the fetch offset as a promise that everything before it is on disk.
+  // Fetch only when the log is synced, because the leader takes the fetch offset as a promise that
+  // everything before it is on disk.
   if (!isLogSynced(quorum)) return;
 
   const leaderAddress = getLeaderAddress(quorum);
@@ -88,7 +89,10 @@ function buildNextFetchRequest(
   };
 }
 
-/** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
+/**
+ * Sends UpdateRaftVoter if this voter's entry in the log is outdated. In a static quorum, a voter
+ * sends it once to each leader, which needs the directory id to raise kraft.version.
+ */
 function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
   const loggedVoters = quorum.log.voters;
   const isNeeded =
@@ -105,8 +109,8 @@ function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
 }
 
 /**
- * A leader that has died usually closes its connections, so a voter need not wait for the whole
- * fetch timeout.
+ * Backs off. If the fetch went to the leader, also brings the next election forward: a leader that
+ * has died usually closes its connections, so a voter need not wait for the whole fetch timeout.
  */
 export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): void {
   backOff(quorum, channel);
@@ -119,7 +123,8 @@ export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): voi
     quorum.deadlineMs = Math.min(quorum.deadlineMs, electionAtMs);
   }
   quorum.leaderContact = 'lost';
-  // A bootstrap address may lead to another node with the next connection.
+  // Forget the address, because a bootstrap address may lead to another node with the next
+  // connection.
   quorum.leaderAddress = undefined;
 }
 
@@ -138,7 +143,8 @@ export function handleFetchResponse(
   const isFromLeader =
     leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
-    // A node that has only just named the leader has not failed as that leader.
+    // The channel is gone if this response has just named a new leader. Such an error does not
+    // count as a failed fetch from that leader.
     if (quorum.requestChannels.includes(channel)) handleFetchFailure(quorum, channel);
     return;
   }
@@ -149,7 +155,8 @@ export function handleFetchResponse(
   quorum.lastContactMs = quorum.nowMs;
   quorum.leaderAddress = channel.destination;
 
-  // Other fetches in flight describe the log as it was before this response.
+  // Drop the channels of all fetches, so that the responses to those still in flight are ignored.
+  // They refer to the log as it was before this response.
   quorum.requestChannels = quorum.requestChannels.filter(
     ({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot',
   );
@@ -185,7 +192,8 @@ function computeTruncationOffset(quorum: Quorum, divergingEpoch: EndOffsetAndEpo
       ? divergingEpoch.endOffset
       : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
 
-  // If no record can be removed, the snapshot itself has an epoch that the leader's log lacks.
+  // `offset` may be the end of the log, so that no record can be removed. The snapshot itself then
+  // has an epoch that the leader's log lacks, so the check also covers the last offset of the log.
   assertCommittedRecordsKept(quorum, Math.min(offset, quorum.log.endOffset - 1));
   return offset;
 }

@@ -1,30 +1,32 @@
 /**
- * The rule for data of earlier releases, in which the first listed voter, the legacy leader or
- * founder, committed records alone. Until a node knows that no such records can be lost, it helps
- * to elect only a leader that has them. SPEC.md has the rule and its limits.
+ * The rule for data of earlier releases, in which the first listed voter committed records alone.
+ * That voter is called the legacy leader, or founder. Until a node knows that none of its records
+ * can be lost, the node helps to elect only a leader that has them. SPEC.md has the rule and its
+ * limits.
  */
 import type { VoteRequest } from './messages.ts';
 import type { Quorum } from './quorum.ts';
 import { getLogEndBeforePendingWrite } from './roles.ts';
 
-/** Whether the rule lets this node become a candidate. */
+/** While there is a legacy leader, no other node may become a candidate. */
 export const canBecomeCandidate = (quorum: Quorum): boolean =>
   quorum.legacyLeaderId < 0 || quorum.legacyLeaderId === quorum.options.self.id;
 
 /**
- * Whether the rule lets this node vote for the candidate. The founder's own id matches no other
- * candidate.
+ * Whether this node may vote for the candidate. While there is a legacy leader, other candidates
+ * are refused, with the exception below.
  */
 export function canVoteForCandidate(quorum: Quorum, { candidate, logEnd }: VoteRequest): boolean {
   if (quorum.legacyLeaderId < 0 || quorum.legacyLeaderId === candidate.id) return true;
-  // A new voter of an established quorum has to vote while the founder is down. The candidate has
-  // applied the rule itself.
+  // An empty voter may vote for any candidate with a log, because a new voter of an established
+  // quorum has to vote while the legacy leader is down. That candidate has passed
+  // `canBecomeCandidate` itself.
   return getLogEndBeforePendingWrite(quorum).endOffset === 0 && logEnd.endOffset > 0;
 }
 
 /**
- * Called when a voter has shown that it holds no records of its own: its log is empty, or it has
- * granted a vote.
+ * Ends the rule if `voterId` is the legacy leader. Called when that voter has shown that it holds
+ * no records that it committed alone: its log is empty, or it has granted a vote.
  */
 export function clearLegacyLeaderIfMatches(quorum: Quorum, voterId: number): void {
   if (voterId === quorum.legacyLeaderId && voterId !== quorum.options.self.id) {
@@ -33,8 +35,8 @@ export function clearLegacyLeaderIfMatches(quorum: Quorum, voterId: number): voi
 }
 
 /**
- * Called when a follower's log has changed. A record of an elected leader comes after all of the
- * founder's records.
+ * Ends the rule once the log has a record of an elected leader, since such a record comes after all
+ * records of the legacy leader. Called when a follower's log has changed.
  */
 export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
   if (quorum.legacyLeaderId < 0) return;
@@ -48,8 +50,8 @@ export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
 }
 
 /**
- * A snapshot has no LeaderChange record, so the leader has to show that it was elected: by any
- * message about an election.
+ * Whether the log cannot show that the current leader was elected, because its LeaderChange record
+ * is hidden in a snapshot. The leader then has to show it by any message about an election.
  */
 export const lacksLeaderChangeRecord = ({ legacyLeaderId, log, epoch }: Quorum): boolean =>
   legacyLeaderId >= 0 && log.lastEpoch === epoch && log.leaderChangeVoterIds.length === 0;

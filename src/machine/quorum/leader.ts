@@ -108,7 +108,8 @@ function findLogDivergence(
   if (snapshot?.endOffset === endOffset && snapshot.epoch === epoch) return undefined;
 
   const epochEnd = log.endOffsetForEpoch(epoch);
-  // The log cannot tell where an epoch ends if none of its records are left.
+  // Send the snapshot if the follower's offset or all records of its epoch are deleted, because the
+  // log cannot tell where that epoch ends.
   const isBeforeStart =
     startOffset > 0 && (endOffset < startOffset || epochEnd.endOffset <= startOffset);
   if (isBeforeStart && snapshot !== undefined) return { snapshot };
@@ -130,8 +131,8 @@ function recordReplicaContact(
     (replica) => replica.id === id && replica.directoryId === directoryId,
   );
   if (existingReplica !== undefined) {
-    // A replica that asks for the same data again gets no responses. It must not keep a leader in
-    // office that cannot commit.
+    // A replica that asks for the same data again is not receiving the responses, so its fetch does
+    // not count as contact. Otherwise it could keep a leader that cannot commit from resigning.
     const isFollowing =
       requestedOffset !== existingReplica.lastRequestedOffset ||
       requestedOffset === quorum.log.endOffset;
@@ -154,7 +155,8 @@ function recordReplicaContact(
     ...initialProgress,
   };
 
-  // A static voter with a new directory no longer has what the old one had.
+  // Drop the progress of this voter's former directory: a static voter with a new directory has
+  // lost the records of the old one.
   const voter = votersOf(quorum).find((knownVoter) => matchesReplica(knownVoter, newReplica));
   const shouldKeep = (oldReplica: ReplicaProgress): boolean =>
     quorum.nowMs - oldReplica.lastContactMs < OBSERVER_SESSION_TIMEOUT_MS &&

@@ -51,8 +51,8 @@ export interface VoteRequest {
   readonly voter: ReplicaKey;
   readonly logEnd: EndOffsetAndEpoch;
   /**
-   * Needs version 2. If the receiver has only older versions, the host sends nothing and reports
-   * `lacksPreVote`.
+   * A pre-vote needs version 2 of Vote. If the receiver has only older versions, the host sends
+   * nothing, and reports a failure with `isPreVoteUnsupported`.
    */
   readonly isPreVote: boolean;
 }
@@ -76,7 +76,10 @@ export interface FetchRequest {
   readonly replica: ReplicaKey;
   /** `lastFetchedEpoch` and `fetchOffset`. */
   readonly logEnd: EndOffsetAndEpoch;
-  /** -1 if the sender knows none. Before version 18, any number above all offsets. */
+  /**
+   * The high watermark that the sender knows; -1 if it knows none. A Fetch before version 18 lacks
+   * the field, and gets a number above all offsets.
+   */
   readonly highWatermark: number;
   readonly maxWaitMs: number;
 }
@@ -108,7 +111,7 @@ export interface QuorumResponse {
   /** The error of the partition, or the only error of UpdateRaftVoter. */
   readonly errorCode: ErrorCode;
   readonly leader: Leader;
-  /** Vote. */
+  /** Only for Vote. */
   readonly isGranted?: boolean;
   /** Fetch. -1 until the leader has committed a record of its epoch. */
   readonly highWatermark?: number;
@@ -117,14 +120,15 @@ export interface QuorumResponse {
   /** Fetch: the follower has to fetch this snapshot. */
   readonly snapshot?: EndOffsetAndEpoch;
   /**
-   * Fetch. In a reply, the host adds the records from the fetch offset on, committed or not. If the
-   * epoch has changed by the time it has read them, it adds none. In a response, the host sets this
-   * field if there are records.
+   * Only for Fetch. If this node replies and sets it, the host adds the records from the fetch
+   * offset on, committed or not, unless the epoch has changed by the time it has read them. In a
+   * response from another node, the host sets it if there are records.
    */
   readonly hasRecords?: boolean;
   /**
-   * FetchSnapshot, set by the host in a response. If a reply has no error, the host reads the file,
-   * and may itself answer with SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
+   * Only for FetchSnapshot: the host sets it in a response from another node. If this node replies
+   * without an error, the host reads the file, and may itself answer with SNAPSHOT_NOT_FOUND or
+   * POSITION_OUT_OF_RANGE.
    */
   readonly snapshotChunk?: {
     readonly position: number;

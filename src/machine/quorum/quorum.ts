@@ -84,8 +84,8 @@ export interface Quorum {
   leaderEndpoints: readonly Endpoint[];
   votedFor: ReplicaKey | undefined;
   /**
-   * The voter that may hold the log of an earlier release, which this node may lack. -1 once that
-   * is ruled out.
+   * The voter that may have committed records alone in an earlier release, which this node may lack
+   * (see `founder.ts`). -1 once that is ruled out.
    */
   legacyLeaderId: number;
   /**
@@ -94,7 +94,8 @@ export interface Quorum {
    */
   abstainsUntilMs: number;
   /**
-   * Until when this voter waits for the consent of each other voter, before it founds a cluster.
+   * By voter id: until when this node, whose log is empty, waits for that voter's pre-vote before
+   * it bootstraps a new cluster.
    */
   readonly objectionDeadlineMsByVoterId: Map<number, number>;
   leadership: LeaderState | undefined;
@@ -164,7 +165,8 @@ export function createQuorumState(
     leadership: undefined,
     effects: [],
     messagesAwaitingStateSync: [],
-    // The records with this epoch may not be synced yet.
+    // If the log has a higher epoch than `quorum-state`, store that epoch before any message
+    // leaves, because the log's records may not be synced yet.
     pendingStateWrite: log.lastEpoch > (storedState?.epoch ?? 0) ? 'blocksMessages' : 'nothing',
     quorumStateWriteInFlight: 'nothing',
     stateWriteStartedAtMs: 0,
@@ -199,8 +201,9 @@ function findLegacyLeaderId(
 
   const recordedId = loggedIds[0] ?? storedIds[0];
   const id = recordedId ?? staticVoters[0]?.id ?? -1;
-  // A node that has led alone has recorded it. A voter that has only lost `quorum-state` must still
-  // follow other leaders.
+  // This node is the legacy leader only if it has records, and its log or `quorum-state` shows that
+  // it has led alone. A first voter that has merely lost `quorum-state` must still follow other
+  // leaders.
   const hasNoLegacyRecords = id === self.id && (recordedId === undefined || log.endOffset === 0);
   return hasNoLegacyRecords ? -1 : id;
 }
@@ -352,8 +355,8 @@ export function advanceHighWatermark(quorum: Quorum): void {
   );
   const offset = Math.min(replicatedOffset, log.syncedOffset);
 
-  // A later leader may still replace records of earlier epochs that a majority has, until a record
-  // of this epoch follows them.
+  // Advance only past a record of this epoch. Until then, a later leader may still replace records
+  // of earlier epochs, even if a majority has them.
   if (offset > leadership.startOffset && offset > quorum.highWatermark) {
     quorum.highWatermark = offset;
   }

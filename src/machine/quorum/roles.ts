@@ -93,12 +93,13 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
   if (epoch < quorum.epoch) return;
   const isNewEpoch = epoch > quorum.epoch;
 
-  // Other nodes go on naming a leader that has resigned or restarted.
+  // A message that names this node as the leader counts as naming none, because other nodes go on
+  // naming a leader that has resigned or restarted.
   if (id < 0 || id === quorum.options.self.id) {
     if (!isNewEpoch) return;
     enterEpoch(quorum, epoch);
-    // The timer of an unattached voter goes on, or a candidate that cannot win could keep it from
-    // ever campaigning.
+    // A voter that is already unattached keeps its timer. Otherwise a candidate that cannot win
+    // could restart it with each epoch, and keep this voter from ever campaigning.
     if (quorum.role !== 'unattached') {
       transitionToRole(quorum, 'unattached', pickElectionBackoffMs(quorum));
     }

@@ -77,7 +77,10 @@ export function stepQuorum(
   return drainEffects(quorum);
 }
 
-/** The only voter waits for its disk as long as it takes, since no other node can replace it. */
+/**
+ * Sets `isDiskStalled` if a read or a sync takes too long. The only voter never counts as stalled,
+ * since no other node can replace it.
+ */
 function detectDiskStall(quorum: Quorum): void {
   const { syncedOffset, oldestPendingRead: read } = quorum.log;
   if (isLogSynced(quorum)) {
@@ -227,7 +230,7 @@ function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): v
 
 const isCampaigning = ({ role }: Quorum): boolean => role === 'prospective' || role === 'candidate';
 
-/** Each part may change the role, and the parts after it then act for the new role. */
+/** Each of these calls may change the role, and the later ones then act for the new role. */
 function pollCurrentRole(quorum: Quorum): void {
   if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) {
     startLeaderDiscovery(quorum);

@@ -1,6 +1,6 @@
 /**
- * One meter per holder of a limit. It is created on first use and dropped after an hour without
- * use, as in Apache Kafka.
+ * Keeps one meter for each quota entity: a user, a client id, or both. A meter is created on first
+ * use and dropped after an hour without use, as in Apache Kafka.
  */
 import type { QuotaClient } from './quota-limits.ts';
 

@@ -44,7 +44,7 @@ export class QuotaLimits {
   readonly #hasUserQuotas: boolean;
   readonly #hasUserClientIdQuotas: boolean;
 
-  /** `quotaType` is the quota type, such as producer_byte_rate. */
+  /** `quotaType` is the key of the quota, such as producer_byte_rate. */
   constructor(quotas: Iterable<ClientQuotaImage>, quotaType: string) {
     let hasClientIdQuotas = false;
     let hasUserQuotas = false;

@@ -200,14 +200,16 @@ function buildChangeRecord(
 
 type DeliveryProgress = Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount'>;
 
-/** The count belongs to its start offset. A late write does not lower the count. */
+/**
+ * The count is relative to its start offset, so the count with the higher start offset applies. At
+ * equal start offsets, a late write does not lower it.
+ */
 function mergeDeliveryCompleteCount(change: DeliveryProgress, state: DeliveryProgress): number {
   if (change.startOffset > state.startOffset) return change.deliveryCompleteCount;
   if (change.startOffset < state.startOffset) return state.deliveryCompleteCount;
   return Math.max(change.deliveryCompleteCount, state.deliveryCompleteCount);
 }
 
-/** `durable` is the state that is built from the records of the log. */
 const findStoredPartition = (
   { durable }: ShareStepContext,
   key: SharePartitionKey,

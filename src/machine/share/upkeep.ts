@@ -18,8 +18,8 @@ export function removeStateOfDeletedTopics(context: ShareStepContext): void {
 }
 
 /**
- * Writes snapshots again that are older than the interval. Stops once this has been done for all
- * partitions.
+ * Rewrites the snapshots that are older than the interval. Stops once every partition's snapshot is
+ * such a rewritten one.
  */
 export function snapshotColdPartitions(context: ShareStepContext): void {
   const { config, durable, now } = context;

@@ -90,8 +90,8 @@ export function onMarkersWritten(
       input.partitions,
     );
     context.volatile.partitionsAwaitingMarkers.set(transactionalId, remainingPartitions);
-    // No marker is sent after the Complete record, so a partition without one would block its
-    // read_committed consumers for ever.
+    // Complete only when every partition has its marker. No marker is sent after the Complete
+    // record, so a partition without one would block its read_committed consumers for ever.
     if (remainingPartitions.size === 0) completeTransaction(context, transactionalId);
   }
 
@@ -118,7 +118,8 @@ export function completeTransaction(
 
   const completedTransaction = transitionTransaction(transaction, state, changes);
   appendTransactionRecord(context, transactionalId, completedTransaction);
-  // The machine gets a follow-up back once this step's records are stored, or have failed.
+  // The follow-up notifies waiting callers once the record is committed, or retries a failed
+  // append.
   context.followUps.push({ kind: 'completed', transactionalId });
 }
 

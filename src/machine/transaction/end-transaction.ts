@@ -205,8 +205,8 @@ function bumpProducerEpoch(
   state: 'PrepareCommit' | 'PrepareAbort',
   freshProducerId: number | undefined,
 ): Transaction | undefined {
-  // The markers need the old producer id, and use its last epoch. The new id takes over on
-  // completion.
+  // If the epochs are exhausted, the markers still need the old producer id, with its last epoch.
+  // The new id takes over on completion.
   const isExhausted = isEpochExhausted(transaction.producerEpoch);
   if (isExhausted && freshProducerId === undefined) return undefined;
 

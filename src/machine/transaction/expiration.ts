@@ -14,7 +14,8 @@ export function abortNextTimedOutTransaction(context: TransactionStepContext): v
     const transaction = context.durable.transactions.get(transactionalId);
     if (transaction === undefined || !isTimedOut(context, transaction)) continue;
 
-    // Unless it is fenced, a slow producer could go on and commit only the rest of its transaction.
+    // The abort also fences the producer. Otherwise a slow producer could go on and commit only the
+    // rest of its transaction.
     if (abortAndFenceProducer(context, transactionalId, transaction, undefined)) {
       context.volatile.alarms.set('timeouts', context.now.monotonicMs, { kind: 'timeouts' });
       return;

@@ -44,8 +44,8 @@ export function initProducerId(
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
   }
 
-  // The new producer must not inherit the records of the old one. It retries until the abort is
-  // complete.
+  // Abort the open transaction, because the new producer must not inherit the records of the old
+  // one. The new producer retries until the abort is complete.
   if (currentTransaction.state === 'Ongoing') {
     if (!abortAndFenceProducer(context, transactionalId, currentTransaction, freshProducerId)) {
       return queueReply(context, requestId, { kind: 'needsProducerId' });

@@ -1,6 +1,6 @@
 /**
- * The inputs, replies and effects of the transaction machine, and the callbacks that it needs once
- * its records are committed.
+ * The inputs, replies and effects of the transaction machine, and its follow-ups: values that it
+ * gets back once the records of a step are committed or have failed.
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TopicPartitions, Transaction } from './transaction.ts';
@@ -11,7 +11,7 @@ interface Producer {
   readonly producerEpoch: number;
 }
 
-/** The state of an id before a reset or a restore. */
+/** The state of a transactional id before a test reset the broker or restored a snapshot. */
 export interface FormerState {
   readonly transactionalId: string;
   readonly transaction: Transaction;
@@ -54,9 +54,12 @@ export type TransactionInput =
   /** The markers of these partitions are committed, or the partitions were deleted. */
   | (Producer & { readonly kind: 'marked'; readonly partitions: TopicPartitions })
   | (FormerState & { readonly kind: 'resume' })
-  /** Each id occurs at most once. */
+  /** Like `resume`, for several transactional ids. Each id occurs at most once. */
   | { readonly kind: 'resumeAll'; readonly states: readonly FormerState[] }
-  /** Also the ids that were not used since a reset or a restore has deleted them. */
+  /**
+   * Lists the states of all transactional ids, including those that are kept only so that their
+   * producers can continue after a reset or a restore.
+   */
   | { readonly kind: 'listStates' }
   | { readonly kind: 'describe'; readonly transactionalId: string }
   | { readonly kind: 'list'; readonly filter: TransactionFilter };

@@ -28,7 +28,10 @@ export function resumeTransactionalIds(
   queueReply(context, requestId, { kind: 'noted' });
 }
 
-/** A transaction that is open in the snapshot stays open. Its producer ends it, or its timeout. */
+/**
+ * A transaction that is open in the restored snapshot stays open, until its producer ends it or it
+ * times out.
+ */
 function resumeTransactionalId(
   context: TransactionStepContext,
   { transactionalId, transaction }: FormerState,

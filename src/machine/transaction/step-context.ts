@@ -77,7 +77,10 @@ export function canStoreClientTransactionVersion(
   );
 }
 
-/** Returns the state as it is stored. */
+/**
+ * Appends the state, and returns it as it is stored: without the client's version, if the record
+ * cannot hold that.
+ */
 export function appendTransactionRecord(
   context: TransactionStepContext,
   transactionalId: string,

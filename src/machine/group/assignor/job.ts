@@ -129,7 +129,7 @@ class TopicIndexer {
     return topicIndex;
   }
 
-  /** A deleted topic has no partitions. */
+  /** A deleted topic gets an index too, with a partition count of 0. */
   getIndexById(topicId: string): number {
     let topicIndex = this.#indexById.get(topicId);
     if (topicIndex !== undefined) return topicIndex;

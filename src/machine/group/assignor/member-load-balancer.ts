@@ -1,8 +1,8 @@
 /**
- * Iterates over members from both ends: the member with the fewest partitions is the next to
- * receive one, and the member with the most partitions is the next to give one away. The caller
- * keeps the sizes up to date. All members with the same size have a turn before the next size
- * begins.
+ * Selects members by their number of partitions, called their size here: the member with the fewest
+ * partitions is the next to receive one, and the member with the most partitions is the next to
+ * give one away. The caller keeps `partitionCounts` up to date. All members of one size have a turn
+ * before the next size begins.
  */
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
 
@@ -111,7 +111,9 @@ export class MemberLoadBalancer {
     this.#mostLoadedRangeEnd = lastIndex;
   }
 
-  /** Whether the sizes of the highest and the lowest members differ by at most one. */
+  /**
+   * Whether the partition counts of the most and the least loaded members differ by at most one.
+   */
   isBalanced(): boolean {
     return this.#mostLoadedPartitionCount - this.#leastLoadedPartitionCount <= 1;
   }

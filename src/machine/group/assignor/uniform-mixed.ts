@@ -218,7 +218,7 @@ function buildAssignments(
   );
 
   if (changedAssignments.some((newAssignment) => newAssignment !== undefined)) {
-    /** Sets with a single partition, which several members share. */
+    /** Sets with a single partition, by partition index. Assignments share these sets. */
     const singletonSets: Set<number>[] = [];
     for (const { topicId, ownerByPartition } of topics.values()) {
       for (let partition = 0; partition < ownerByPartition.length; partition++) {
@@ -231,7 +231,8 @@ function buildAssignments(
           singletonSets[partition] = singletonSet;
           newAssignment.set(topicId, singletonSet);
         } else if (partitions.size === 1) {
-          // The set is shared, so adding to it would change other assignments.
+          // A set with one partition is shared, so create a new set. Adding to it would change
+          // other assignments.
           newAssignment.set(topicId, new Set([...partitions, partition]));
         } else {
           partitions.add(partition);

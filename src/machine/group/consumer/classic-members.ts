@@ -131,7 +131,7 @@ function joinClassicMember(
     existingStaticMember !== undefined &&
     shouldDowngradeAfterReplacement(context, group, existingStaticMember);
 
-  // Copies, so that a member does not keep its request's frame in memory.
+  // Copy the metadata, so that the member does not keep the buffer of its request in memory.
   const supportedProtocols = request.protocols.map(({ name, metadata }) => ({
     name,
     metadata: Buffer.from(metadata),

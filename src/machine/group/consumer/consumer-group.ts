@@ -133,8 +133,9 @@ function addPartitionEpochs(
 }
 
 /**
- * After compaction, the record with which a member gives up a partition may follow the next owner's
- * record. The next owner's epoch is kept then.
+ * Removes the partitions whose owner has `epoch`. A partition with another epoch stays, because it
+ * has a new owner: after compaction, the record with which a member gives up a partition may follow
+ * the next owner's record.
  */
 function removePartitionEpochs(
   group: ConsumerGroup,

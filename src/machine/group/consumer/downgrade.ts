@@ -123,10 +123,10 @@ export function downgradeToClassicGroup(
     ...buildConsumerGroupTombstones(group, memberIds),
     buildClassicGroupRecord(classicGroup, (member) => member.assignment),
   );
-  // A follow-up comes back to the state machine once the append has succeeded or failed.
+  // If the records cannot be stored, this follow-up leads to `revertDowngrade`.
   context.followUps.push({ kind: 'downgrade', groupId });
 
-  // This change does not wait for the records.
+  // The classic group takes effect in memory at once, before its records are stored.
   context.volatile.groups.set(groupId, classicGroup);
   for (const { memberId, sessionTimeoutMs } of classicGroup.members.values()) {
     renewSession(context, groupId, memberId, sessionTimeoutMs);

@@ -108,7 +108,8 @@ function maybeRequestRegexResolution(
     expressions: [...subscriberCountByRegex.keys()],
     client,
   });
-  // The host passes a follow-up back once this step's records are stored, or have failed.
+  // If this step's records cannot be stored, the follow-up removes the group from
+  // `groupsResolvingRegexes`, so that the next heartbeat requests the topics again.
   context.followUps.push({ kind: 'expressions', groupId });
 }
 

@@ -35,7 +35,8 @@ export function fenceConsumerMembers(
     const subscriptions = cloneSubscriptions(group.subscriptions);
     for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
 
-    // An expression goes with its last subscriber, or its topics would still count as subscribed.
+    // Delete each regular expression that has lost its last subscriber, or its topics would still
+    // count as subscribed.
     for (const regex of group.subscriptions.memberCountByRegex.keys()) {
       if (subscriptions.memberCountByRegex.has(regex)) continue;
       context.records.push(buildRegexTombstone(groupId, regex));

@@ -85,8 +85,8 @@ function computeNextMemberState(
 }
 
 /**
- * Whether the member may still own any of these partitions. It may own all of them if the request
- * lists none.
+ * Whether the member may still own any of these partitions. True if the request does not report the
+ * owned partitions at all.
  */
 function mayOwnAnyPartition(
   ownedPartitions: ReportedOwnedPartitions,

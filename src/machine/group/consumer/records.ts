@@ -130,8 +130,8 @@ export function buildConsumerGroupTombstones(
   const selectTombstonesOfKind = (kindIndex: number): GroupRecord[] =>
     tombstonesPerMember.flatMap((tombstones) => tombstones[kindIndex] ?? []);
 
-  // The order is the one in which Apache Kafka can replay them: a member goes after its
-  // assignments, and the group after its members.
+  // Apache Kafka can replay the tombstones only in this order: a member's assignments before the
+  // member, and all members before the group.
   return [
     ...selectTombstonesOfKind(0), // current assignments
     ...selectTombstonesOfKind(1), // target assignments

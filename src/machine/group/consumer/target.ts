@@ -141,7 +141,8 @@ function requestAssignment(
     retryAtMs: Number.POSITIVE_INFINITY,
   });
   context.effects.push({ kind: 'assign', groupId, group });
-  // The host passes a follow-up back once this step's records are stored, or have failed.
+  // If this step's records cannot be stored, the follow-up removes the pending assignment, so that
+  // the next heartbeat requests it again.
   context.followUps.push({ kind: 'assigning', groupId });
 }
 
@@ -205,7 +206,8 @@ export function handleAssignmentComputed(
   queueReply(context, requestId, { kind: 'assigned' });
 
   const pendingAssignment = context.volatile.pendingAssignments.get(groupId);
-  // The group has been deleted and created again, or loaded again.
+  // Ignore an outdated result: since the request, the group has been deleted and created again, or
+  // loaded again.
   if (pendingAssignment?.group !== assignedGroup) return;
   context.volatile.pendingAssignments.delete(groupId);
 
@@ -246,8 +248,8 @@ export function onComputedAssignmentNotStored(
   { groupId, epoch }: { readonly groupId: string; readonly epoch: number },
   error: ErrorCode,
 ): void {
-  // Only a batch that is too large gets this error. After any other, such as a lack of replicas,
-  // the next heartbeat requests the assignment again.
+  // UNKNOWN_SERVER_ERROR means that the batch is too large, so the next attempt is delayed. After
+  // any other error, such as a lack of replicas, the next heartbeat requests the assignment again.
   if (error !== ErrorCode.UNKNOWN_SERVER_ERROR) return;
 
   volatile.pendingAssignments.set(groupId, {

@@ -10,11 +10,14 @@ import { revertUpgrade } from './upgrade.ts';
 export function rollBackStep(context: GroupStepContext): void {
   context.records.length = 0;
   context.effects.length = 0;
-  // A step handles one input. Its follow-ups depend on whether its records get stored.
+  // Each follow-up stands for a change in memory that depends on the dropped records.
   for (const followUp of context.followUps.splice(0)) rollBackFollowUp(context, followUp);
 }
 
-/** If the step has requested an effect, the next heartbeat requests it again. */
+/**
+ * Reverts the change in memory that `followUp` stands for. If the step had requested an effect, the
+ * next heartbeat requests it again.
+ */
 export function rollBackFollowUp(context: GroupStepContext, followUp: GroupFollowUp): void {
   // The step has converted a classic group (`upgrade`), or requested the resolution of regular
   // expressions (`expressions`) or a target assignment (`assigning`).

@@ -81,7 +81,7 @@ function convertClassicGroup(
   if (classicGroup.members.size > context.config.consumer.maxSize) {
     return buildUpgradeError('the group size exceeds the consumer group maximum size');
   }
-  // Apache Kafka fails here while the group is in its first rebalance.
+  // A group has no protocol during its first rebalance. Apache Kafka fails in that case, too.
   if (protocol === null) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
 
   const group = newConsumerGroup(groupId);

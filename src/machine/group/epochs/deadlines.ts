@@ -87,7 +87,8 @@ export function removeMembers<Member extends EpochMember>(
   const epoch = group.epoch + 1;
   writeGroupEpoch(epoch);
 
-  // No member is left whose heartbeat would compute the assignment of the new epoch.
+  // If the group becomes empty, write the assignment epoch here, because no member is left whose
+  // heartbeat would compute the assignment.
   if (members.size === group.members.size) {
     context.records.push(buildAssignmentEpochRecord(type, groupId, epoch, 0));
   }
@@ -109,7 +110,8 @@ export function collectTimedOutMembers<
     const group = context.durable.groups.get(alarm.groupId) as Group | undefined;
     const member = group?.members.get(alarm.memberId);
     if (group === undefined || member === undefined) continue;
-    // The member has revoked its partitions in time. Its next epoch has a new deadline.
+    // Ignore the revocation deadline of an earlier member epoch: the member has revoked its
+    // partitions in time.
     if (alarm.kind === 'revocation' && member.epoch !== alarm.epoch) continue;
 
     const timedOutMembers = timedOutMembersByGroup.get(group) ?? new Set<Member>();

@@ -1,6 +1,6 @@
 /**
- * Groups with epochs, as the rest of the coordinator sees them. Offset requests are checked against
- * the member's epoch.
+ * Adapts consumer, share and streams groups to the interface `Group`. Offset requests are checked
+ * against the member's epoch.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';

@@ -101,8 +101,9 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
   const instanceOwner = findStaticMember(group, instanceId);
   if (instanceOwner === undefined) return group.members.get(memberId) ?? codec.newMember(memberId);
 
-  // The owner must have left first, or two processes would consume the same partitions. The classic
-  // protocol has no such leave, so there the newcomer fences the owner.
+  // The owner of the instance id must have left first, or two processes would consume the same
+  // partitions. A static member of the classic protocol does not announce that it leaves, so with
+  // that protocol the new member fences the owner.
   const canReplaceOwner =
     isClassic ||
     instanceOwner.classicProtocolMetadata ||

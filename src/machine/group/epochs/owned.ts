@@ -37,8 +37,8 @@ export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
 }
 
 /**
- * When a static member returns, its epochs start again. The partitions that it still owns accept
- * commits from any epoch.
+ * Resets the epoch of each owned partition, because the epochs of a static member start again when
+ * it returns. The partitions then accept its commits from any epoch.
  */
 export function resetAssignmentEpochs(ownedPartitions: OwnedPartitionEpochs): OwnedPartitionEpochs {
   const resetPartitions = new Map<string, ReadonlyMap<number, number>>();

@@ -1,6 +1,6 @@
 /**
- * Records of groups with epochs, as Apache Kafka 4.4 writes them. Consumer, share and streams
- * groups have the same five kinds of records, with different names and values. Each type's folder
+ * The records of consumer, share and streams groups, as Apache Kafka 4.4 writes them. The three
+ * types have the same five kinds of records, with different names and values. Each type's folder
  * contains the records that only this type has.
  */
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';

@@ -161,8 +161,8 @@ function processHeartbeat(
 }
 
 /**
- * The group after this heartbeat. Its epoch rises if its subscriptions, topics or initialized
- * partitions have changed.
+ * Raises the group epoch if the group's subscriptions, topics or initialized partitions have
+ * changed. Returns the epoch and the subscriptions that the group has after this heartbeat.
  */
 function updateSubscriptionMetadata(
   context: GroupStepContext,

@@ -218,7 +218,10 @@ export function handleShareOffsetsDeleted(
   queueReply(context, requestId, { kind: 'shareOffsetsDeleted' });
 }
 
-/** Deletes the state of all partitions of a group before the group itself is deleted. */
+/**
+ * Prepares the deletion of groups: marks their topics as being deleted, and replies with the
+ * requests that delete their state at the share coordinator.
+ */
 export function handleDeleteShareStates(
   context: GroupStepContext,
   requestId: number,

@@ -20,7 +20,6 @@ import { type GroupStepContext, queueReply } from '../step-context.ts';
 import type { ShareGroup, ShareMember } from './share-group.ts';
 import { SHARE_ASSIGNOR_NAME } from './target.ts';
 
-/** The base class serves all groups whose members have epochs: consumer, share and streams. */
 export class ShareGroupAdapter extends EpochGroupAdapter<ShareGroup, ShareMember> {
   override readonly canExpire = false;
 

@@ -1,6 +1,6 @@
 /**
- * A share group (KIP-932). In addition to the fields of all groups with epochs, it tracks the
- * partitions that have state.
+ * A share group (KIP-932). In addition to the fields of `EpochGroup`, it tracks which partitions
+ * have state in the share coordinator.
  */
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import {
@@ -58,7 +58,8 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
   toMetadataValue: ({ rackId, clientId, clientHost, topicNames }) => {
     return { rackId, clientId, clientHost, subscribedTopicNames: toSortedTopicNames(topicNames) };
   },
-  // A member of a share group never waits for others.
+  // A member of a share group never revokes partitions or waits for others, so STABLE is its only
+  // known state.
   withCurrentAssignment: (member, { state, assignedPartitions }) => ({
     ...member,
     state: state === MemberState.STABLE ? MemberState.STABLE : MemberState.UNKNOWN,

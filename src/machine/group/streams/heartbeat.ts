@@ -145,7 +145,7 @@ function processHeartbeat(
   }
 
   const liveState = getOrCreateStreamsLiveState(context, group);
-  // A shutdown request ends with the last member, or the application could never start again.
+  // Forget a shutdown request once the group is empty, or the application could never start again.
   if (group.members.size === 0) liveState.shutdownRequesterId = undefined;
   if (replacedMember !== undefined && replacedMember.memberId !== memberId) {
     liveState.offsetsByMemberId.delete(replacedMember.memberId);
@@ -182,7 +182,7 @@ function processHeartbeat(
   liveState.metadataRefreshEpoch = epoch;
 
   const delayMs = group.members.size === 0 ? settings.initialRebalanceDelayMs : 0;
-  // Members that start together get their first tasks together.
+  // Delay the first assignment, so that members that start together get their first tasks together.
   if (delayMs > 0 && !hasDeadline(context, 'firstAssignment', groupId)) {
     scheduleDeadline(context, delayMs, { kind: 'firstAssignment', groupId });
   }
@@ -208,7 +208,7 @@ function processHeartbeat(
   if (request.shutdownApplication) liveState.shutdownRequesterId ??= memberId;
 
   const hasNewTasks = !isDeepStrictEqual(oldMember.assignedTasks, reconciledMember.assignedTasks);
-  // The member does not report its latest tasks, so it has missed a response.
+  // If the member reports other tasks than it is assigned, it has missed a response.
   const hasMissedResponse =
     reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assignedTasks);
   const status = [
@@ -251,8 +251,8 @@ function processHeartbeat(
           ),
         };
 
-  // A new group starts to count endpoint epochs with the next heartbeat. The records of this step
-  // are not applied yet.
+  // A group that this step creates is not in `durable` yet, and reports epoch 0. It starts to count
+  // endpoint epochs with the next heartbeat.
   const endpointInformationEpoch = context.durable.groups.has(groupId)
     ? liveState.endpointEpoch
     : 0;

@@ -75,8 +75,8 @@ function computeRepartitionTopicCounts(
     }
   }
 
-  // The number of one topic may depend on another number that is not known yet, so this repeats
-  // until all are known.
+  // The partition count of one topic may depend on that of another topic, which is not known yet.
+  // So the loop repeats until all counts are known.
   let isDone = false;
   while (!isDone) {
     isDone = true;

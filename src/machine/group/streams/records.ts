@@ -88,7 +88,7 @@ export const {
 
 const getSubtopologyId = ({ subtopologyId }: TaskIds): string => subtopologyId;
 
-/** Records of streams groups count the states from 1. */
+/** The records of streams groups number the member states from 1, and `MemberState` from 0. */
 export function encodeMemberState(state: MemberState): number {
   return state === MemberState.UNKNOWN ? state : state + 1;
 }

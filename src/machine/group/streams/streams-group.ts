@@ -1,7 +1,4 @@
-/**
- * A streams group (KIP-1071). In addition to the fields of all groups with epochs, it has a
- * topology.
- */
+/** A streams group (KIP-1071). In addition to the fields of `EpochGroup`, it has a topology. */
 import { NO_EPOCH } from '../../../wire/special-values.ts';
 import { type EpochGroup, computeEpochGroupState, newEpochGroup } from '../epoch-group.ts';
 import type { GroupRecord } from '../record.ts';

@@ -66,7 +66,8 @@ export function getOrComputeStreamsTargetAssignment(
   const targetAssignments = new Map(group.targetAssignments);
   members.set(updatedMember.memberId, updatedMember);
   if (replacedMember.memberId !== updatedMember.memberId) {
-    // A static member has returned under a new id. Counted twice, it would get two shares.
+    // A static member has returned under a new id. Remove its old id, or the assignor would give it
+    // tasks for two members.
     members.delete(replacedMember.memberId);
     targetAssignments.delete(replacedMember.memberId);
     targetAssignments.set(updatedMember.memberId, previousTarget.tasks);

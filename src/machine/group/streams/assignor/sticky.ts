@@ -305,7 +305,7 @@ function assignStandbyTasks(
   for (const { task, missingReplicaCount } of unassignedStandbys) {
     for (let i = 0; i < missingReplicaCount; i++) {
       const member = assignToProcessWithoutTask(queue, task);
-      // There are fewer processes than copies.
+      // Every process has the task already, so the remaining standby copies are left out.
       if (member === undefined) break;
       totalQuota.onTaskAssigned(member.taskCount);
     }
