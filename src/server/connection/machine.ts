@@ -86,10 +86,15 @@ export interface ReceivedRequest {
 
 /** What remains to do for a client that has closed its side of the connection. */
 interface ClientClose {
-  /** `reset`: the client cannot read, but no response has been lost yet. */
+  /**
+   * - `halfClosed`: the client sends no more, but may still read.
+   * - `reset`: the client cannot read, but no response has been lost yet.
+   * - `responseLost`: the client cannot read, and a response could not be sent.
+   */
   kind: 'halfClosed' | 'reset' | 'responseLost';
   /** The number of frames that have arrived, and are not read yet. */
   unreadFrames: number;
+  /** How many of the frames unread at the close follow the last Produce; all, if there is none. */
   readonly framesBehindLastProduce: number;
 }
 
@@ -246,23 +251,45 @@ export class ConnectionMachine {
   }
 
   /**
-   * Apache Kafka goes on until it fails to send a response. So a consumer's LeaveGroup counts, and
-   * even after a reset, no record of a producer with acks=0 is lost.
+   * Apache Kafka serves a closed client's requests until it fails to send a response. So a
+   * consumer's LeaveGroup takes effect, and a producer with acks=0 loses no record, even on a reset.
    */
-  #hasWorkAfterClientClose({ kind, unreadFrames, framesBehindLastProduce }: ClientClose): boolean {
+  #hasWorkAfterClientClose(clientClose: ClientClose): boolean {
+    // A request that a fault withholds may never finish, so the connection does not wait for it.
     if (this.withheldRequestCount > 0) return false;
-    if (unreadFrames > framesBehindLastProduce || isProduce(this.#nextRequest)) return true;
-    if (kind === 'responseLost') return false;
 
-    const hasWaitingRequest = unreadFrames > 0 || this.#nextRequest !== undefined;
-    const oldestRequest = this.#inFlightRequests[0];
-    if (kind === 'reset') {
-      // Only a Produce request may have no response. That of any other request is as good as lost.
-      return hasWaitingRequest && (oldestRequest === undefined || isProduce(oldestRequest));
+    switch (clientClose.kind) {
+      case 'halfClosed':
+        return this.#hasUnstartedRequest(clientClose) || this.#shouldWaitToSendResponse();
+      case 'reset':
+        return (
+          this.#hasUnstartedProduce(clientClose) ||
+          (this.#hasUnstartedRequest(clientClose) && !this.#isResponseCertain())
+        );
+      case 'responseLost':
+        return this.#hasUnstartedProduce(clientClose);
     }
+  }
 
-    if (hasWaitingRequest) return true;
-    return this.#shutdown === undefined && (this.isClientSlow || isProduce(oldestRequest));
+  #hasUnstartedRequest({ unreadFrames }: ClientClose): boolean {
+    return unreadFrames > 0 || this.#nextRequest !== undefined;
+  }
+
+  #hasUnstartedProduce({ unreadFrames, framesBehindLastProduce }: ClientClose): boolean {
+    return unreadFrames > framesBehindLastProduce || isProduce(this.#nextRequest);
+  }
+
+  /** Except during shutdown, a slow reader and a Produce request still get their responses. */
+  #shouldWaitToSendResponse(): boolean {
+    return this.#shutdown === undefined && (this.isClientSlow || isProduce(this.oldestRequest));
+  }
+
+  /**
+   * Whether the request in flight will have a response, which a reset connection will fail to send.
+   * Only a Produce request may have none (acks=0).
+   */
+  #isResponseCertain(): boolean {
+    return this.oldestRequest !== undefined && !isProduce(this.oldestRequest);
   }
 
   countReadFrame(): void {
