@@ -4,7 +4,10 @@ import { findSegmentFileEnd } from './segments/batch-search.ts';
 import type { CorruptBatch } from './segments/corrupt-batch.ts';
 import type { Segment } from './segments/segment.ts';
 
-/** Readers retry, and would fill the broker's log with the same line. */
+/**
+ * What has been reported for each segment. Readers retry, and would otherwise fill the broker's log
+ * with the same line.
+ */
 const reportedKeysBySegment = new WeakMap<Segment, Set<string | number>>();
 
 /** Returns false if the key has been reported before. */

@@ -24,8 +24,9 @@ interface SegmentContent {
 
 /**
  * Throws an Error that names the broken invariant. Queued bytes that are not written yet are not
- * checked. `leaderStartOffset`: a leader that has deleted the point of divergence names its log
- * start offset instead. As in Apache Kafka, the follower then ends there, even within a batch.
+ * checked. A follower's log may end at `leaderStartOffset`, even within a batch, as in Apache
+ * Kafka: a leader that has deleted the point of divergence tells the follower to truncate to the
+ * leader's log start offset.
  */
 export function checkLogInvariants(log: Log, leaderStartOffset = 0): void {
   if (log.isDormant) return;

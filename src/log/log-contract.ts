@@ -56,7 +56,7 @@ export interface LogOptions extends FileRemovalOptions {
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
   readonly onDamage?: DamageListener | undefined;
-  /** Each truncation ends only when the promise has resolved. */
+  /** Called after each truncation, which ends only when the returned promise has resolved. */
   readonly onTruncated?: (truncation: LogTruncation) => Promise<void>;
 }
 
@@ -123,8 +123,8 @@ export interface LogReadResult {
   readonly fileRange?: FileRange;
   readonly sizeInBytes: number;
   /**
-   * One past the last offset of the complete batches, or up to the next batch; the requested offset
-   * if there are none.
+   * The offset at which to continue reading: one past the last complete batch, or later, up to the
+   * start of the next batch. The requested offset if there is no complete batch.
    */
   readonly nextOffset: number;
   /** Set only if `readBound` is 'lastStable'. */

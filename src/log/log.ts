@@ -270,7 +270,8 @@ export class Log {
    * disk fails.
    */
   onWritten(listener: (failure?: StorageFailure) => void): void {
-    // A spread would reserve memory for many more elements.
+    // `concat` allocates the exact size, while a spread would reserve memory for many more
+    // elements.
     this.#commonState.writeListeners = this.#commonState.writeListeners.concat([listener]);
   }
 
@@ -290,8 +291,9 @@ export class Log {
   /**
    * Reads batches, starting with the one that contains `offset`, or with the next one if compaction
    * has left a gap. Recent batches are returned synchronously, others as a promise. The returned
-   * memory is lent (recycled-memory.ts). Returns no batches if `offset` is at or above the bound.
-   * Throws or rejects with OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
+   * buffers are reused after the caller releases them (recycled-memory.ts). Returns no batches if
+   * `offset` is at or above the bound. Throws or rejects with OffsetOutOfRange if `offset` is
+   * outside [logStartOffset, logEndOffset].
    */
   read(offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
     return readLog(this.#state, offset, options);
@@ -360,7 +362,10 @@ export class Log {
     return this.#enqueueTruncation(offset, truncateFullyAndStartAt);
   }
 
-  /** A truncation cannot start again halfway, so nothing else may change the segments beside it. */
+  /**
+   * Runs truncations one at a time, with compaction paused. A truncation cannot be restarted
+   * halfway, so nothing else may change the segments while it runs.
+   */
   async #enqueueTruncation(
     offset: number,
     truncate: (log: LogState, offset: number) => Promise<void> | void,
@@ -426,7 +431,8 @@ export class Log {
   }
 
   /**
-   * See `copyLog`. Throws StorageFailure. If only the copy cannot be written, the log stays online.
+   * Copies the log into `folder`, as it would be after a crash at this moment. Throws
+   * StorageFailure. If only the copy cannot be written, the log stays online.
    */
   copyTo(folder: string): LogCopy {
     return copyLog(this.#state, folder);
@@ -434,8 +440,8 @@ export class Log {
 
   /**
    * Renames the directory while the log is in use. Open files stay open until their users are done.
-   * The replacement of a file would fail, so this throws an Error while the leader epochs are being
-   * saved. The new name is durable once the log directory is synced.
+   * Throws an Error while the leader epochs are being saved, because the rename would make that
+   * save fail. The new name is durable once the log directory is synced.
    */
   rename(directory: string): void {
     if (this.leaderEpochs.isSaving) {

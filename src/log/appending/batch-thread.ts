@@ -36,8 +36,8 @@ export class RecordBatchWorkerThread {
   }
 
   /**
-   * For a batch that `validateRecords` has found too large. Does not change `records`. Undefined if
-   * the thread has ended.
+   * Validates a batch that `validateRecords` has found too large for the event loop. Does not
+   * change `records`. Returns undefined if the thread has ended.
    */
   async validate(
     records: Buffer,
@@ -58,7 +58,8 @@ export class RecordBatchWorkerThread {
     const { result } = reply;
     const [validatedBatch, decompressedRecords] = reply.bytes;
 
-    // The schemas exist only in this thread.
+    // `recordCheck` runs here on the event loop, because the worker thread does not have the
+    // schemas.
     const rejection = decompressedRecords
       ? runRecordCheck(records, { ...options, decompressedRecords })
       : undefined;
@@ -123,8 +124,8 @@ function requireReply<T>(reply: T | undefined): T {
 }
 
 /**
- * Undefined if the decompression takes too long for the event loop. Only Apache Kafka before 4.0
- * has stored a magic below 2.
+ * Returns undefined if the decompression would take too long for the event loop. Batches with a
+ * magic below 2 are always decoded here; only Apache Kafka before 4.0 has stored such batches.
  */
 function decodeRecordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
   if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return iterateBatchRecords(batch);

@@ -21,7 +21,6 @@ import type {
   ValidationOptions,
 } from './validator-contract.ts';
 
-/** The kind of these messages to a worker thread. */
 export const BATCH_WORK_MESSAGE_KIND = 'batchWork';
 
 /** All bounds are inclusive. */
@@ -44,14 +43,17 @@ export type BatchWork =
   | { readonly kind: 'decompress' };
 
 export interface BatchWorkResults {
-  /** Its bytes are the valid batch, and then the decompressed records if they were requested. */
+  /** The reply's buffers hold the valid batch, and then the decompressed records if requested. */
   readonly validate: Omit<ValidatedRecords, 'records'> | RecordValidationFailure;
   readonly find: RecordSearchResult;
-  /** Its bytes are the decompressed records. */
+  /** The reply's buffer holds the decompressed records. */
   readonly decompress: null;
 }
 
-/** Neither errors of our own classes nor their properties survive the way from a thread. */
+/**
+ * Errors travel as plain fields, because a message between threads loses an error's class and its
+ * custom properties.
+ */
 export type BatchWorkOutcome =
   | { readonly result: BatchWorkResults[BatchWork['kind']] }
   | { readonly decodeErrorReason: string; readonly position: number }
@@ -70,7 +72,10 @@ export function findFirstMatchingRecord(
   return result;
 }
 
-/** An error does not end the thread, because other clients may wait for their batches. */
+/**
+ * A job's error is returned as its outcome and does not end the thread, because other clients may
+ * wait for their batches.
+ */
 export function serveRecordBatchWorkerJobs(port: Port): void {
   serveWorkerRequests(
     port,

@@ -30,7 +30,8 @@ function estimateCompressionNsPerByte(codec: number, level = 0): number {
 }
 
 /**
- * Few codecs declare the decompressed size, so the event loop begins, and gives up at this size.
+ * The most bytes that the event loop decompresses itself. Few codecs declare the decompressed size,
+ * so the event loop starts to decompress, and gives up at this size.
  */
 export const getMaxInlineDecompressionBytes = (codec: number): number =>
   internalSizes.maxBlockingNs / estimateDecompressionNsPerByte(codec);
@@ -58,8 +59,8 @@ export class EventLoopBudget {
   }
 
   /**
-   * Other clients are served between two turns anyway, so the work of this turn must not delay
-   * later batches.
+   * Resets the budget at the end of this turn of the event loop. Other clients are served between
+   * two turns anyway, so the work of this turn must not delay later batches.
    */
   resetAfterTurn(clock: Pick<Clock, 'endOfTurn'>): void {
     if (this.#spentNs === 0 || this.#isResetScheduled) return;
@@ -83,7 +84,7 @@ export class EventLoopBudget {
     this.#spentNs += costNs;
   }
 
-  /** The attempt may have taken a whole slice. */
+  /** Also exhausts the budget, because the abandoned attempt may have used all of it. */
   throwLargeBatch(): never {
     this.#spentNs = internalSizes.maxBlockingNs;
     throw new LargeBatch();

@@ -111,7 +111,8 @@ export class LogWriter {
 
   /** Call it after `reset`. The truncated segment is the active one, even if it was rolled before. */
   onSegmentTruncated(segment: Segment): void {
-    // A round of syncs could otherwise take the segment's earlier roll for its next one.
+    // Without this, a running sync that knows the segment from its earlier roll could count it as
+    // synced after its next roll.
     this.#forgetRolledSegment(segment);
 
     this.#hasUnsyncedTruncation = true;
@@ -150,8 +151,9 @@ export class LogWriter {
     this.queuedEndOffset = endOffset;
     if (this.#isWriteScheduled) return;
 
-    // Opening a file, and perhaps creating its folder, takes long. It happens now, where the
-    // caller's time slices count that time.
+    // A closed file is opened and written at once, not at the end of the turn. Opening a file, and
+    // perhaps creating its folder, takes long, and that time should count towards the caller's time
+    // slice.
     const { handles, path } = this.#options.segments.active;
     if (!handles.isOpen(path)) this.writeQueuedBatches();
 
@@ -190,9 +192,9 @@ export class LogWriter {
     this.writeQueuedBatches();
     if (!this.#isSyncDue() && !this.#hasUnsyncedTruncation) return;
 
-    // Otherwise a power failure could lose these batches and keep later ones in the next segment.
-    // Apache Kafka leaves no such gap, because it syncs within the append. A power failure could
-    // also bring back truncated batches, whose offsets the next segment uses again.
+    // Sync before the roll, or a power failure could lose these batches and keep later ones in the
+    // next segment. Apache Kafka leaves no such gap, because it syncs within the append. A power
+    // failure could also bring back truncated batches, whose offsets the next segment uses again.
     const { handles, path } = this.#options.segments.active;
     handles.getFile(path).syncNow?.();
     this.#hasUnsyncedTruncation = false;
@@ -296,8 +298,9 @@ export class LogWriter {
       const activeSegment = this.#options.segments.active;
       const rolledSegments = [...this.#unsyncedRolledSegments];
 
-      // A clean shutdown may leave the directory of an empty log unsynced. Saving the first leader
-      // epoch syncs it.
+      // A log without a leader epoch also syncs its directory at first, because a clean shutdown
+      // may leave the directory of an empty log unsynced. In other logs, saving the first leader
+      // epoch has synced it.
       const shouldSyncDirectory =
         this.#isDirectoryDirty ||
         (this.recoveryPoint === 0 && this.#options.leaderEpochs.latestEntry === undefined);
@@ -309,7 +312,8 @@ export class LogWriter {
         if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
       }
 
-      // When a segment is rolled, only this segment needs a sync, not the new active one.
+      // If only a roll has requested the sync, the rolled segment needs it, but not the new active
+      // one.
       const shouldSyncActiveSegment =
         this.#syncTargetOffset > activeSegment.baseOffset ||
         this.#flushWaiters.length > 0 ||
@@ -317,8 +321,8 @@ export class LogWriter {
       if (shouldSyncActiveSegment && activeSegment === this.#options.segments.active) {
         await activeSegment.sync(false);
       }
-      // A roll writes the transaction index without a sync, so the recovery point has to wait for
-      // the next round.
+      // If the segment was rolled during its sync, it does not count as synced: a roll writes the
+      // transaction index without a sync, so the recovery point has to wait for the next round.
       const isActiveSynced =
         shouldSyncActiveSegment && activeSegment === this.#options.segments.active;
 

@@ -172,8 +172,8 @@ function decompressRecords(
     eventLoopBudget?.chargeDecompression(batch, uncompressedBytes.length);
     return uncompressedBytes;
   } catch (error) {
-    // Which damage a codec reports depends on the limit, so the thread also decides about damaged
-    // batches.
+    // A batch that fails to decompress goes to the worker thread too, because the damage that a
+    // codec reports depends on the size limit.
     if (error instanceof DecodeError) eventLoopBudget?.throwLargeBatch();
     // The output has exceeded `maxBytes`, a limit that Apache Kafka does not have.
     if (error instanceof ExpansionError) {

@@ -10,15 +10,15 @@ import type { OpenFile } from '../../world/files.ts';
 
 const PREALLOCATION_STEP_BYTES = 8 * 1024 * 1024;
 const MIN_PREALLOCATION_POSITION = 8 * PREALLOCATION_STEP_BYTES;
-/** Smaller writes spend most of their time elsewhere. */
+/** Smaller writes reserve no space, because allocation is a small part of their cost. */
 const LARGE_WRITE_BYTES = 64 * 1024;
 
 const roundUpToStep = (position: number): number =>
   Math.ceil(position / PREALLOCATION_STEP_BYTES) * PREALLOCATION_STEP_BYTES;
 
 /**
- * Call it before `size` bytes are appended at `position`. The write that enters a step reserves all
- * of it.
+ * Call it before `size` bytes are appended at `position`. A write that crosses a multiple of
+ * PREALLOCATION_STEP_BYTES reserves the space up to the next multiple.
  */
 export function preallocateSpace(
   file: Pick<OpenFile, 'reserve'>,

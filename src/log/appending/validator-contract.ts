@@ -85,5 +85,8 @@ export class Rejected extends Error {
   }
 }
 
-/** Apache Kafka would store these records, so the client and the broker's log get the message. */
+/**
+ * A rejection by a limit of this broker. Apache Kafka would store these records, so both the client
+ * and the broker's log get the error message.
+ */
 export class OverOwnLimit extends Rejected {}

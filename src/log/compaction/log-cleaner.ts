@@ -57,7 +57,7 @@ interface LogToClean {
 
 /** Idle threads are ended after this time. */
 const THREAD_IDLE_TIMEOUT_MS = 60_000;
-/** Largest array in Java. */
+/** The size of the largest array in Java, which limits Apache Kafka's offset map, too. */
 const MAX_OFFSET_MAP_BYTES = 0x7fff_ffff;
 
 export class LogCleaner {

@@ -139,7 +139,7 @@ function buildCompactionJob(
 ): CompactionJob {
   const { config } = log;
   const segments = log.segmentList();
-  // It exists, because the active segment is in no group.
+  // This segment exists, because the active segment is in no group.
   const segmentAfterGroup = segments[
     segments.indexOf(segmentGroup.at(-1) as Segment) + 1
   ] as Segment;

@@ -54,7 +54,7 @@ interface CleaningContext {
 export class SegmentCompactor {
   readonly #files: Files;
   /**
-   * Awaited after each run of batches, with the number of bytes read and written. Rejects if the
+   * Awaited after each chunk of batches, with the number of bytes read and written. Rejects if the
    * job is aborted.
    */
   readonly #throttle: (bytes: number) => Promise<void>;
@@ -67,8 +67,9 @@ export class SegmentCompactor {
   }
 
   /**
-   * Each run reuses the memory of the previous run. Throws CorruptBatch: a damaged key would remove
-   * the value of another key, and a rewritten batch would hide its damage behind a new checksum.
+   * Reads a segment in chunks of batches. Each chunk reuses the memory of the previous one. Throws
+   * CorruptBatch: a damaged key would remove the value of another key, and a rewritten batch would
+   * hide its damage behind a new checksum.
    */
   *#readBatchChunks(
     directory: string,
@@ -173,7 +174,8 @@ export class SegmentCompactor {
       cleanedSegment.indexes.finalizeAndUnload();
       // `true`: also syncs the offset and time indexes.
       await cleanedSegment.sync(true);
-      // Records without timestamps expire by this time, so a compaction must not make them younger.
+      // Keep the old modification time. Records without timestamps expire by that time, so a
+      // compaction must not make them younger.
       files.setModified(cleanedSegment.path, job.modifiedMs);
     } catch (error) {
       handles.close();
@@ -283,7 +285,10 @@ export class SegmentCompactor {
   }
 }
 
-/** Whether the batch has its producer's last sequence, or if only markers are known, its epoch. */
+/**
+ * Whether this is its producer's last data batch. For a producer of which only markers are known:
+ * whether it is a marker with the producer's current epoch.
+ */
 function isLastBatchOfProducer(batch: RecordBatch, producers: LastRecordByProducerId): boolean {
   const lastRecord = batch.producerId < 0 ? undefined : producers.get(batch.producerId);
   if (lastRecord === undefined) return false;

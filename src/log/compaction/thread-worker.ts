@@ -54,7 +54,6 @@ export function serveCompaction(port: Port, files: Files): void {
     const request = message as CompactionRequest;
     switch (request.kind) {
       case 'acknowledgeProgress':
-        // The main thread has acknowledged a progress report.
         unacknowledgedReports--;
         return resume();
       case 'abort':

@@ -6,7 +6,7 @@ import type { Clock } from '../../world/clock.ts';
  * setting is changed.
  */
 const MAX_DELAY_MS = 1e12;
-/** Work within this interval is not throttled. */
+/** The rate is checked at most once in this interval. */
 const CHECK_INTERVAL_MS = 300;
 
 export class Throttle {

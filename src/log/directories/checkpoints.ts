@@ -3,10 +3,10 @@
  * cleaner offset of each log.
  *
  * Invariants: files are replaced as a whole, one at a time, and only if their content has changed;
- * none of them lists the metadata log. They have no topic ids, so a name leaves them before its
- * next use (`removeStaleEntries`), before its `-delete` folder is removed, and in a cluster before
- * its folder is renamed (`removeLogs`). Source: Apache Kafka's LogManager and
- * ReplicaManager.checkpointHighWatermarks.
+ * none of them lists the metadata log. The files have no topic ids, so a deleted partition's
+ * entries are removed before its name is used again (`removeStaleEntries`), before its `-delete`
+ * folder is removed, and in a cluster before its folder is renamed (`removeLogs`). Source: Apache
+ * Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../../world/files.ts';
 import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
@@ -30,9 +30,9 @@ export interface CheckpointsOptions {
   readonly path: string;
   /** False if the disk has failed, so that the files cannot be read. */
   readonly isReadable: boolean;
-  /** The logs to list, except dormant ones. Called for each save. */
+  /** The logs to list, except dormant (empty and unused) ones. Called for each save. */
   listActiveLogs(): readonly Log[];
-  /** The other logs to list. Called only if `countDormantLogChanges` has risen. */
+  /** The dormant logs to list. Called only if `countDormantLogChanges` has risen. */
   listDormantLogs(): readonly Log[];
   countDormantLogChanges(): number;
   /**
@@ -66,7 +66,9 @@ export class Checkpoints {
    * the name of a deleted one.
    */
   readonly #cleanerOffsetByLog = new WeakMap<Log, number>();
-  /** The logs that the recovery points or the high watermarks on disk may name. */
+  /**
+   * The logs that may have an entry in the recovery point file or the high watermark file on disk.
+   */
   readonly #checkpointedLogs = new WeakSet<Log>();
   readonly #logsBeingRemoved = new WeakSet<Log>();
   readonly #options: CheckpointsOptions;
@@ -114,7 +116,8 @@ export class Checkpoints {
   saveLogStartOffsets(): Promise<void> {
     return this.#save(LOG_START_FILE, (log) => {
       const firstSegment = log.segmentList()[0];
-      // Otherwise the name of the first segment gives the start offset on the next startup.
+      // An entry is needed only if the log starts inside its first segment. Without an entry, the
+      // next startup takes the start offset from that segment's file name.
       const needsEntry = firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset;
       return needsEntry ? log.logStartOffset : undefined;
     });
@@ -160,8 +163,9 @@ export class Checkpoints {
   }
 
   /**
-   * Call it when all logs are open, before other folders go. Without recovery points, the disk may
-   * count as replaced.
+   * Call it when all logs are open, before the folders of the other partitions are renamed or
+   * removed. Also writes a missing recovery point file, because without that file a later startup
+   * may conclude that the disk was replaced.
    */
   async dropEntriesOfUnopenedLogs(): Promise<void> {
     const logs = [...this.#options.listActiveLogs(), ...this.#options.listDormantLogs()];
@@ -171,7 +175,8 @@ export class Checkpoints {
     const checkpointedNames = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()];
     const hasUnopenedPartitions = checkpointedNames.some((name) => !openPartitionNames.has(name));
 
-    // A crash may have come between a truncation and its checkpoint.
+    // The file's recovery point is too high if a crash came between a truncation and its
+    // checkpoint.
     const hasLoweredRecoveryPoint = logs.some(({ topic, partition, recoveryPoint }) => {
       const name = formatPartitionDirectoryName(topic, partition);
       return recoveryPoint < (this.recoveryPoints.get(name) ?? 0);
@@ -296,14 +301,18 @@ export class Checkpoints {
   }
 
   *#formatFile(fileName: string, getOffset: (log: Log) => number | undefined) {
-    // Both lists are taken before the first pause, or a log that is activated could be in neither.
+    // Take the active and the dormant logs before the first `yield`. A dormant log that becomes
+    // active in between would otherwise be in neither list.
     const activeLogs = this.#options.listActiveLogs();
     const listsEmptyLogs = fileName === RECOVERY_POINT_FILE || fileName === HIGH_WATERMARK_FILE;
     const dormantLines = listsEmptyLogs ? yield* this.#formatDormantLogs() : NO_LINES;
     return { dormantLines, activeLines: yield* this.#formatLogs(activeLogs, getOffset) };
   }
 
-  /** Returns the same list as long as its content is the same. */
+  /**
+   * Returns the same array as long as its content is the same, so that `#save` can compare by
+   * identity.
+   */
   *#formatDormantLogs(): StepwiseTask<readonly string[]> {
     const changeCount = this.#options.countDormantLogChanges() + this.#removalCount;
     if (this.#dormantEntries?.changeCount === changeCount) return this.#dormantEntries.lines;

@@ -35,7 +35,7 @@ interface DeferredReplacement {
 const NO_REPLACEMENTS: readonly DeferredReplacement[] = [];
 const NO_PATHS: readonly string[] = [];
 
-/** A directory that is not created yet, and the empty files to create in it. */
+/** A partition's directory that is not created yet, and the empty files to create in it. */
 interface PendingFolder {
   readonly topicId: string | null;
   emptyFilePaths: readonly string[];
@@ -63,7 +63,7 @@ export class LazyPartitionFolders implements Files {
   readonly #pendingFolders = new Map<string, PendingFolder>();
   /** Number of directories that were requested since `#createPendingInBackground` began. */
   #requestedFolderCount = 0;
-  /** Whether a directory was requested since `#createPendingInBackground` last gave way. */
+  /** Whether a directory was requested since `#createPendingInBackground` last yielded. */
   #hasNewRequest = false;
   #isLargeRunExpected = false;
   readonly #clock: TimeSlicerClock;
@@ -87,12 +87,18 @@ export class LazyPartitionFolders implements Files {
     this.#pendingFolders.set(folder, { topicId, emptyFilePaths: NO_PATHS });
   }
 
-  /** Call it before a run of requests. The response to a large one waits for no directory. */
+  /**
+   * Call it before `count` calls of `scheduleFolderCreation`. If the count is large, all
+   * directories are created in the background, so that the response to the client waits for none.
+   */
   expectRequests(count: number): void {
     this.#isLargeRunExpected = count > internalSizes.maxEagerlyCreatedFolders;
   }
 
-  /** If many directories are requested at once, the rest are created after the last request. */
+  /**
+   * Creates the first few directories at once. If more are requested in a row, they are created in
+   * the background after the last request.
+   */
   scheduleFolderCreation(folder: string, topicId: string | null): void {
     this.createFolderOnFirstUse(folder, topicId);
     this.#hasNewRequest = true;
@@ -117,7 +123,10 @@ export class LazyPartitionFolders implements Files {
     this.#requestedFolderCount = 0;
   }
 
-  /** A client waits for the work that requests directories, so that work goes first. */
+  /**
+   * Yields until no more directories are requested. A client waits for the work that requests them,
+   * so that work goes before their creation.
+   */
   async #yieldUntilRequestsStop(timeSlicer: TimeSlicer): Promise<void> {
     do {
       this.#hasNewRequest = false;
@@ -133,7 +142,8 @@ export class LazyPartitionFolders implements Files {
     const pendingFolder = this.#pendingFolders.get(folder);
     if (pendingFolder === undefined) return;
 
-    // `makeDirectory` would bring a removed data directory back, which the next start would refuse.
+    // Fail if the log directory has been removed. `makeDirectory` would create it again, and the
+    // next startup would refuse it.
     if (this.#files.stat(this.#logDirectoryPath) === undefined) {
       throw new StorageFailure('make directory', folder, 'ENOENT');
     }
@@ -207,9 +217,10 @@ export class LazyPartitionFolders implements Files {
   }
 
   /**
-   * Syncs an untouched directory with an empty log at a clean shutdown, which then syncs the log
-   * directory. A startup restores missing files. But Apache Kafka does not start with a torn topic
-   * id, and in a cluster a replica without a segment may count as lost.
+   * At a clean shutdown, syncs the new directory of an empty log that was never used. The caller
+   * then syncs the log directory. A startup restores missing files, so only two things are synced:
+   * the topic id, because Apache Kafka does not start with a torn one, and in a cluster the
+   * directory's entries, because a replica without a segment may count as lost.
    */
   async syncUnusedFolder(folder: string, isOnlyBroker: boolean): Promise<void> {
     const topicIdSync = this.#syncFile(`${folder}/${PARTITION_METADATA_FILE}`);

@@ -58,15 +58,16 @@ export class LogDirectory {
   readonly nodeId: number;
   readonly directoryId: string;
   readonly cleanShutdown: boolean;
-  /** See LogDirectoryOptions. */
+  /** True if the directory is deleted when the broker ends, and no other program uses it. */
   readonly isTemporary: boolean;
   /** Broker epoch in .kafka_cleanshutdown; -1 if the file was missing or had none. */
   readonly previousBrokerEpoch: number;
   /** A cordoned directory keeps its partitions, but gets no new partitions (KIP-1066). */
   isCordoned = false;
   /**
-   * A missing log counts as lost only in a cluster of several brokers. Only then must a partition
-   * be removed from the checkpoints before its folder is renamed to `-delete`.
+   * Whether the cluster has several brokers. Only then does a missing log count as lost, so only
+   * then must a partition be removed from the checkpoints before its folder is renamed to
+   * `-delete`.
    */
   hasOtherBrokers = (): boolean => false;
   readonly #options: LogDirectoryOptions;
@@ -257,7 +258,8 @@ export class LogDirectory {
 
       this.#areAllLogsOpened = true;
 
-      // A removal may save the checkpoints, which would omit the logs that are not open yet.
+      // Removals start only after all logs are open, because a removal may save the checkpoints,
+      // which would omit the logs that are not open yet.
       for (const path of deletedFolders) {
         this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
       }
@@ -277,7 +279,8 @@ export class LogDirectory {
     receivedLog?: RestoredLogFolder,
   ): Promise<Log> {
     const { cleanShutdown } = this;
-    // An operator may put a folder into a kept directory at any time.
+    // Only a temporary directory can skip the search for an existing folder. In any other, an
+    // operator may add a partition's folder at any time.
     const isKnownToBeNew = this.isTemporary && this.#areAllLogsOpened && receivedLog === undefined;
     return this.#guardStorage(() =>
       this.#logRegistry.open({
@@ -292,7 +295,10 @@ export class LogDirectory {
     );
   }
 
-  /** Announces the number of logs that one change creates. 0 ends the announcement. */
+  /**
+   * Announces how many logs one metadata change is about to create, so that the folders of a large
+   * number are created in the background. 0 ends the announcement.
+   */
   expectNewLogs(count: number): void {
     this.#folders.expectRequests(count);
   }
@@ -308,7 +314,10 @@ export class LogDirectory {
     return true;
   }
 
-  /** Does not access the disk. The codec of the config must be loaded. */
+  /**
+   * Creates the empty log of a topic that `canDeferLogs` has accepted, without disk access. The
+   * codec of the config must be loaded.
+   */
   createDeferred(request: NewLogRequest, createdMs: number): Log {
     const name = formatPartitionDirectoryName(request.topic, request.partition);
     if (this.#logRegistry.has(name)) throw new Error(`${name} already has a log in ${this.path}`);
@@ -316,7 +325,8 @@ export class LogDirectory {
     const log = this.#logFactory.createDormantLog(request, `${this.path}/${name}`, createdMs);
     this.#logRegistry.register(name, log);
 
-    // An open log could create its folder after the directory has been removed.
+    // After `stop`, close the new log at once. An open log could create its folder after the log
+    // directory has been removed.
     if (this.#isStopped) assertNeverRejects(log.close({ isClean: false }));
     return log;
   }
@@ -330,7 +340,8 @@ export class LogDirectory {
         name,
       );
 
-      // The checkpoint files still list an earlier log of this partition.
+      // If the checkpoint files list an earlier log of this partition, rewrite them, so that its
+      // offsets are not applied to the future log.
       if (this.#checkpoints.recoveryPoints.has(formatPartitionDirectoryName(topic, partition))) {
         await this.checkpoint();
       }
@@ -422,7 +433,8 @@ export class LogDirectory {
     );
     const path = `${this.path}/${newName}`;
 
-    // Pending responses can be sent from the segments even while the log is being closed.
+    // Tell the segments that their partition is deleted, and where their files are, because pending
+    // responses may still be sent from them while the log is being closed.
     const markSegmentsDeleted = (folder: string): void => {
       if (log.isDormant) return;
       for (const segment of log.segmentList()) segment.markPartitionDeleted(folder);
@@ -526,7 +538,10 @@ export class LogDirectory {
     return this.#logRegistry.listPartitionLogs();
   }
 
-  /** Those of them that are not dormant. Only they can have work. */
+  /**
+   * The partition logs that are not dormant. A dormant log is empty and unused, so periodic jobs
+   * can skip it.
+   */
   listActivePartitionLogs(): Iterable<Log> {
     return this.#logRegistry.listActivePartitionLogs();
   }
@@ -543,8 +558,9 @@ export class LogDirectory {
     const remove = async (): Promise<void> => {
       if (this.#isStopped || this.failure !== undefined) return;
 
-      // After a crash, only this folder shows that the checkpoints of a single broker name a
-      // deleted log, and not a lost one.
+      // Save the checkpoints before the `-delete` folder is removed. After a crash of a single
+      // broker, only this folder shows that a checkpoint entry belongs to a deleted log, and not to
+      // a lost one.
       const mayBeInCheckpoints = !this.hasOtherBrokers() && this.#checkpoints.mayHaveStaleEntries;
       if (mayBeInCheckpoints && !this.isTemporary) await this.checkpoint();
 
@@ -580,8 +596,9 @@ export class LogDirectory {
   }
 
   /**
-   * New records will get the removed offsets. After a crash, the old checkpoints would say that
-   * these are synced and compacted, so neither the recovery nor the cleaner would look at them.
+   * Lowers the checkpoints after a truncation, because new records will get the removed offsets.
+   * After a crash, the old checkpoints would say that these offsets are synced and compacted, so
+   * neither the recovery nor the cleaner would look at them.
    */
   async #lowerCheckpoints(truncation: LogTruncation): Promise<void> {
     const { topic, partition, offset, hasLoweredRecoveryPoint } = truncation;
@@ -604,8 +621,8 @@ export class LogDirectory {
   }
 
   /**
-   * Whether the checkpoints at startup say that the partition had records here. After a crash,
-   * their offsets may be too low.
+   * Whether the checkpoints read at startup say that the partition had records here. After a crash,
+   * their offsets may be too low, so even an entry with offset 0 counts.
    */
   checkpointsSuggestRecords(name: string): boolean {
     const offsets = [
@@ -683,7 +700,7 @@ export class LogDirectory {
       const logs = this.#logRegistry.list();
 
       const close = (log: Log): Promise<void> => {
-        // A log without a folder is empty, and a restart creates it again.
+        // A log without a folder needs no clean close: it is empty, and a restart creates it again.
         if (!this.#hasFolder(log)) return log.close({ isClean: false });
 
         const sync = (): Promise<void> =>
@@ -713,8 +730,8 @@ export class LogDirectory {
   }
 
   /**
-   * If logs were not opened, their checkpoints stay, and they are known to be valid only after an
-   * earlier clean shutdown.
+   * Writes the checkpoints and the clean shutdown file. If the logs were never opened, the old
+   * checkpoints stay, and the shutdown counts as clean only if the previous one was clean.
    */
   async #recordCleanShutdown(brokerEpoch: number): Promise<void> {
     const { files } = this.#options;

@@ -25,7 +25,7 @@ export interface OpenLogRequest {
   readonly cleanShutdown: boolean;
   /** The files in the partition's directory; undefined if the directory was not listed yet. */
   readonly fileNames?: readonly string[];
-  /** Saves the look for an existing folder. */
+  /** True if the partition cannot have a folder yet, which saves a `stat`. */
   readonly isKnownToBeNew?: boolean;
   /** Set for a new partition whose log begins with the files of another folder. */
   readonly receivedLog?: RestoredLogFolder | undefined;
@@ -48,7 +48,7 @@ export interface LogOpenerOptions {
     DynamicLogSettings,
     'producerIdExpirationMs' | 'verifiesTransactions'
   >;
-  /** That of the current logs. */
+  /** The memory budget for caching the newest batches of current (not future) logs. */
   readonly tailCacheMemory: TailCacheMemory;
   readonly onActivated: (identity: LogIdentity) => void;
   readonly onFailure: (failure: StorageFailure) => void;
@@ -102,7 +102,8 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
     };
   };
 
-  // The folder of the metadata log also gets files that do not pass through `folders`.
+  // The metadata log always gets its folder, even in a temporary directory, because other code
+  // writes files into it without going through `folders`.
   const isTemporaryPartition = ({ topic }: LogIdentity): boolean =>
     isTemporary && topic !== CLUSTER_METADATA_TOPIC;
 
@@ -159,7 +160,8 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
     const isNew =
       request.isKnownToBeNew === true ||
       (fileNames === undefined && files.stat(directory) === undefined);
-    // The deletion of the topic would remove the user's files with the log.
+    // Refuse a user's folder that has the partition's name, because deleting the topic would remove
+    // the user's files with the log.
     if (!isNew && fileNames === undefined && isForeignFolder(files, path, folderName)) {
       throw new StorageFailure('use', directory, FOREIGN_FOLDER_REASON);
     }
@@ -188,7 +190,8 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
       tailCacheMemory: tailMemory,
     });
 
-    // The metadata log may record the future log's directory before any file in it is synced.
+    // Sync the name of a new future log's folder at once, because the metadata log may record its
+    // log directory before any file in it is synced.
     if (isNew && isFutureLog) await files.syncDirectory(path);
 
     if (receivedLog !== undefined) {
@@ -203,7 +206,8 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
     // older records at these offsets. It waits for the high watermark of its leader.
     if (!isNew && highWatermark <= log.logEndOffset) log.setHighWatermark(highWatermark);
 
-    // In a temporary directory, a dormant log is known to have no folder.
+    // Logs on disk stay active in a temporary directory, because there a dormant log is assumed to
+    // have no folder.
     const mayBeDormant = !isTemporary && !isFutureLog && topic !== CLUSTER_METADATA_TOPIC;
     if (mayBeDormant && checkpoints.getCleanedOffset(log) === undefined) {
       log.makeDormantIfEmpty(owner);

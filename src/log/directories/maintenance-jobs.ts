@@ -16,7 +16,8 @@ export function startLogMaintenanceJobs(
   checkpoints: Checkpoints,
 ): void {
   const initialDelayMs = options.initialTaskDelayMs ?? 30_000;
-  // Unlike in Apache Kafka, the delay never leaves data unsaved for longer than its interval.
+  // The first save comes after one interval at the latest. In Apache Kafka, it waits for the whole
+  // of log.initial.task.delay.ms.
   const schedulePeriodicSave = (intervalMs: number, save: () => Promise<void>): void =>
     scheduler.schedulePeriodic(intervalMs, save, Math.min(initialDelayMs, intervalMs));
 
@@ -60,8 +61,8 @@ async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
 }
 
 /**
- * The cleaner deletes the old segments of compacted logs, and the metadata log is truncated at its
- * snapshots.
+ * Applies retention, except to compacted logs, for which the cleaner does it, and to the metadata
+ * log, which is truncated at its snapshots.
  */
 function deleteOldSegments(scheduler: JobScheduler, logs: DirectoryLogs): Promise<void> {
   return scheduler.forEach(logs.listActivePartitionLogs(), (log) => {

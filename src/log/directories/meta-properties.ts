@@ -32,8 +32,8 @@ const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 /**
- * Format of java.util.Date, in UTC. The functions that format a date load the time zones, which
- * take a megabyte of memory.
+ * Format of java.util.Date, in UTC. Built by hand, because JavaScript's date formatting loads the
+ * time zones, which take a megabyte of memory.
  */
 function formatJavaDate(nowMs: number): string {
   const date = new Date(nowMs);

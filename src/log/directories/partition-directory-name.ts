@@ -114,13 +114,16 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
 /** Segments with their indexes and snapshots, and the two files without an offset in their name. */
 const LOG_FILE_PATTERN = /^(?:\d{20}[.-]|partition\.metadata|leader-epoch-checkpoint)/;
 
-/** A user's folder may have the name of a partition, such as `2024-01`, but has none of its files. */
+/**
+ * Tells a partition's folder from a user's folder with a similar name, such as `2024-01`, which has
+ * none of a log's files.
+ */
 export const hasLogFiles = (fileNames: readonly string[]): boolean =>
   fileNames.some((name) => LOG_FILE_PATTERN.test(name));
 
 /**
- * Whether the folder `name` in `path` has only the name of a partition. An empty folder may be a
- * partition's after a crash, unless its number has a leading zero.
+ * Whether the folder `name` in `path` is named like a partition, but is not one. An empty folder
+ * counts as a partition's, since a crash may leave it, unless its number has a leading zero.
  */
 export function isForeignFolder(files: Files, path: string, name: string): boolean {
   if (name === METADATA_DIRECTORY || parsePartitionDirectoryName(name)?.state !== 'live') {

@@ -116,7 +116,8 @@ async function startOpeningPartition(
   let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
   const config = getConfig(topic, partition, topicId);
 
-  // An empty folder may be a user's, unless the checkpoints know it.
+  // Leave an empty folder of an unknown topic alone, since it may be a user's, unless the
+  // checkpoints list it.
   const isListed = checkpoints.recoveryPoints.has(name) || checkpoints.logStartOffsets.has(name);
   if (config === undefined && state === 'live' && !hasLog && !isListed) return undefined;
 
@@ -124,8 +125,8 @@ async function startOpeningPartition(
   // missing from the metadata by accident, so its directory is kept as a stray.
   if (config === undefined && topicId !== null && (await wasDeleted(topicId))) return 'delete';
 
-  // No record was synced if the id was not. The records may belong to a topic that has been
-  // replaced meanwhile.
+  // Records without a topic id after a crash are set aside: they may belong to an earlier topic of
+  // the same name. None of them was synced, because the topic id is synced before any record.
   const hasRecordsWithoutTopicId =
     hasMetadata &&
     topicId === null &&
@@ -139,8 +140,8 @@ async function startOpeningPartition(
     return 'stray';
   }
 
-  // The checkpointed start offset of an empty log without a topic id may also belong to a replaced
-  // topic. A new log takes its place.
+  // An empty log without a topic id is deleted and created again if it has a checkpointed start
+  // offset, because that offset may belong to an earlier topic of the same name.
   const hasUntrustedStartOffset =
     topicId === null &&
     !cleanShutdown &&

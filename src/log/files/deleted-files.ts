@@ -1,6 +1,6 @@
 /**
- * Removes the files of deleted segments and partitions. Files that are in use stay for another try,
- * and the log goes on.
+ * Removes the files of deleted segments and partitions. A file that another program has open is not
+ * a disk failure: the caller tries again later.
  */
 import type { Files, StorageFailure } from '../../world/files.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';

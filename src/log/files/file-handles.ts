@@ -92,7 +92,10 @@ export class FileHandleCache {
     }
   }
 
-  /** For work in another thread on a file that `withFile` has not opened. */
+  /**
+   * Makes `waitForPendingIo` wait for `work`: I/O in another thread on a file that `withFile` has
+   * not opened.
+   */
   trackIo<T>(work: Promise<T>): Promise<T> {
     const forget = (): boolean => this.#pendingIo.delete(work);
     this.#pendingIo.add(work);
@@ -100,7 +103,9 @@ export class FileHandleCache {
     return work;
   }
 
-  /** Such work cannot be cancelled, and keeps its file open. */
+  /**
+   * Waits for asynchronous reads and syncs, which cannot be cancelled and keep their files open.
+   */
   async waitForPendingIo(): Promise<void> {
     while (this.#pendingIo.size > 0) await Promise.allSettled(this.#pendingIo);
   }

@@ -1,6 +1,6 @@
 /**
- * Reads, syncs and copies files that are opened only for this. `FileHandleCache` keeps other files
- * open.
+ * Helpers that open a file for one read, sync or copy, and then close it. Files that stay open
+ * belong to `FileHandleCache`.
  */
 import type { Files, OpenFile, OpenMode } from '../../world/files.ts';
 

@@ -352,7 +352,10 @@ export class SegmentIndexes {
     }
   }
 
-  /** Recovery could not rebuild this index, since it does not scan the synced part of the log. */
+  /**
+   * Writes and syncs the transaction index if it has changed. Recovery could not rebuild this
+   * index, since it does not scan the synced part of the log.
+   */
   async syncTransactionIndex(): Promise<void> {
     if (!this.#isTransactionIndexDirty) return;
 

@@ -1,8 +1,9 @@
 /**
- * A new log is dormant until something needs more than its offsets, which are all 0. It has no
- * segment, writer, reader or producer state in memory, and periodic jobs do not visit it. A broker
- * may have thousands of partitions that no client touches. An empty log that is found at startup is
- * recovered like any other, and is then dormant with the state that it has loaded.
+ * A new log is dormant until something needs more than its offsets, which are all 0. A dormant log
+ * has no segment, writer, reader or producer state in memory, and periodic jobs do not visit it.
+ * This saves memory, since a broker may have thousands of partitions that no client touches. An
+ * empty log that is found at startup is recovered like any other, and is then dormant with the
+ * state that it has loaded.
  *
  * Invariants: activation is synchronous, does not access the disk, and gives the state that the log
  * would have had if it had never been dormant. Every method of `Log` activates the log, unless it
@@ -27,13 +28,13 @@ export interface DormantLogOwner {
     readonly producerIdExpirationMs: number;
     readonly verifiesTransactions: boolean;
   };
-  /** The empty segment may still be open from its creation. */
+  /** Closes the file of the log's empty segment, which may still be open from its creation. */
   closeFiles(identity: LogIdentity, directory: string): void;
   /** Not called for a closed log, since the folder's name may belong to a new partition by now. */
   onActivated(identity: LogIdentity, directory: string): void;
 }
 
-/** What a log has in both forms. */
+/** The state that both a dormant and an active log have. */
 export type CommonLogState = Pick<
   LogState,
   'directory' | 'config' | 'leaderEpochs' | 'compactionGate' | 'writeListeners' | 'isClosed'

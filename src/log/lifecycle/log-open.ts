@@ -28,7 +28,7 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 const FIRST_SEGMENT_FILE = `${formatOffsetAsFileNamePrefix(0)}${LOG_SUFFIX}`;
 
-// Shared by thousands of logs.
+// One empty array for all logs, since there may be thousands.
 export const NO_WRITE_LISTENERS: LogState['writeListeners'] = [];
 const NO_REMOVAL_TIMERS: LogState['removalTimers'] = [];
 
@@ -74,7 +74,8 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
   leaderEpochs.setFailureHandler(writer);
   if (log.failure !== undefined) throw log.failure;
 
-  // After a crash, even an empty log may have an unsynced topic id.
+  // After a crash, the next sync includes the directory, even for an empty log, because its topic
+  // id may be unsynced.
   if (isNew || !cleanShutdown) {
     const unsyncedSegments = segments.listFromOffset(writer.recoveryPoint);
     writer.markSegmentsUnsynced(unsyncedSegments.filter((segment) => segment !== segments.active));
@@ -85,7 +86,7 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
   const unsyncedRecordCount = writer.queuedEndOffset - writer.recoveryPoint;
   if (unsyncedRecordCount >= options.config.flushMessages) await writer.flush();
 
-  // Recovery leaves the deleted files that another program has open.
+  // Recovery could not remove deleted files that another program has open, so try again later.
   if (fileNames.some(isDeletedFileName)) {
     scheduleFileRemoval(log, [], listFileNames(files, directory).filter(isDeletedFileName));
   }
@@ -180,7 +181,6 @@ function assembleLogState(
     directory: options.directory,
     startOffset: logStartOffset,
     highWatermark: logStartOffset,
-    // Where a power failure may have left a gap in the records.
     heldLastStableOffset: undefined,
     gapOffset: recoveredLog.gapOffset,
     writeListeners: NO_WRITE_LISTENERS,

@@ -11,8 +11,8 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   const { writer, segments, leaderEpochs } = log;
   const segmentToTruncate =
     offset < writer.queuedEndOffset ? segments.floorSegment(offset) : undefined;
-  // A copy of the log may share the file, and would lose its records, too. Another copy may be
-  // made during the wait.
+  // Give a hard-linked segment its own file first, or a copy of the log that shares the file would
+  // lose its records, too. This is a loop because another copy may be made during the wait.
   while (segmentToTruncate?.isHardLinked === true) await segmentToTruncate.breakHardLink();
 
   if (offset >= writer.queuedEndOffset) {
@@ -28,7 +28,8 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
     return;
   }
 
-  // The segment already counts the queued batches, and looks for the cut in its file.
+  // Write the queued batches first: the segment's size includes them, and the search for the
+  // truncation position reads the file.
   writer.writeQueuedBatches();
   // A damaged batch fails this search, which therefore comes before the first change.
   const lastSegment = segments.floorSegment(offset) ?? segments.first;
@@ -46,13 +47,16 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   resetLogEnd(log, offset);
   writer.onSegmentTruncated(lastSegment);
 
-  // Consumers may read from a follower while its producer state lacks the open transactions. A cut
-  // below the high watermark may also remove the marker of any earlier transaction.
+  // Hold the last stable offset until the producer state is rebuilt, because consumers may read
+  // from a follower while that state lacks the open transactions. A truncation below the high
+  // watermark may remove the marker of any earlier transaction, so then the log start offset is
+  // used.
   log.heldLastStableOffset =
     offset < log.highWatermark ? log.startOffset : computeLastStableOffset(log);
   log.highWatermark = Math.min(log.highWatermark, offset);
 
-  // Otherwise the retry of a removed batch would be acknowledged as a duplicate.
+  // Rebuild the producer state, or the retry of a removed batch would be acknowledged as a
+  // duplicate.
   await rebuildProducerState(log.producerState, segments, {
     logStartOffset: log.startOffset,
     logEndOffset: offset,
@@ -61,7 +65,8 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   });
 
   log.producerState.takeSnapshot();
-  // The replay counts every marker as unreplicated.
+  // The rebuilt producer state counts every transaction marker as unreplicated, so tell it the high
+  // watermark again.
   setHighWatermark(log, log.highWatermark);
   log.heldLastStableOffset = undefined;
 }

@@ -132,7 +132,8 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   const fileEnd = segments.count === 0 ? undefined : segments.active.findLastBatchEnd();
   if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
     if (options.cleanShutdown) {
-      // The rest may be valid batches whose offsets overflow, which a truncation would lose.
+      // The bytes after `fileEnd` may be valid batches whose offsets overflow the segment. Try a
+      // split first, because a truncation would lose them.
       const hasSplitLastSegment = await splitOverflowedSegments(segmentContext, segments.values(), {
         shouldCheckLastSegment: true,
         isCompacted,
@@ -465,7 +466,10 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   return isTruncated;
 }
 
-/** A torn batch after the recovery point is the usual result of a crash. */
+/**
+ * Reports a truncation only below the recovery point. A torn batch after it is the usual result of
+ * a crash.
+ */
 function reportIfSyncedRecordsAreLost(context: RecoveryContext, segment: Segment): void {
   const offset = segment.readNextOffset();
   if (offset >= context.recoveryPoint) return;
@@ -483,8 +487,8 @@ function replayEpochAndProducer(
   if (magic < 2) return;
 
   const { leaderEpochs } = context;
-  // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are
-  // lost.
+  // Where the records and leader-epoch-checkpoint disagree, the records win: after a power failure,
+  // the file may reflect truncations and appends that were lost.
   const isEpochMismatch =
     context.isScanningToLogEnd &&
     baseOffset >= context.logStartOffset &&
@@ -569,7 +573,8 @@ async function replaySegment(
         if (batch.magic >= 2) state.replay(batch);
       } catch (error) {
         if (batch.isValid) throw error;
-        // The outcome in this marker is unknown, so its transaction stays open.
+        // The replay has failed on a damaged transaction marker. Its outcome is unknown, so the
+        // transaction stays open, and the damage is reported.
         const damage = { position: position + batch.position, reason: CHECKSUM_REASON };
         reportDamageAtPosition(onDamage, segment, damage);
       }

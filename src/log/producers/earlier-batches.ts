@@ -1,9 +1,9 @@
 /**
  * Reads a producer's recent batches from the log, since a producer snapshot has only the last one.
  *
- * That is enough for Apache Kafka, which answers a Produce request before it reads the next one.
- * Here they overlap, so up to five batches may be stored but unanswered. The log is read only when
- * a producer repeats such a batch, so a start reads nothing.
+ * The last batch is enough for Apache Kafka, which answers a Produce request before it reads the
+ * next one. In this broker, Produce requests overlap, so up to five batches may be stored but
+ * unanswered. The log is read only when a producer repeats such a batch, so startup reads nothing.
  *
  * The searches of a log run one at a time, and share what they have read, so no range is read
  * twice. Timestamps cannot shorten a search, since a client may set new ones when it repeats a
@@ -30,8 +30,8 @@ import {
  */
 const INITIAL_RANGE_LENGTH = 256;
 /**
- * Unanswered batches lie close together. Only the search for a batch that was never stored can go
- * this far.
+ * A search gives up after this many bytes. Unanswered batches lie close together, so only the
+ * search for a batch that was never stored can go this far.
  */
 const MAX_SEARCHED_BYTES = 1024 * 1024 * 1024;
 
@@ -59,7 +59,8 @@ export function loadEarlierProducerBatches(
   searches.lastQueuedSearch = searchPromise.catch(() => undefined);
 
   return searchPromise.catch((error: unknown) => {
-    // Otherwise every retry of the producer would search up to the same damaged batch again.
+    // Give up on this producer's earlier batches, or each of its retries would search up to the
+    // same damaged batch again.
     if (error instanceof CorruptBatch) {
       entry.lacksEarlierBatches = false;
       return;
@@ -75,8 +76,9 @@ const isReadable = (log: LogState): boolean => !log.isClosed && log.failure === 
 const oldestBatchOf = (entry: ProducerEntry): ProducerBatch => entry.batches[0] as ProducerBatch;
 
 /**
- * A truncation replaces the entries and the ranges, so a search that it interrupts changes only
- * unused ones.
+ * Searches backwards until `entry` has the batches that `retriedBatch` could repeat. A truncation
+ * during the search is harmless: it replaces the log's entries and ranges, so the search changes
+ * only objects that are out of use.
  */
 async function searchEarlierBatches(
   log: LogState,
@@ -117,8 +119,9 @@ async function searchEarlierBatches(
 }
 
 /**
- * The snapshot at the start of a segment tells where the producer's previous batch ends. Returns 0
- * if it has none.
+ * If there is a producer snapshot at `offset` (the start of a segment), returns where the
+ * producer's previous batch ends, or 0 if the snapshot has no batch of it. Otherwise returns
+ * `offset`.
  */
 function narrowEndOffsetUsingSnapshot(
   log: LogState,
@@ -136,8 +139,9 @@ function narrowEndOffsetUsingSnapshot(
 }
 
 /**
- * One range is read below sequence number 0, for a producer that has used its other numbers in a
- * deleted topic.
+ * The offset at which the search stops. If the oldest known batch has sequence 0, only one more
+ * range before it is read: the producer may have wrapped its sequence after using the other numbers
+ * in a deleted topic.
  */
 function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
   const oldestBatch = oldestBatchOf(entry);
@@ -147,7 +151,10 @@ function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
   );
 }
 
-/** The range stays within its segment, whose snapshot may end the search. */
+/**
+ * The range stays within one segment, because the snapshot at the segment's start may end the
+ * search.
+ */
 function createNextSearchRange(
   log: LogState,
   ranges: readonly SearchedRange[],

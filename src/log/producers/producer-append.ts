@@ -178,7 +178,8 @@ export class ProducerAppendInfo {
     if (isEpochValid) return undefined;
 
     if (requiresEpochBump && epoch === currentEpoch) {
-      // A repeated marker finds no open transaction to end, and the last epoch cannot be bumped.
+      // Two markers are valid without a bump: a repeated one, which finds no open transaction to
+      // end, and one with the highest epoch, which cannot be bumped.
       const isRepeatedMarker = this.updatedEntry.currentTxnFirstOffset < 0;
       if (isRepeatedMarker || epoch === MAX_PRODUCER_EPOCH) return undefined;
     }

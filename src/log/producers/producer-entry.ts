@@ -37,13 +37,16 @@ function firstSequenceOf(batch: ProducerBatch): number {
 }
 
 /**
- * Whether the batch has sequence number 0, although the log is too short for its producer to have
- * used all numbers in it.
+ * Whether the batch starts at sequence 0, at an offset too low for the sequence to have wrapped
+ * within this log.
  */
 export const isFirstBatchOfSequence = (batch: ProducerBatch): boolean =>
   firstSequenceOf(batch) === 0 && firstOffsetOf(batch) < SEQUENCE_MODULUS;
 
-/** What a range of offsets contains of the producers that lack earlier batches. */
+/**
+ * A range of offsets that has been read, with the batches found there for the producers whose
+ * entries have `lacksEarlierBatches` set.
+ */
 export interface SearchedRange {
   readonly startOffset: number;
   readonly endOffset: number;
@@ -53,7 +56,7 @@ export interface SearchedRange {
 }
 
 export interface EarlierBatchSearches {
-  /** They do not overlap. */
+  /** The ranges that have been read. They do not overlap. */
   readonly ranges: SearchedRange[];
   lastQueuedSearch: Promise<void>;
 }

@@ -41,7 +41,7 @@ export interface ProducerStateOptions {
   readonly verifiesTransactions?: boolean | undefined;
 }
 
-/** Applied once the append is queued. */
+/** What a validated append will change in the producer state. Applied once the append is queued. */
 export interface StagedAppend {
   readonly producers: readonly ProducerAppendInfo[];
   /**
@@ -56,7 +56,7 @@ export type ProducerCheckResult =
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 
-/** See `allowSequenceGap`. */
+/** At `offset`, the log lacks the producers' latest batches, so their sequences may jump. */
 interface AllowedSequenceGap {
   readonly offset: number;
   readonly epochByProducerId: ReadonlyMap<number, number>;
@@ -88,7 +88,10 @@ export class ProducerState {
   #transactions: UnstableTransactions | undefined;
   #producers: Map<number, ProducerEntry> = NO_PRODUCERS;
   #allowedSequenceGap: AllowedSequenceGap | undefined;
-  /** See `resetSequences`. */
+  /**
+   * The producers that `resetSequences` has removed. They are kept only to recognise repeated
+   * batches.
+   */
   #deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
   /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
   isFromSnapshot = false;
@@ -164,15 +167,19 @@ export class ProducerState {
     return { guard: this.#verifications.start(batch, nowMs) };
   }
 
-  /** For a copy that replaces its log. The batches that are being verified keep their guards. */
+  /**
+   * For a future log that replaces the current one: the batches that are being verified keep their
+   * guards.
+   */
   takeOverVerifications(replaced: ProducerState): void {
     this.#verifications = replaced.#verifications;
   }
 
   /**
-   * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers.
-   * The next batch may have any sequence number if the log has earlier batches of its producer, or
-   * if `epochByProducerId` has its epoch for the producer id.
+   * For a log that a reset of the broker or a restore from its snapshot has replaced, and that
+   * therefore lacks the producers' latest batches. A producer's next batch may have any sequence
+   * number if the log has earlier batches of that producer, or if `epochByProducerId` has the
+   * batch's producer id and epoch.
    */
   allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
     if (this.#producers.size > 0 || epochByProducerId.size > 0) {
@@ -235,7 +242,8 @@ export class ProducerState {
         const deduplicationEntry = entry ?? this.getDeduplicationEntry(producerId);
         const duplicateBatch = deduplicationEntry?.findDuplicateBatch(batch);
 
-        // In the snapshot of another cluster, the producer id belongs to another producer.
+        // After a restore from another cluster's snapshot, the same producer id may belong to
+        // another producer. Then a batch counts as a retry only if its timestamp matches, too.
         const isSameProducer = entry !== undefined && !isAfterSequenceGap;
         const isRetry =
           duplicateBatch !== undefined &&
@@ -352,8 +360,8 @@ export class ProducerState {
   }
 
   /**
-   * Replays a batch without checks. It may be corrupt: impossible numbers do not change its
-   * producer.
+   * Replays a batch without checks. The batch may be corrupt, so it leaves the producer state
+   * unchanged if its numbers are not safe integers.
    */
   replay(
     batch: RecordBatch,
@@ -377,7 +385,10 @@ export class ProducerState {
     this.#transactions?.onHighWatermark(highWatermark);
   }
 
-  /** Completed transactions that begin below this offset stop waiting for their markers' replicas. */
+  /**
+   * Completed transactions that begin below this offset stop holding back the last stable offset,
+   * even if their markers are not replicated yet.
+   */
   releaseTransactionsBelow(offset: number): void {
     this.#transactions?.removeCompletedBelow(offset);
   }

@@ -145,8 +145,8 @@ export class ProducerSnapshots {
   }
 
   /**
-   * Keeps the newest snapshot if it is newer than every segment, since a clean shutdown has written
-   * it.
+   * Removes the snapshots that are not at the start of a segment. Keeps the newest of them if it is
+   * newer than every segment, since a clean shutdown has written it.
    */
   removeStraySnapshots(segmentBaseOffsets: readonly number[]): void {
     const baseOffsets = new Set(segmentBaseOffsets);

@@ -65,8 +65,8 @@ export class TransactionVerifications {
   }
 
   /**
-   * Ends the verification. The previous transaction's marker does not: requests of the next
-   * transaction still wait.
+   * Ends the producer's verification, unless the batch is the previous transaction's marker:
+   * requests of the next transaction are then still waiting for it.
    */
   onAppended(batch: RecordBatch): void {
     const verification = this.get(batch.producerId);

@@ -46,7 +46,7 @@ export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefi
   );
 }
 
-/** Calls `cleanUp` when `run` has ended, or the promise that it returns. */
+/** Calls `cleanUp` when `run` returns or throws, or, if it returns a promise, when that settles. */
 function runWithCleanup(
   run: () => Promise<unknown> | undefined,
   cleanUp: () => void,

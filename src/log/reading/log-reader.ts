@@ -85,8 +85,8 @@ export class LogReader {
   readonly #writer: WriterProgress;
   readonly #options: ReaderOptions;
   /**
-   * Remembered positions of batches, by the offset at which an earlier read has ended. Most logs
-   * are never read.
+   * Remembered positions of batches, by the offset at which an earlier read has ended. Created on
+   * first use, since most logs are never read.
    */
   #cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
   /**
@@ -124,7 +124,7 @@ export class LogReader {
     this.#readAhead?.clearReaders();
   }
 
-  /** Running reads and the read-ahead open no more files. */
+  /** After this call, running reads and the read-ahead open no more files. */
   close(): void {
     this.#isClosed = true;
     this.#readAhead?.clearReaders();
@@ -166,7 +166,10 @@ export class LogReader {
     return undefined;
   }
 
-  /** Less than the written size if a length beyond the file hides the batches from `offset` on. */
+  /**
+   * The end position of the complete batches from `offset` on. It is less than the written size if
+   * a damaged length field points beyond the file, which hides the later batches.
+   */
   #findEndOfReachableBatches(segment: Segment, offset: number): number {
     const size = this.#getWrittenSize(segment);
     const startPosition = segment.findScanStartPosition(offset, size);
@@ -174,7 +177,10 @@ export class LogReader {
     return findEndOfCompleteBatchesInFile(file, startPosition, size);
   }
 
-  /** A search passes over a damaged length or base offset, but a replay has to meet it. */
+  /**
+   * Where a scan from `offset` starts. The search by offset skips damaged batches, so if it finds
+   * nothing, the scan starts at the damage, in order to report it.
+   */
   #findScanPosition(segment: Segment, offset: number): number {
     if (offset === segment.baseOffset) return 0;
 
@@ -183,7 +189,10 @@ export class LogReader {
     return position < size ? position : this.#findEndOfReachableBatches(segment, offset);
   }
 
-  /** As in Apache Kafka, a length beyond the file ends the segment for its readers. */
+  /**
+   * Reports a batch whose length points beyond the file. As in Apache Kafka, readers treat it as
+   * the end of the segment.
+   */
   #reportIfTorn(segment: Segment, offset: number): void {
     const position = this.#findEndOfReachableBatches(segment, offset);
     if (position === this.#getWrittenSize(segment)) return;
@@ -198,13 +207,17 @@ export class LogReader {
     if (segment !== undefined) reportDamageAtPosition(this.#options.onDamage, segment, error);
   }
 
-  /** See `Log.verifySegmentAt`. */
+  /**
+   * Throws CorruptBatch if damage hides batches between `offset` and the end of its segment.
+   * Resolves with the offset of that end.
+   */
   async verifySegmentAt(offset: number): Promise<number> {
     const segment = this.#segments.floorSegment(offset) ?? this.#segments.first;
     const size = this.#getWrittenSize(segment);
     const endOffset = this.#getSegmentEndOffset(segment);
 
-    // The batch before `offset` may be the misplaced one.
+    // Start one offset earlier, because the batch before `offset` may be the one with wrong
+    // offsets.
     const startPosition = segment.findScanStartPosition(offset - 1, size);
     await verifyBatchOrder(segment, startPosition, size, endOffset);
     return endOffset;
@@ -352,7 +365,8 @@ export class LogReader {
   async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
     const { generation } = this;
     const result = await readSegmentAsync(request, (...range) => {
-      // After a truncation, a later batch may begin at this position.
+      // Do not remember the range if the log was truncated during the read: another batch may be at
+      // this position by now.
       if (this.isCurrentGeneration(generation)) this.#onRangeVerified(...range);
     });
 
@@ -605,7 +619,7 @@ export class LogReader {
     }
   }
 
-  /** Leaves out the batches that the log loses meanwhile. Throws CorruptBatch. */
+  /** Skips batches that are deleted or truncated during the scan. Throws CorruptBatch. */
   async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
     for (let nextOffset: number | undefined = fromOffset; nextOffset !== undefined; ) {
       const segment: Segment = this.#segments.floorSegment(nextOffset) ?? this.#segments.first;
@@ -615,7 +629,8 @@ export class LogReader {
         this.reportIfCorrupt(error);
         throw error;
       } finally {
-        // A scan may outlast the log, and nothing else would close the file again.
+        // If the log was closed during the scan, nothing else would close the file that the scan
+        // opened.
         if (this.#isClosed) segment.handles.closeFile(segment.path);
       }
     }
@@ -690,7 +705,8 @@ async function findRecordInBatch(
         ? findFirstMatchingRecord(iterateBatchRecords(batch), criteria)
         : await batchThread.findRecord(batch, criteria);
   } catch (error) {
-    // Without its file and position, the damage could not be logged.
+    // Turn a DecodeError into a CorruptBatch, because the damage report needs the file and
+    // position.
     throw error instanceof DecodeError ? new CorruptBatch(path, position, error.reason) : error;
   }
 

@@ -84,7 +84,8 @@ async function scanWithBuffer(
 
       const batchSize = readBatchSize(bytes, bufferPosition);
       if (scannedBytes === 0) {
-        // A consumer would be stuck for ever at a first batch that is larger than its limit.
+        // Raise the limit for a first batch that exceeds it, or the consumer would be stuck there
+        // for ever.
         const needsHigherLimit = batchSize > limitBytes && batchSize <= availableBytes;
         if (needsHigherLimit && (minOneBatch || batchSize <= maxBytes)) limitBytes = batchSize;
         baseOffset = readBaseOffset(bytes, 0);

@@ -16,7 +16,7 @@ import type { SegmentPosition } from './segment-read.ts';
 
 const MIB = 1024 * 1024;
 const MIN_WINDOW_BYTES = MIB / 4;
-/** Two of the largest reads. */
+/** The limit for one reader: twice the size of the largest read. */
 export const MAX_READ_AHEAD_BYTES = 16 * MIB;
 /**
  * The readers of a log directory share this, so that they do not push each other's bytes out of the
@@ -29,7 +29,10 @@ export const MAX_TOTAL_READ_AHEAD_BYTES = 256 * MIB;
  */
 export const MAX_CONCURRENT_READ_AHEADS = 2;
 const MAX_TRACKED_READERS = 32;
-/** A reader that has needed the disk counts for this period and the next one. */
+/**
+ * Readers that have needed the disk in this period or the previous one share
+ * MAX_TOTAL_READ_AHEAD_BYTES.
+ */
 const READER_COUNT_PERIOD_MS = 10_000;
 
 export interface ReadAheadSource {
@@ -96,7 +99,10 @@ class PrefetchScheduler {
   }
 }
 
-/** Each log directory has its own file handles. */
+/**
+ * One scheduler for each log directory. The key is the file handle cache, since each directory has
+ * its own.
+ */
 const schedulerByHandles = new WeakMap<FileHandleCache, PrefetchScheduler>();
 
 function getOrCreateScheduler({ handles }: Segment): PrefetchScheduler {
@@ -121,8 +127,8 @@ export class ReadAhead {
     if (reader === undefined) return this.#addReader(segment, startPosition, endPosition);
 
     const newBytes = segment === reader.segment ? endPosition - reader.endPosition : endPosition;
-    // A fetch that has waited reads the same bytes again, and so does a second reader at the same
-    // offset.
+    // A read without new bytes changes nothing. It comes from a fetch that reads again after
+    // waiting, or from a second reader at the same offset.
     if (newBytes <= 0) return;
 
     // Moves the reader to the end of the set, where it is evicted last.
@@ -218,7 +224,7 @@ export class ReadAhead {
       }
       reader.isBusy = false;
     } catch (error) {
-      // The reader stays busy, so a failing disk is not asked again.
+      // After a disk failure, `isBusy` stays set, so this reader starts no further read-ahead.
       if (!(error instanceof StorageFailure)) throw error;
     }
   }

@@ -65,7 +65,10 @@ export function findSegmentSlice(
   };
 }
 
-/** The header of the last batch may begin within `size` bytes and end after them. */
+/**
+ * Extends `size` by one batch header, since the header of the last batch may begin within `size`
+ * bytes and end after them.
+ */
 export const addBatchHeaderSize = (size: number, availableBytes: number): number =>
   Math.min(size + BATCH_OVERHEAD, availableBytes);
 

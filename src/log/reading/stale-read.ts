@@ -6,8 +6,9 @@ import { StorageFailure } from '../../world/files.ts';
 import { type LogState, recordDiskError, runDiskOperation } from '../log-state.ts';
 
 /**
- * Call it in the step that has started `pendingRead`. `restart` must call the entrance of the read,
- * so that no check is left out.
+ * Passes the result of `pendingRead` to `complete`, or calls `restart` if the read is stale. Call
+ * it synchronously after starting `pendingRead`. `restart` must repeat the whole read from its
+ * start, so that no check is left out.
  */
 export function completeUnlessStale<T, Result>(
   log: LogState,

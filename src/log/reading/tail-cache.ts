@@ -36,7 +36,10 @@ const INDEX_INTERVAL_BYTES = 1024;
 interface CacheBlock {
   readonly tailCache: LogTailCache;
   readonly bytes: Buffer;
-  /** In ascending order. All offsets before `position` are less than `offset`. */
+  /**
+   * Ascending entries for some of the block's batches. All offsets before `position` are less than
+   * `offset`.
+   */
   readonly sparseIndex: { readonly offset: number; readonly position: number }[];
   usedBytes: number;
   readonly firstOffset: number;
@@ -163,7 +166,8 @@ export class LogTailCache {
    * Reads complete batches, starting with the one that contains `offset` or the next one, up to
    * `upperBoundOffset` and `maxBytes`. If `minOneBatch` is set, the first batch may be larger than
    * `maxBytes`. If `allowsPartialLastBatch` is set, the last batch is cut at `maxBytes`. The
-   * returned memory is lent. Undefined if the cache begins above `offset`.
+   * returned buffers are reused after the caller releases them. Undefined if the cache begins above
+   * `offset`.
    */
   read(
     offset: number,

@@ -1,6 +1,7 @@
 /**
- * The checksum covers neither the base offset nor the length of a batch. To a reader, damage in
- * these fields may look like a gap that compaction has left.
+ * Checks the order of a segment's batches. The checksum covers neither the base offset nor the
+ * length of a batch, so to a reader, damage in these fields may look like a gap that compaction has
+ * left.
  */
 import { scanBatchChunks } from './batch-scanner.ts';
 import { CorruptBatch, OUT_OF_ORDER_REASON, TORN_REASON } from './corrupt-batch.ts';
@@ -18,7 +19,8 @@ export async function verifyBatchOrder(
 ): Promise<void> {
   let position = startPosition;
   let nextOffset = segment.baseOffset;
-  // If the previous batch follows a gap, its offsets are probably the wrong ones.
+  // The position of the previous batch, if it follows a gap. If the next batch overlaps it, the
+  // previous batch is reported, since its offsets are probably the wrong ones.
   let suspectPosition: number | undefined;
 
   for await (const { batches } of scanBatchChunks(segment, startPosition, endPosition)) {

@@ -84,8 +84,8 @@ function splitCompleteBatches(bytes: Buffer, remainingFileBytes: number) {
 }
 
 /**
- * Like `scanBatchChunks`, but synchronous, for worker threads. Each run reuses the memory of the
- * previous run.
+ * Like `scanBatchChunks`, but synchronous, for worker threads. Each chunk reuses the memory of the
+ * previous one.
  */
 export function* scanBatchChunksSync(
   file: OpenFile,

@@ -28,8 +28,8 @@ export function parseOffsetFromFileName(name: string): number | undefined {
 }
 
 /**
- * Such a file does no harm if it stays for a while. The name of a copy, however, is needed for the
- * next copy.
+ * Whether the file is deleted, and may stay for a while without harm. An unfinished copy does not
+ * count: it must be removed at once, because the next copy needs its name.
  */
 export const isDeletedFileName = (name: string): boolean =>
   name.endsWith(DELETED_SUFFIX) && !name.endsWith(COPY_SUFFIX);

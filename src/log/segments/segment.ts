@@ -116,8 +116,9 @@ export class Segment {
   }
 
   /**
-   * Renames the files, from which pending responses are still sent, and returns their names. Keeps
-   * earlier deleted files.
+   * Adds `.deleted` to the file names, and returns the new names. Pending responses can still be
+   * sent from these files. If an earlier deleted file has the name, a number is added, so that it
+   * is not overwritten.
    */
   renameToDeleted(): string[] {
     let deletedSuffix = DELETED_SUFFIX;
@@ -407,12 +408,18 @@ export class Segment {
     if (!shouldSyncIndexes) await this.indexes.syncTransactionIndex();
   }
 
-  /** Whether a snapshot or a fork has a hard link to the log file. Such a file must not change. */
+  /**
+   * Whether a copy of the log (for a snapshot or fork of the broker) has a hard link to the log
+   * file. Such a file must not change.
+   */
   get isHardLinked(): boolean {
     return (this.files.stat(this.path)?.links ?? 1) > 1;
   }
 
-  /** Replaces a shared log file with a copy. The copy has a name that is deleted after a crash. */
+  /**
+   * Replaces a hard-linked log file with a private copy. The copy's temporary name ends in
+   * `.deleted`, so that the next startup removes it after a crash.
+   */
   async breakHardLink(): Promise<void> {
     const { files, handles, path } = this;
     const copyPath = path + COPY_SUFFIX;
@@ -422,7 +429,8 @@ export class Segment {
       copyFileRange(files, file, 0, file.size(), copyPath, true),
     );
 
-    // The end of a move may have renamed the folder meanwhile.
+    // Give up if the partition's folder was renamed meanwhile, as at the end of a move between log
+    // directories.
     if (this.path !== path) return files.remove(copyPath);
 
     handles.closeFile(path);
