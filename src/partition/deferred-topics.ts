@@ -1,7 +1,8 @@
 /**
- * A new topic is deferred if this broker has its only replicas, in a temporary directory. It gets
- * its partitions and logs when one of them is first looked up. A profile may have thousands of
- * topics, and a test uses a few.
+ * Holds new topics whose partitions and logs are created only when one of them is first looked up.
+ * A topic is deferred in this way if this broker has its only replicas, in a temporary directory.
+ * That saves time and memory, since a profile of a production cluster may have thousands of topics,
+ * and a test uses a few.
  *
  * Invariants: the partitions of a deferred topic are empty, online and led by this broker. Their
  * creation is synchronous, and gives the state that they would have had from the beginning. Every
@@ -55,7 +56,10 @@ export class DeferredTopics {
     return [...this.#entriesById.keys()];
   }
 
-  /** Applies to the topics that are deferred now, and replaces the visitor with this purpose. */
+  /**
+   * Remembers `visit`, to be called for each partition of the currently deferred topics when it is
+   * created. Replaces an earlier visitor with the same `purpose`.
+   */
   setVisitor(purpose: string, visit: PartitionVisitor): void {
     this.#visitorsByPurpose.set(purpose, { visit, endSequence: this.#nextSequence });
   }

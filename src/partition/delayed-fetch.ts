@@ -82,7 +82,10 @@ class DelayedFetch {
   #totalBytes = 0;
   #deadline: Deadline | undefined;
   #hasEnded = false;
-  /** The partitions whose offsets may change without a call of `wake`, once they are needed. */
+  /**
+   * The partitions that `#hasUpdateForFollower` has to check: all but the empty, unused ones, whose
+   * offsets cannot change without a call of `wake`. Computed on first use.
+   */
   #activePartitions: readonly Partition[] | undefined;
 
   constructor(options: DelayedFetchOptions) {
@@ -111,15 +114,17 @@ class DelayedFetch {
       partitionOrError.addWaitingFetch(this);
     }
 
-    // Records that arrived since the read have woken nobody, and would wait until the deadline.
+    // Check all partitions again: records that arrived since the read did not wake this fetch, and
+    // would otherwise wait until the deadline.
     if (areResultsStale) {
       for (const partition of this.#statesByPartition.keys()) this.wake(partition);
     }
   }
 
   /**
-   * Time that a test skips ends the wait only if the follower would learn something. Otherwise, it
-   * would fetch all its partitions again in each of the clock's steps.
+   * If a test advances the clock past the deadline, the fetch ends early only if there is an update
+   * for the follower; otherwise it waits out `waitMs` in real time. Without this, the follower
+   * would fetch all its partitions again at each step of the clock.
    */
   #setFollowerDeadline(waitMs: number): void {
     const { clock, deadlines } = this.#options.scheduler;
@@ -218,8 +223,8 @@ class DelayedFetch {
       minOneBatch: hasReadableRecords,
     });
 
-    // The records are no longer in memory, which happens only to old records. So there are enough
-    // bytes.
+    // An asynchronous read means that the records are no longer in memory. That happens only to old
+    // records, so there are enough bytes, and the fetch is answered now.
     if (readResult instanceof Promise) {
       readResult.catch(() => {});
       return undefined;

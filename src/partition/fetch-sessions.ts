@@ -114,7 +114,10 @@ export interface FetchSessionsOptions {
   readonly image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>;
   /** The return value of `computeSessionSlots`. */
   readonly slots: number;
-  /** Moves partitions without records as well, as older releases do. */
+  /**
+   * If set, a changed partition moves to the end of its session even if it returned no records, as
+   * in older releases of Apache Kafka.
+   */
   readonly rotatesEmptyPartitions?: boolean | undefined;
 }
 
@@ -279,7 +282,8 @@ export class FetchSessions {
     });
     if (session.partitions.size === 1) return changedResults;
 
-    // The partitions that were served move to the end. Otherwise they could fill every response.
+    // The partitions that returned records move to the end of the session. Otherwise they could
+    // fill every response, and starve the others.
     for (const { partition, sizeInBytes } of changedResults) {
       if (sizeInBytes === 0 && !this.#rotatesEmptyPartitions) continue;
       const key = toPartitionKey(partition);

@@ -136,8 +136,8 @@ export class IsrTracker {
   }
 
   /**
-   * What all in-sync and joining replicas have reached. Undefined if the high watermark must not
-   * advance.
+   * The lowest end offset of the in-sync and joining replicas. Undefined if the high watermark must
+   * not advance.
    */
   computeHighWatermark(options: {
     readonly endOffset: number;
@@ -146,7 +146,8 @@ export class IsrTracker {
     readonly nowMs: number;
     readonly isEligibleForIsr: (brokerId: number, brokerEpoch: number) => boolean;
   }): number | undefined {
-    // An eligible leader replica has left the ISR, and would lack any records committed now.
+    // Below min.insync.replicas, nothing is committed: an eligible leader replica (KIP-966) has
+    // left the ISR, and would lack any records committed now.
     if (this.isr.length < options.minInsyncReplicas) return undefined;
 
     let offset = options.endOffset;

@@ -32,8 +32,9 @@ export class LogConfigCache {
   }
 
   /**
-   * Most new topics have no configs and share one object, since reading all configs takes longer
-   * than creating a log.
+   * Returns a lookup for the topics that `pendingImage` creates. For topics without configs of
+   * their own, which are most, it reads the defaults only once, since reading all configs takes
+   * longer than creating a log.
    */
   createNewTopicLookup(pendingImage: MetadataImage): (topic: string) => LogConfig {
     let defaultConfig: LogConfig | undefined;

@@ -67,8 +67,9 @@ export class NewReplicas {
       if (this.#preparedByTopicId.get(topic.id)?.has(partitionImage.index) === true) continue;
 
       const partition = await this.#createPartition(topic, partitionImage, config, restoredLogs);
-      // This shortens the one step in which all new partitions become visible. A later state may
-      // not be committed yet.
+      // Apply the initial leader and ISR now, to shorten the synchronous step in which all new
+      // partitions become visible. A later partition epoch waits for `takeAll`, since it may not be
+      // committed yet.
       if (partitionImage.partitionEpoch === 0) partition.applyLeaderAndIsr(partitionImage);
 
       const preparedPartitions =
@@ -81,8 +82,8 @@ export class NewReplicas {
   }
 
   /**
-   * Hands over the partitions, each with the leader of its image. Takes none and returns undefined
-   * if one is not made yet.
+   * Returns the prepared partitions, each with the leader and ISR of its image applied, and forgets
+   * them. If any of them is not prepared yet, takes none and returns undefined.
    */
   takeAll(
     topicId: string,
@@ -110,7 +111,7 @@ export class NewReplicas {
     return partitions;
   }
 
-  /** Whether nothing is due for these partitions of a new topic until their first use. */
+  /** Whether these partitions of a new topic can be created at their first use instead of now. */
   canDefer(topicName: string, partitionImages: readonly PartitionImage[]): boolean {
     const { nodeId, replicaDirectories } = this.#options;
     const directory = replicaDirectories.directories[0];

@@ -10,9 +10,9 @@
  * (`segment-slice.ts`), which saves copying them. A smaller read is synchronous only if its records
  * were written recently, since it then does not wait for the disk.
  *
- * A fetch finds all its partitions in one step, and reads them in slices. With thousands of
- * partitions, it also pauses after it is decoded, after its session is opened, and before its
- * response is encoded. A reset waits for each of these pauses.
+ * A fetch looks up all its partitions at once, and reads them in time slices. With thousands of
+ * partitions, it also yields to the event loop after it is decoded, after its session is opened,
+ * and before its response is encoded. A reset of the broker waits for each of these pauses.
  */
 import { internalSizes } from '../config/internal-sizes.ts';
 import { CorruptBatch } from '../log/segments/corrupt-batch.ts';
@@ -70,8 +70,8 @@ export interface MultiPartitionReadRequest {
 }
 
 /**
- * Lets a fetch yield to other clients. Each pause is tracked, so that a reset waits for
- * the fetch.
+ * Lets a fetch yield to other clients. Each pause is tracked, so that a reset of the broker waits
+ * for the fetch.
  */
 export interface YieldScheduler {
   readonly clock: TimeSlicerClock;
@@ -82,8 +82,8 @@ export interface YieldScheduler {
 export class MultiPartitionRead {
   readonly #partitions: readonly FetchedPartition[];
   /**
-   * All are found in one step, so that a fetch does not read on in a topic that has replaced
-   * another during a pause.
+   * All partitions are looked up before the first read. Otherwise a fetch that pauses could
+   * continue in a new topic that has replaced a deleted one of the same name.
    */
   readonly #resolvedPartitions: readonly PartitionOrError[];
   readonly #fetcher: FetcherInfo;
@@ -133,7 +133,8 @@ export class MultiPartitionRead {
       this.#addResult(result);
 
       if (index === length - 1) continue;
-      // Checking the time would add much to the cost of a read that finds no records.
+      // After a read without records, skip the time check unless the fetch has many partitions:
+      // reading the clock would add much to the cost of such a read.
       if (result.sizeInBytes === 0 && !hasEnoughItemsToYield(clock, length)) continue;
 
       this.#timeSlicer ??= new ClockTimeSlicer(clock);
@@ -289,7 +290,8 @@ export function needsImmediateResponse(
   const hasLogStartAdvanced = Number(data.logStartOffset) > partition.returnedLogStartOffset;
   if (hasLogStartAdvanced) return true;
 
-  // Consumers that read from the follower see new records only when it has the high watermark.
+  // With fetching from followers, a higher high watermark is sent at once, because the follower's
+  // consumers see new records only when it has arrived.
   if (replication?.isFetchFromFollowerEnabled !== true) return false;
   return Number(data.highWatermark) > partition.returnedHighWatermark;
 }

@@ -108,8 +108,8 @@ export class Partition {
   /** Delays that provoke race conditions in clients. Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   /**
-   * Called when a truncation begins. Set during a move, whose future log has to lose the same
-   * records.
+   * Called when a truncation begins. Set during a move to another log directory, whose future log
+   * has to be truncated at the same offset.
    */
   onTruncation: ((offset: number) => void) | undefined;
   /**
@@ -161,15 +161,16 @@ export class Partition {
   }
 
   /**
-   * Callbacks that wait for an offset then wait for the future log, which must have the same end
-   * offset.
+   * Makes the future log this partition's log. It must have the same end offset as the old log,
+   * because pending callbacks keep waiting for their offsets, now in the future log.
    */
   replaceLog(futureLog: Log): void {
     this.generation++;
     futureLog.producerState.takeOverVerifications(this.log.producerState);
     this.#attachLog(futureLog);
 
-    // The leader epoch is not copied if it has no records.
+    // Assign the current leader epoch again: the future log knows only the epochs that have
+    // records.
     if (this.#epochStartOffset >= 0) {
       futureLog.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
     }
@@ -187,7 +188,7 @@ export class Partition {
     this.wakeWaitingFetches();
   }
 
-  /** Throws if the log directory is offline. Check `failure` first. */
+  /** Throws if the log directory is offline. Check `unavailabilityError` first. */
   get log(): Log {
     if (this.#log === undefined) throw new Error(`the log of ${this.name} is offline`);
     return this.#log;
@@ -558,7 +559,8 @@ export class Partition {
     const truncation = isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset);
     await this.#trackTruncation(offset, truncation);
 
-    // New records will reach the awaited offsets, which would acknowledge the truncated ones.
+    // Fail the waiting producers. New records will reach the awaited offsets, which would otherwise
+    // acknowledge the truncated records.
     if (this.isLeader) {
       for (const waiters of [this.#writeWaiters, this.#commitWaiters]) {
         waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -610,7 +612,8 @@ export class Partition {
 
     this.#writeWaiters.notifyReached(this.log.writtenOffset);
     this.advanceHighWatermark();
-    // The high watermark advances only when followers have fetched the new records.
+    // Wake the followers' fetches now, since the high watermark advances only when they have
+    // fetched the new records.
     if (this.#isrTracker !== undefined) this.wakeWaitingFetches();
   }
 
@@ -622,7 +625,8 @@ export class Partition {
       this.#isrTracker === undefined
         ? this.#computeSoleReplicaHighWatermark()
         : this.#computeReplicatedHighWatermark(this.#isrTracker);
-    // It never goes back, since producers and consumers already rely on the records below it.
+    // The high watermark never decreases, since producers and consumers rely on the records below
+    // it.
     if (offset === undefined || offset <= log.highWatermark) return;
 
     const allowedOffset =

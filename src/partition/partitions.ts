@@ -4,10 +4,11 @@
  *
  * Invariants:
  * - every partition that the image assigns to this broker exists once `start`, or the `apply` of
- *   its change, has completed. The look-ups create those of deferred topics (deferred-topics.ts);
+ *   its change, has completed. The exception is a deferred topic, whose partitions are created when
+ *   one of them is first looked up (deferred-topics.ts);
  * - changes are applied one at a time, in order. A failure goes to the caller, and not to later
  *   changes;
- * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
+ * - `find` still returns a partition whose disk has failed. Its `unavailabilityError` is then set.
  */
 import { assertNeverRejects } from '../basics/never-rejects.ts';
 import { appendToMultiMap } from '../basics/map-entries.ts';
@@ -63,11 +64,14 @@ export interface PartitionsOptions {
   /** Replicates partitions between brokers. Undefined on a single node. */
   readonly replication?: Replication | undefined;
   readonly worstCaseDelays?: WorstCaseDelays | undefined;
-  /** See ReplicaMovesOptions. If undefined, partitions cannot be moved between directories. */
+  /**
+   * Records a replica's log directory in the metadata log. If undefined, partitions cannot be moved
+   * between directories.
+   */
   assignReplicaToDirectory?(assignment: ReplicaAssignment): Promise<ErrorCode | undefined>;
-  /** See ReplicaMovesOptions. Default: one. */
+  /** num.replica.alter.log.dirs.threads. Default: one. */
   readonly maxConcurrentMoves?: number;
-  /** See ReplicaMovesOptions. Default: no limit. */
+  /** replica.alter.log.dirs.io.max.bytes.per.second. Default: no limit. */
   getMaxMoveBytesPerSecond?(): number;
   readonly warn?: (message: string) => void;
 }
@@ -162,8 +166,9 @@ export class Partitions {
   }
 
   /**
-   * Visits all current partitions, but those of deferred topics only when they are created. These
-   * get only the latest visitor of each purpose.
+   * Calls `visit` for all current partitions: now, or for those of a deferred topic when they are
+   * created. If several calls have the same `purpose`, a deferred topic gets only the latest
+   * `visit`.
    */
   visitAllLazily(purpose: string, visit: PartitionVisitor): void {
     for (const partition of this.listCreated()) visit(partition);
@@ -171,14 +176,14 @@ export class Partitions {
   }
 
   /**
-   * Set by a reset or a restore. Returns where a share group that outlived it starts instead of the
-   * latest offset, so that it gets the records that the next test has written before its members
-   * are back.
+   * Set when the broker is reset or restored between tests. For a share group that has outlived
+   * this, returns the offset to start from instead of the latest one, so that the group also gets
+   * the records that the next test writes before the members have reconnected.
    */
   getEndOffsetAtReset: ((groupId: string, partition: Partition) => number | undefined) | undefined;
   /**
-   * The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition
-   * that it gets otherwise.
+   * The log folders with which restored topics begin, by topic id. They are used only when that
+   * topic is created, not for a partition that is added to it or reassigned here.
    */
   readonly restoredLogsByTopicId = new Map<string, RestoredLogsByPartition>();
   /**
@@ -197,7 +202,8 @@ export class Partitions {
   }
 
   /**
-   * Creates the partitions of deferred topics. Most work needs only `listCreated` or `listActive`.
+   * Lists all partitions, and for that creates those of deferred topics. Most work needs only
+   * `listCreated` or `listActive`.
    */
   *listAll(): Iterable<Partition> {
     for (const topicId of [
@@ -231,7 +237,7 @@ export class Partitions {
     );
   }
 
-  /** Creates the partitions of deferred topics. */
+  /** Lists the directory's partitions, and for that creates those of deferred topics. */
   listInDirectory(directory: LogDirectory): Iterable<Partition> {
     for (const topicId of this.#deferredTopics.listIds()) this.#createIfDeferred(topicId);
     return this.listCreatedInDirectory(directory);
@@ -377,7 +383,8 @@ export class Partitions {
     }
     if (!needsMove) return ErrorCode.NONE;
 
-    // An offline directory may hold a future log of this partition, which would then have two.
+    // Refuse to start a move while a directory is offline: it may hold a future log of this
+    // partition, which would then have two.
     if (this.#replicaDirectories.hasOfflineDirectory) return ErrorCode.KAFKA_STORAGE_ERROR;
     return this.#beginMove(partition, destination);
   }
@@ -425,7 +432,8 @@ export class Partitions {
     changes: readonly MetadataChange[],
     configOf: (topic: string) => LogConfig,
   ): Promise<void> {
-    // `apply` gets later changes of a new topic as a part of its creation.
+    // Defer topics only if all changes are topic creations, because `apply` receives later changes
+    // of a new topic as a part of its creation.
     const mayDeferTopics = changes.every(({ kind }) => kind === 'topicCreated');
 
     const timeSlicer = new ClockTimeSlicer(this.clock);
@@ -614,9 +622,10 @@ export class Partitions {
   }
 
   /**
-   * Lets handlers find new partitions in the same step as the image has them, if all their logs
-   * exist. Returns true if the whole change is applied, which coordinators need. For other topics,
-   * replication and directory assignments follow in slices.
+   * If all logs of the change are prepared, lets handlers find the new partitions in the same
+   * synchronous step in which the metadata image gets them. Returns true if nothing of the change
+   * is left to apply: for a deferred topic, and for a coordinator's topic, which needs its leaders
+   * at once. For other topics, replication and directory assignments follow in time slices.
    */
   #publishPreparedPartitions(change: MetadataChange): boolean {
     const { topic, partitions } = extractNewPartitions(change);
@@ -696,7 +705,8 @@ export class Partitions {
     if (currentDirectory === undefined || currentDirectory.failure !== undefined) return;
     if (currentDirectory.directoryId === recordedDirectoryId) return;
 
-    // This assignment would replace that of the move, which would still swap the logs.
+    // Do not record the current directory while a move has requested another one. That would
+    // replace the move's assignment, although the move would still swap the logs.
     if (this.#moves.hasRequestedAssignment(partition)) return;
     this.#assignDirectory(partition, currentDirectory.directoryId);
   }
@@ -708,8 +718,8 @@ export class Partitions {
   }
 
   /**
-   * Hides all partitions of the topic from the handlers in one step. Requests that already wait for
-   * a partition then fail in slices.
+   * Hides all partitions of the topic from the handlers at once, and returns them. The caller then
+   * fails the requests that already wait for them, in time slices.
    */
   #unregister({ id, name }: TopicImage): readonly Partition[] {
     const partitions = this.#partitionsByTopicId.get(id) ?? [];

@@ -94,7 +94,7 @@ interface PartitionFetchState {
 const RESOLVED_PROMISE = Promise.resolve();
 /** A fetch that does not wait for new records takes less time than this. */
 const SHORT_WAIT_MS = 5;
-/** Followed by 1, because epoch 0 opens a new session. */
+/** The epoch after this one is 1, because epoch 0 opens a new session. */
 const MAX_SESSION_EPOCH = 0x7fff_ffff;
 /** Longest wait of the fetch loop while no partition may be fetched. */
 const MAX_IDLE_WAIT_MS = 100;
@@ -227,7 +227,8 @@ export class ReplicaFetcher {
       if (fetchState.backoffUntilMs > nowMs) {
         nextFetchDelayMs = Math.min(nextFetchDelayMs, fetchState.backoffUntilMs - nowMs);
       } else if (!partition.isr.includes(nodeId)) {
-        // The leader adds a follower to the ISR only when a fetch arrives.
+        // Outside the ISR, fetch again soon: the leader adds a follower to the ISR only when a
+        // fetch arrives.
         nextFetchDelayMs = Math.min(nextFetchDelayMs, computeRetryDelayMs(fetchState, nowMs));
       }
 
@@ -409,8 +410,10 @@ export class ReplicaFetcher {
     const hasDiverged = epoch >= 0;
     if (hasDiverged) {
       await this.#truncate(partition, epoch, Number(endOffset));
-      // The leader cannot compare the records that it has deleted. They have to go now: it sends
-      // its log start offset only once, and this replica could be elected with them.
+      // If the replica now ends at the leader's log start offset, apply that offset (return true).
+      // The leader has deleted the earlier records, so it cannot tell whether they diverge. They
+      // have to go now: the leader sends its log start offset only once, and this replica could be
+      // elected with them.
       return Number(data.logStartOffset) === log.logEndOffset;
     }
 
@@ -428,7 +431,10 @@ export class ReplicaFetcher {
     return true;
   }
 
-  /** Apache Kafka keeps the gap, and loses its records if this replica is elected later. */
+  /**
+   * Drops the records after a gap, so that all are fetched again. Apache Kafka keeps the gap, and
+   * loses the missing records if this replica is elected later.
+   */
   async #truncateAtGap(partition: Partition, offset: number): Promise<void> {
     const truncationMessage = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
     this.#options.log(
@@ -446,7 +452,10 @@ export class ReplicaFetcher {
     fetchState.backoffUntilMs = nowMs + delayMs;
   }
 
-  /** These offsets must not be skipped, because the leader returns each change only once. */
+  /**
+   * Adopts the leader's high watermark and log start offset. No response may skip this, because a
+   * fetch session returns each change only once.
+   */
   async #applyLeaderOffsets(
     fetchState: PartitionFetchState,
     data: FetchResponsePartitionData,
@@ -480,8 +489,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Warns above the high watermark, too: a follower learns it late, and after a crash it has only
-   * that of its checkpoint.
+   * Warns whenever records are removed, even above the high watermark: a follower learns the high
+   * watermark late, and after a crash it has only that of its checkpoint.
    */
   #truncateTo(partition: Partition, offset: number): Promise<void> {
     const { logEndOffset, highWatermark } = partition.log;
@@ -538,9 +547,9 @@ export class ReplicaFetcher {
 const toPartitionKey = (topicId: string, index: number): string => `${topicId}/${index}`;
 
 /**
- * A new leader often gets the metadata a moment after its follower. It then refuses the first
- * fetch, or takes the follower for fenced. So the waits of a partition begin short, and double with
- * each attempt.
+ * The delay before a partition is fetched again is the time since it was added, so it starts short
+ * and doubles with each attempt. A new leader often gets the metadata a moment after its follower,
+ * and until then refuses the fetch, or considers the follower fenced.
  */
 const computeRetryDelayMs = ({ addedAtMs }: PartitionFetchState, nowMs: number): number =>
   Math.max(SHORT_WAIT_MS, nowMs - addedAtMs);

@@ -68,8 +68,8 @@ interface Move {
   readonly destination: LogDirectory;
   readonly futureLog: Log;
   /**
-   * The current log when the move started. If it were compacted, a part might be copied uncompacted
-   * and stay so.
+   * The current log when the move started. Its compaction is paused during the move. Otherwise the
+   * future log might keep an uncompacted copy of a part that counts as compacted.
    */
   readonly originalLog: Log;
   /** Whether the assignment to the new directory has been requested. */
@@ -88,8 +88,9 @@ interface Move {
  */
 const RETRY_MS = 100;
 /**
- * The client was told that the move has begun. So it outlasts an outage of the controller, and
- * waits until a replica that has lost its directory has caught up.
+ * A move retries after these errors, because the client was told that it has begun. So the move
+ * outlasts an outage of the controller, and waits until a replica that has lost its directory has
+ * caught up.
  */
 const RETRIABLE_ASSIGNMENT_ERRORS: readonly ErrorCode[] = [
   ErrorCode.REQUEST_TIMED_OUT,
@@ -117,7 +118,10 @@ export class ReplicaMoves {
     return this.#moves.get(partition)?.destination;
   }
 
-  /** Such a move records the old directory again if it does not complete. */
+  /**
+   * Whether a move has asked to record its destination in the metadata log. Such a move records the
+   * old directory again if it does not complete.
+   */
   hasRequestedAssignment(partition: Partition): boolean {
     return this.#moves.get(partition)?.isAssignmentRequested === true;
   }
@@ -280,7 +284,8 @@ export class ReplicaMoves {
         continue;
       }
 
-      // With flush.messages, a busy log would always have synced more than its copy.
+      // With flush.messages, hold back the current log's acknowledgements during the swap.
+      // Otherwise a busy log would always have synced more than the future log.
       const { log } = move.partition;
       const acknowledgesAfterSync = log.config.flushMessages < Number.MAX_SAFE_INTEGER;
       const releaseHold = acknowledgesAfterSync ? log.holdWrittenOffset() : undefined;
@@ -297,7 +302,8 @@ export class ReplicaMoves {
       }
       if (isSwapped) return this.#trackRenames(move, this.#finalizeOnDisk(move, log));
 
-      // With nothing to copy, the next round would not yield, and the log's sync could never end.
+      // Pause if there is nothing to copy. Otherwise the loop would never yield to the event loop,
+      // and the current log's sync could never end.
       if (move.futureLog.logEndOffset >= log.writtenOffset) await this.#throttle(move, 0);
     }
   }
@@ -310,14 +316,15 @@ export class ReplicaMoves {
       if (move.truncationOffset !== undefined) {
         await this.#repeatTruncation(move, move.truncationOffset);
       } else if (log.gapOffset !== undefined) {
-        // The follower will fetch the missing records again, and its copy would not know to.
+        // Wait until the follower has fetched the records of its gap again. A future log that
+        // copied the gap would not know that they are missing.
         await this.#throttle(move, 0);
       } else if (futureLog.logEndOffset < log.logStartOffset) {
         // The next records to copy have been deleted, and so have all that were copied before.
         await futureLog.truncateFullyAndStartAt(log.logStartOffset);
       } else if (futureLog.logEndOffset < log.writtenOffset) {
         await this.#copyStep(move).catch((error: unknown) => {
-          // The log has lost the offset during the read, which the next round handles.
+          // The offset was deleted or truncated during the read. The next round handles that.
           if (!(error instanceof OffsetOutOfRange)) throw error;
         });
       } else {
@@ -346,7 +353,8 @@ export class ReplicaMoves {
     // After a truncation, the batches just read may no longer be in the current log.
     if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
 
-    // Records that damage hides would be deleted with the old log.
+    // If offsets are missing, verify that damage does not hide their records, which would be
+    // deleted with the old log.
     const chunks = [records].flat();
     const unverifiedOffset = Math.max(offset, move.verifiedOffset);
     const missingOffset =
@@ -453,15 +461,17 @@ export class ReplicaMoves {
       appendCopiedBatches(futureLog, chunks);
     }
 
-    // A crash after the swap would lose acknowledged records that only the old log has stored.
+    // Swap only if the future log has written as much as the old one. Otherwise a crash after the
+    // swap would lose acknowledged records.
     futureLog.writeQueuedBatches();
     if (futureLog.writtenOffset < log.writtenOffset) return false;
 
     futureLog.setHighWatermark(log.highWatermark);
     futureLog.advanceLogStartOffset(log.logStartOffset);
 
-    // A restart releases the transactions with unreplicated markers. The copy has counted them
-    // again, which would lower the last stable offset.
+    // Since its last restart, the old log may no longer count some completed transactions with
+    // unreplicated markers as unstable. The future log has counted them again while copying, so
+    // release them, or the last stable offset would decrease.
     const firstUnstableOffset = log.producerState.firstUnstableOffset ?? log.logEndOffset;
     futureLog.producerState.releaseTransactionsBelow(firstUnstableOffset);
 
@@ -476,7 +486,8 @@ export class ReplicaMoves {
   async #finalizeOnDisk({ source, destination, futureLog }: Move, replacedLog: Log): Promise<void> {
     const cleanedOffset = source.getCleanedOffset(replacedLog);
 
-    // In the other order, a crash in between would leave the partition with two current logs.
+    // Retire the old log before the future log gets its final name. In the other order, a crash in
+    // between would leave the partition with two current logs.
     await runIgnoringDiskFailure(() => source.retire(replacedLog));
     await destination.settle(futureLog);
 

@@ -60,7 +60,10 @@ export async function truncateReplicaToMatchSourceLog(replica: Log, source: Log)
   }
 }
 
-/** This happens when DeleteRecords sets the log start offset to the middle of a batch. */
+/**
+ * Whether the first batch begins below `offset`. That happens when DeleteRecords sets the log start
+ * offset to the middle of a batch.
+ */
 export function isFirstBatchBelowOffset(chunks: readonly Buffer[], offset: number): boolean {
   const [firstChunk] = chunks;
   return firstChunk !== undefined && new RecordBatch(firstChunk, 0).baseOffset < offset;

@@ -60,8 +60,8 @@ interface PartitionIsrProposal {
 }
 
 /**
- * After any other error, the controller may have recorded the proposal. The metadata log then
- * contains the change.
+ * These errors show that the controller has not recorded the proposal. After any other error, it
+ * may have, and the metadata log then contains the change.
  */
 const PROPOSAL_REJECTED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INELIGIBLE_REPLICA,
@@ -81,7 +81,10 @@ const PROPOSAL_OUTDATED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NEW_LEADER_ELECTED,
 ]);
 
-/** A controller election takes less time than this. */
+/**
+ * Proposals without a response for this long count as an outage. A controller election takes less
+ * time.
+ */
 const STUCK_AFTER_MS = 2000;
 
 export class Replication implements ReplicaControl {
@@ -252,8 +255,8 @@ export class Replication implements ReplicaControl {
   }
 
   /**
-   * As often as in Apache Kafka, so that a lagging replica is removed soon after
-   * replica.lag.time.max.ms.
+   * Checks the ISRs every half of replica.lag.time.max.ms, as Apache Kafka does, so that a lagging
+   * replica is removed soon after that time.
    */
   #scheduleIsrCheck(): void {
     if (this.#isrCheckTimer !== undefined || this.#leaderPartitions.size === 0 || this.#isStopped) {

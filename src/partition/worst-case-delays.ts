@@ -35,8 +35,8 @@ export interface WorstCaseDelays {
     partitions: TopicPartitions,
   ): StepDelay | undefined;
   /**
-   * A fetch begins to wait for records. The requests of a share session need not name the
-   * partition.
+   * Called when a consumer's fetch begins to wait for records. The request alone would not tell the
+   * partition, since those of a share session need not name it.
    */
   onConsumerWaiting(partition: DelayablePartition): void;
   /**

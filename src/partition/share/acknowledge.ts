@@ -145,7 +145,8 @@ function acknowledgeBatch(
     }
   }
 
-  // Each pending change has its own range, so only renewed locks can make ranges equal.
+  // Merge ranges only after a RENEW: every other acknowledgement gives its range a pending change
+  // of its own, so it cannot equal its neighbour.
   if (types.includes(AcknowledgeType.RENEW)) mergeAdjacentRanges(batch);
   return undefined;
 }

@@ -49,8 +49,8 @@ export interface AcquiredRecords {
 }
 
 /**
- * Records with this many deliveries are acquired in smaller batches. Groups with a lower limit
- * never reach it.
+ * The lowest delivery count at which records are acquired in smaller batches. In a group with a
+ * lower delivery limit, that never happens.
  */
 const MIN_THROTTLED_DELIVERY_COUNT = 2;
 

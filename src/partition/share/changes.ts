@@ -31,8 +31,8 @@ export interface ShareLimits {
 }
 
 /**
- * The records cannot be acquired until the change is persisted or rolled back. After the delivery
- * limit, archives them.
+ * Begins a state change. The records cannot be acquired until it is persisted or rolled back.
+ * Records that are released at the delivery limit are archived instead.
  */
 export function beginRecordStateChange(
   range: RecordRange,
@@ -122,7 +122,8 @@ function commitOrRollBackRange(
   if (isPersisted) {
     unlockRangeAndSetState(range, state);
   } else if (range.lockedUntilMs <= nowMs) {
-    // Apache Kafka 4.4 also archives these records without a dead letter.
+    // The change was not persisted, and the lock has expired. At the delivery limit, the records
+    // are archived without a dead letter, as in Apache Kafka 4.4.
     const isDeliveryLimitReached = range.deliveryCount >= maxDeliveryCount;
     unlockRangeAndSetState(
       range,

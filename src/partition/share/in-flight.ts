@@ -273,7 +273,10 @@ export function findOverlappingRanges(
   return batch.ranges.slice(startIndex, findRangeIndex(batch, lastOffset) + 1);
 }
 
-/** A batch can have thousands of ranges, and one request can change each of them. */
+/**
+ * A binary search, because a batch can have thousands of ranges, and one request can change each of
+ * them.
+ */
 function findRangeIndex({ ranges }: InFlightBatch, offset: number): number {
   return findFloorIndex(ranges.length, (index) => ranges[index]?.firstOffset ?? 0, offset);
 }

@@ -39,8 +39,8 @@ export function parseLogBatches({ records }: LogReadResult): readonly ReadBatch[
 }
 
 /**
- * Lends the caller the memory of the batches from the first to the last acquired record, and
- * releases the rest.
+ * Returns the bytes of the batches from the first to the last acquired record, which the caller has
+ * to release. Releases the rest of the read's memory.
  */
 export function sliceAcquiredBatches(
   batches: readonly ReadBatch[],
@@ -79,8 +79,9 @@ export function sliceAcquiredBatches(
 }
 
 /**
- * Members check the batches that they receive, but only the broker reads the markers. If it missed
- * the end of an aborted transaction, it would archive the producer's committed records.
+ * Returns the first damaged transaction marker, if the read has aborted transactions. Members check
+ * the batches that they receive, but only the broker reads the markers. If it missed the end of an
+ * aborted transaction, it would archive the producer's committed records.
  */
 export function findDamagedMarker(
   batches: readonly ReadBatch[],

@@ -1,6 +1,6 @@
 /**
- * Reads a number of records from a log, which is read by size: continues until there are enough
- * records.
+ * Reads a given number of records. A log can only be read by size, so this reads repeatedly until
+ * there are enough records.
  */
 import type { LogReadResult, LogReadOptions } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
@@ -55,8 +55,8 @@ function continueReading(
   };
 
   /**
-   * Delivers what was read before. The next fetch then starts at the failed offset and returns the
-   * error.
+   * If a later read fails, returns the records read so far. The next fetch then starts at the
+   * failed offset and returns the error.
    */
   const handleFailure = (reason: unknown): LogReadResult => {
     if (isFirstRead) throw reason;

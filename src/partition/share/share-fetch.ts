@@ -220,7 +220,8 @@ class ShareFetch implements WaitingFetch {
 
     const { log } = sharePartition.partition;
     const acquireFromRead = (logRead: LogReadResult): SharePartitionFetchResult => {
-      // After a read from the disk, a successor may be delivering the same records to others.
+      // If leadership changed during a read from the disk, deliver nothing: the new leader may be
+      // delivering the same records to other members.
       if (!sharePartition.isLeadershipUnchanged) {
         return buildEmptyResult(sharePartition, checkPartition(sharePartition));
       }
@@ -269,7 +270,8 @@ class ShareFetch implements WaitingFetch {
       });
       if (!(logRead instanceof Promise)) return acquireFromRead(logRead);
 
-      // Otherwise other members would read the same records from the disk, and find them acquired.
+      // Make other members wait during the read. They would otherwise read the same records from
+      // the disk, only to find them acquired.
       sharePartition.isReading = true;
       return logRead
         .then(acquireFromRead, (reason: unknown) => {

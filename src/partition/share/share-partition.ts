@@ -87,7 +87,7 @@ const START_OFFSET_UNAVAILABLE = {
   message: 'No controller is available to determine the start offset of the group.',
 };
 
-/** A change of state costs about as much as this many of the cheapest items of a slice. */
+/** For time slicing, one change of state counts as this many of the cheapest items of work. */
 const SLICE_ITEMS_PER_CHANGE = 4;
 
 export class SharePartition {
@@ -179,7 +179,8 @@ export class SharePartition {
         : storedStartOffset;
     if (typeof startOffsetOrFailure !== 'number') return startOffsetOrFailure;
 
-    // Its successor loads the same state, so both would repeat the interrupted dead letters.
+    // Stop if leadership has changed meanwhile. The next share partition loads the same state, so
+    // both would repeat the interrupted writes to the dead-letter queue.
     if (!this.isLeadershipUnchanged) return undefined;
 
     const batches = state.stateBatches.map((batch) => ({
@@ -220,7 +221,8 @@ export class SharePartition {
       if (latestOffset !== undefined) return latestOffset;
     }
 
-    // The search does not see the records that arrive during it, and the group must not skip them.
+    // Take the high watermark before the search. The search does not see the records that arrive
+    // during it, and the group must not skip them.
     const { highWatermark } = this.partition;
     const lookupResult = await this.partition.lookUpOffset(timestamp, 'highWatermark');
     if ('error' in lookupResult) return { error: lookupResult.error, message: null };
@@ -339,8 +341,8 @@ export class SharePartition {
       const onComplete = (failure: SharePartitionFailure | undefined): void => {
         this.#commitOrRollBack(changes, failure === undefined);
 
-        // Expired locks, which need a separate request, are not rolled back after a failure.
-        // Without the dead letter, their records would stay in the state ARCHIVING.
+        // Expired locks (`needsSeparateRequest`) are not rolled back after a failure, so their dead
+        // letters are written anyway. Otherwise their records would stay in the state ARCHIVING.
         const areChangesFinal = failure === undefined || needsSeparateRequest;
         if (areChangesFinal) {
           for (const change of changes) {
@@ -388,11 +390,13 @@ export class SharePartition {
   async #sendStateWrite(
     changes: readonly RecordStateChange[],
   ): Promise<SharePartitionFailure | undefined> {
-    // With a local coordinator, the changes would be made, stored and committed in a single turn.
+    // Yield around the write of many changes. With a local coordinator, they would otherwise be
+    // made, stored and committed in one turn of the event loop, which would block other clients.
     const { clock } = this.#options;
     const shouldYield = hasEnoughItemsToYield(clock, changes.length * SLICE_ITEMS_PER_CHANGE);
     if (shouldYield) {
-      // Work that yields during a request would still continue in the turn of that request.
+      // Wait for the end of the turn first: a yield during a request would resume in that same
+      // turn.
       await waitForEndOfTurn(clock);
       await yieldToEventLoopFairly(clock);
     }

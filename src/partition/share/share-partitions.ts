@@ -230,7 +230,8 @@ export class SharePartitions {
     const groupPartitions = getOrAdd(this.#partitionsByGroupId, groupId, () => new Map());
     groupPartitions.set(partitionKey(topicPartition), sharePartition);
 
-    // A state that is loaded before these writes would deliver acknowledged records again.
+    // Load the state only after the previous share partition's writes. An earlier load would
+    // deliver acknowledged records again.
     const predecessorWrites = this.#predecessorWritesByKey.get(toGroupPartitionKey(sharePartition));
     const load = sharePartition.load(predecessorWrites).then((failure) => {
       if (failure !== undefined) this.#remove(sharePartition);

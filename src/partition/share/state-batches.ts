@@ -41,8 +41,8 @@ export function toStateBatches(changes: readonly RecordStateChange[]): readonly 
 }
 
 /**
- * Records between the batches are available. Returns undefined if batches overlap or start before
- * the start offset.
+ * Rebuilds the in-flight records from stored batches. Records between the batches are available.
+ * Returns undefined if batches overlap or start before the start offset.
  */
 export function restoreInFlightRecords(
   startOffset: number,

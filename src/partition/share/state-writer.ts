@@ -52,7 +52,8 @@ export class StateWriter {
         for (const write of batchedWrites) write.onComplete(failure);
       }
     } finally {
-      // In the same step as the last check, so that the next write starts a new loop.
+      // Cleared synchronously after the loop's last check, so that the next write starts a new
+      // loop.
       this.#sendLoop = undefined;
     }
   }
