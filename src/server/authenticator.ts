@@ -104,7 +104,10 @@ export class Authenticator {
     );
   }
 
-  /** Raw tokens correspond to requests and responses of version 0 without headers. */
+  /**
+   * After SaslHandshake version 0, the client sends raw tokens. Each is handled as a
+   * SaslAuthenticate request of version 0, and answered without a header.
+   */
   async #handleRawToken(token: Buffer): Promise<AuthenticationStepResult> {
     const servedApi = getServedApi(SASL_AUTHENTICATE_KEY);
     if (servedApi === undefined) throw new Error('SaslAuthenticate is not served');

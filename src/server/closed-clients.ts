@@ -14,7 +14,10 @@ import type { ParsedRequestHeader } from '../wire/header.ts';
 /** After a warning, the same client, API and reason cause no further warning for this long. */
 const WARNING_INTERVAL_MS = 10 * 60 * 1000;
 const MAX_TRACKED_WARNINGS = 1000;
-/** Client ids may have thousands of characters. */
+/**
+ * Each part of a warning's key is cut to this length, since client ids may have thousands of
+ * characters.
+ */
 const MAX_KEY_PART_LENGTH = 200;
 /**
  * No Kafka client's first request is this large, but the first bytes of other protocols decode to
@@ -98,8 +101,9 @@ export class ClosedConnectionLogger {
         : `${header.servedApi.api.name} version ${header.apiVersion}`;
     const reason = isError(error) ? error.name : '';
 
-    // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely
-    // a client id.
+    // An unknown API is named only in the error message, so the message becomes part of the key.
+    // That is done only if there is a client id: random bytes rarely contain one, and would
+    // otherwise cause a warning for each of thousands of API keys.
     const apiLabel =
       header?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
     const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) =>

@@ -4,8 +4,8 @@
  * of its address is closed. A connection above another limit stays unread until a connection
  * closes, as in a listen backlog. The limits can change at run time.
  *
- * The total does not hold back the protected listener, so that clients cannot stop replication
- * (KIP-402). The connections of the other listeners have to make room.
+ * The total limit does not apply to the protected (inter-broker) listener, so that clients cannot
+ * stop replication (KIP-402). Connections of the other listeners are closed to make room.
  *
  * `max.connection.creation.rate` is read here too, and enforced in connection-rates.ts.
  */

@@ -1,7 +1,7 @@
 /**
  * Limits on the rate of new connections (KIP-612): `connection_creation_rate` quotas limit each
  * address, and `max.connection.creation.rate` limits the total and each listener. The protected
- * listener does not count in the total.
+ * (inter-broker) listener does not count in the total.
  *
  * A connection above its address's quota does not count, and is closed once the quota would allow
  * the connection. Above another rate, the next connection and those behind it on its listener wait

@@ -164,7 +164,10 @@ export class ClientConnection implements SaslSessionConnection {
     return this.#throttle?.remainingMs ?? 0;
   }
 
-  /** A client that waits for a response is not silent, even if this process has stalled. */
+  /**
+   * The time since the last activity, or 0 while a request is in flight: a client that waits for a
+   * response is not silent, even if this process has stalled.
+   */
   get #silenceMs(): number {
     if (this.#machine.inFlightCount > 0) return 0;
     return this.#options.clock.monotonic() - this.lastActiveMs;
@@ -257,7 +260,10 @@ export class ClientConnection implements SaslSessionConnection {
     this.#scheduleSteps();
   }
 
-  /** For a request that an injected fault withholds. The returned function ends the effect. */
+  /**
+   * Makes the connection close as soon as the client leaves, because an injected fault withholds a
+   * request. The returned function ends that effect.
+   */
   closeWhenClientLeaves(): () => void {
     this.#machine.withheldRequestCount++;
     this.#scheduleSteps();
@@ -286,8 +292,8 @@ export class ClientConnection implements SaslSessionConnection {
   }
 
   #handleEndOfThrottle(): void {
-    // Without responses, nothing else shows that the requests of a client that has left make
-    // progress.
+    // After the client has closed, no response is written that would count as activity. So the end
+    // of a throttle counts, which keeps the connection from being closed as idle.
     if (this.isClosedByClient) this.#recordActivity();
 
     this.#machine.isThrottled = false;
@@ -303,7 +309,8 @@ export class ClientConnection implements SaslSessionConnection {
       reportErrorResponse(this.#options, this, request.header, errorResponse, false);
     }
 
-    // If no other response can follow in this turn, there is nothing to wait for.
+    // Send the response at once if it is the only one in flight. Otherwise wait a microtask, so
+    // that the responses of this turn share one write.
     if (this.#machine.inFlightCount === 1 && !this.#areStepsScheduled) this.#runSteps();
     else this.#scheduleSteps();
   }
@@ -395,7 +402,10 @@ export class ClientConnection implements SaslSessionConnection {
 
   // The steps.
 
-  /** Responses that complete in the same turn share one write. */
+  /**
+   * Runs the steps in a microtask, so that responses that complete in the same turn share one
+   * write.
+   */
   #scheduleSteps(): void {
     if (this.#areStepsRunning || this.#areStepsScheduled) return;
     this.#areStepsScheduled = true;

@@ -28,7 +28,8 @@ export function buildRegistrationEndpoints(
 ): ListenerEndpoint[] {
   return boundListeners.map(({ name, host, port, securityProtocol }) => {
     const advertisedAddress = advertisedByListener.get(name);
-    // A container may publish the ports of `cluster --host 0.0.0.0` only for IPv4.
+    // For 0.0.0.0, register 127.0.0.1, not localhost, which may resolve to IPv6: a container may
+    // publish the ports of `cluster --host 0.0.0.0` only for IPv4.
     const loopback =
       host === '0.0.0.0' && advertisedAddress !== undefined ? '127.0.0.1' : 'localhost';
     return {
@@ -50,7 +51,7 @@ export interface EndpointsOptions {
   readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
-/** See BrokerServices.endpointOf. */
+/** Returns a function that gives a broker's address for the client of a connection. */
 export function createEndpointLookup({
   nodeId,
   rack,

@@ -1,6 +1,6 @@
 /**
- * How test functions see or change requests, outside the handlers. `lab/interception.ts` implements
- * it.
+ * The hooks through which a test sees or changes requests, outside the handlers.
+ * `lab/interception.ts` implements them.
  */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';

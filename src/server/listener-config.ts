@@ -7,8 +7,8 @@ import { SecurityProtocol, type SecurityProtocolName } from '../wire/security-pr
 import { SettingsError } from '../config/settings-error.ts';
 
 /**
- * As configured or bound. The metadata has ListenerEndpoints, and clients get Endpoints, which also
- * have the node's id.
+ * A listener's address, as configured or as bound. Not to be confused with ListenerEndpoint, which
+ * the metadata stores, or Endpoint, which clients get and which also has the node's id.
  */
 export interface ListenerAddress {
   /** The listener's name in upper case, as in Kafka. */
@@ -34,7 +34,10 @@ export interface ListenerConfigs {
   readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
-/** A listener with this name also accepts containers on the bridges of their engine. */
+/**
+ * A listener with this name also accepts connections from containers, on the bridge networks of
+ * their engine, such as Docker.
+ */
 export const CONTAINER_LISTENER_NAME = 'FOR_CONTAINERS';
 
 const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
@@ -250,7 +253,8 @@ function parseAdvertisedListeners(
   const advertisedByListener = new Map<string, ListenerAddress>();
   for (const address of parseAddresses(settings, 'advertised.listeners')) {
     if (address.host !== '' && isWildcardHost(address.host)) {
-      // Brokers get the controller address to which they connected.
+      // Ignore a wildcard for a controller listener: brokers then get the controller address to
+      // which they connected.
       if (controllerNames.has(address.name)) continue;
       throw new SettingsError(
         `advertised.listeners cannot use the nonroutable meta-address ${address.host}. Use a routable IP address.`,

@@ -41,7 +41,10 @@ import type { Interceptor } from './interceptor.ts';
 const SLOW_READER_CHECKS_PER_IDLE_PERIOD = 8;
 /** How long shutdown waits for requests in progress. */
 const STOP_GRACE_MS = 1000;
-/** A waiting connection takes a descriptor and memory, even after its client has left. */
+/**
+ * Limits the connections that wait for admission: each takes a file descriptor and memory, even
+ * after its client has left.
+ */
 const MAX_WAITING_CONNECTIONS = 10_000;
 
 export interface ListenersOptions {
@@ -88,8 +91,8 @@ interface ListenerPort {
   readonly tls: TlsListener | undefined;
   readonly queue: AdmissionQueue;
   /**
-   * False for port 0. No client knows such a port yet, and the system could give it away, so it
-   * stays open, as in Kafka.
+   * False if port 0 was configured. Such a port stays open while the node is not ready, as in
+   * Kafka: no client knows it yet, and the system could give it to another process.
    */
   readonly isFixed: boolean;
   /** Undefined while the port refuses connections. */
@@ -130,7 +133,7 @@ function createBindError({ name, host, port }: Listener, error: unknown): Settin
 }
 
 export class Listeners {
-  /** Why the ports refuse connections. It is public: the startup notice shows it to anybody. */
+  /** Why the ports refuse connections. It must hold no secret: anybody can ask for it over UDP. */
   waitReason: string | undefined;
   readonly #options: ListenersOptions;
   readonly #limits = new ConnectionLimits();
@@ -209,7 +212,8 @@ export class Listeners {
     const addedQueue: AdmissionQueue = { name, isProtected: false, pendingConnections: [] };
     this.#queues.add(addedQueue);
 
-    // The listener for containers is Blumfeld's own, and must not change what the limits mean.
+    // The listener for containers does not count when deciding which listener is protected:
+    // Blumfeld adds it itself, and it must not change what the limits mean.
     const queues = [...this.#queues].filter((queue) => queue.name !== CONTAINER_LISTENER_NAME);
     const interBrokerName = getInterBrokerListenerName(this.#options.settings);
     for (const queue of queues) {
@@ -249,8 +253,8 @@ export class Listeners {
         () => this.waitReason ?? '',
       );
     } catch (error) {
-      // A node can start without its notice, but not on a port that another starting node is going
-      // to open.
+      // Failing to open the UDP port for the startup notice is harmless, unless another starting
+      // node has its notice there: that node is going to open the same TCP port.
       const otherNotice = await startupNotices?.read(listener.host, listener.port);
       if (otherNotice !== undefined) throw createBindError(listener, error);
     }
@@ -406,11 +410,12 @@ export class Listeners {
   }
 
   /**
-   * Apache Kafka leaves these connections to the operating system, which ignores them until the
-   * backlog has room. Node.js accepts every connection, so they wait here.
+   * Queues a connection that exceeds socket.listen.backlog.size. Apache Kafka leaves these to the
+   * operating system, which ignores them until the backlog has room. Node.js accepts every
+   * connection, so they wait here.
    *
-   * The newest goes first, because an unread connection does not show that its client has given up.
-   * In the order of arrival, a long queue would admit only such connections.
+   * Among them, the newest goes first, because an unread connection does not show that its client
+   * has given up. In the order of arrival, a long queue would admit only abandoned connections.
    */
   #queueBeyondBacklog(pendingConnection: PendingConnection, queue: AdmissionQueue): void {
     const { network, log } = this.#options;
@@ -525,7 +530,10 @@ export class Listeners {
     if (this.#limits.excessCount > 0) this.#closeExcessConnections();
   }
 
-  /** The total exceeds its limit after a broker has connected, or after the limit was lowered. */
+  /**
+   * Closes the least recently used connections above max.connections. The total can exceed it after
+   * a broker has connected to the protected listener, or after the limit was lowered.
+   */
   #closeExcessConnections(): void {
     // Each closed connection would otherwise start another pass, inside this one.
     if (this.#isClosingExcess) return;

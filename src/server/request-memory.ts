@@ -4,8 +4,9 @@
  *
  * Invariants:
  * - The next request of an idle connection waits only for requests that are still arriving, as in
- *   Apache Kafka. A request that has arrived may wait for another one: a Produce for a follower's
- *   Fetch, or a JoinGroup for the other members. If it kept that one out, both would time out.
+ *   Apache Kafka. A request that has arrived may wait for a later one: a Produce for a follower's
+ *   Fetch, or a JoinGroup for the other members. If its memory blocked the later request, both
+ *   would time out.
  * - A connection reads ahead of its responses only while all unanswered requests together are below
  *   the limit. So beyond the limit, only one request of each connection waits.
  * - While any memory is free, a request is admitted as a whole, so that every request that has
@@ -42,7 +43,10 @@ export class RequestMemory {
     return true;
   }
 
-  /** For a connection that owes its client a response. It tries again after that response. */
+  /**
+   * For a connection that still owes its client a response. If this returns false, the connection
+   * tries again after that response.
+   */
   tryAcquireAhead(bytes: number): boolean {
     if (this.#heldBytes >= this.#limitBytes) return false;
 

@@ -112,8 +112,9 @@ function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'m
       })),
     }));
 
-    // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until
-    // then. A client that gets no broker at all may forget every address.
+    // If no broker is alive, list this one, although it is fenced by now: a client that gets no
+    // broker at all may forget every address. Apache Kafka lists itself until it is fenced, and
+    // then stops answering.
     const localEndpoint =
       listAliveBrokers(context).length === 0
         ? context.endpointOf(context.nodeId, context.connection)

@@ -1,4 +1,4 @@
-/** Tells the log and the test functions why the broker closes a connection. */
+/** Tells the broker's log and the interceptor of tests why the broker closes a connection. */
 import type { ConnectionInfo } from '../../api/context.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {

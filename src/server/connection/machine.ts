@@ -36,8 +36,9 @@ const MAX_PIPELINED_PRODUCE_REQUESTS = 64;
 const MAX_PIPELINED_PRODUCE_BYTES = 8 * 1024 * 1024;
 
 /**
- * A connection's share of a turn, in bytes of responses. Each request adds a fixed amount, so a turn
- * has at most 256 Produce requests or 16 others. Sizes need no clock, so simulations replay.
+ * How much of one turn of the event loop a connection may use, in bytes of responses. Each request
+ * also counts as a fixed amount, so a turn has at most 256 Produce requests or 16 others. The share
+ * is not measured in time, so that simulations are reproducible.
  */
 const TURN_SHARE_BYTES = 64 * 1024;
 const PRODUCE_CHARGE_BYTES = TURN_SHARE_BYTES / 256;
@@ -117,7 +118,10 @@ export class ConnectionMachine {
   isLoggingIn = false;
   isThrottled = false;
   isClientSlow = false;
-  /** The number of requests that faults hold back. They do not outlast their client. */
+  /**
+   * The number of requests that injected faults hold back. While there are any, the connection
+   * closes as soon as its client does.
+   */
   withheldRequestCount = 0;
   readonly #quotas: { readonly hasAnyQuota: boolean };
   /** The request that has been read, and has not started. */
@@ -126,10 +130,13 @@ export class ConnectionMachine {
   #inFlightBytes = 0;
   #maxPipelinedRequests = MAX_PIPELINED_PRODUCE_REQUESTS;
   #outgoingChunks: Chunk[] = NO_CHUNKS;
-  /** What the requests that have followed each other without a pause have used of the share. */
+  /** How much of TURN_SHARE_BYTES the requests since the connection's last pause have used. */
   #chargedBytes = 0;
   #isYielding = false;
-  /** How the connection closes after the responses to the requests before a failure. */
+  /**
+   * Set after a failure or refusal: how the connection closes once the earlier requests are
+   * answered.
+   */
   #closingStep: 'end' | 'destroy' | undefined;
   #clientClose: ClientClose | undefined;
   #shutdown: Shutdown | undefined;
@@ -224,8 +231,8 @@ export class ConnectionMachine {
     const shutdown = this.#shutdown;
     if (shutdown?.isTimedOut === true) return 'end';
 
-    // Apache Kafka has answered the earlier requests before it reads a bad one, so the client does
-    // not repeat them.
+    // Answer the requests before a bad one first, as Apache Kafka does, so that the client does not
+    // repeat them.
     if (this.#closingStep !== undefined) {
       const oldestRequest = this.#inFlightRequests[0];
       if (oldestRequest === undefined || oldestRequest.state === 'failed') return this.#closingStep;
@@ -243,7 +250,7 @@ export class ConnectionMachine {
     const oldestRequest = this.#inFlightRequests[0];
     if (oldestRequest !== undefined) return isLongPolling(oldestRequest) ? 'end' : 'wait';
 
-    // Further requests have arrived.
+    // A connection that has yielded its turn still has requests to start.
     if (this.#isYielding) return 'wait';
 
     if (isQuiet || this.isClientSlow || this.#nextRequest !== undefined) return 'end';
@@ -342,7 +349,10 @@ export class ConnectionMachine {
     return request;
   }
 
-  /** A request that no other one follows is free, since the connection pauses anyway. */
+  /**
+   * Counts the request towards the connection's share of this turn. If no other request is queued,
+   * the count is reset instead, since the connection pauses anyway.
+   */
   chargeTurn(request: ReceivedRequest, hasQueuedRequests: boolean): void {
     if (!hasQueuedRequests) {
       this.#chargedBytes = 0;
@@ -362,7 +372,9 @@ export class ConnectionMachine {
     this.#chargedBytes = 0;
   }
 
-  /** A login calls this itself. It overlaps with no request, so its responses are in order. */
+  /**
+   * A SASL login calls this directly. It overlaps with no request, so its responses are in order.
+   */
   queueResponse(responseChunks: ResponseChunks): void {
     if (responseChunks === undefined) return;
 
@@ -394,7 +406,8 @@ export class ConnectionMachine {
 
   /** `unreadApiKeys` are those of the complete frames that have not been read yet. */
   noteClientClose(canClientRead: boolean, unreadApiKeys: readonly number[]): void {
-    // After a half-close, only a failed write shows that the client has gone.
+    // A close that follows a half-close means that a response was lost, because after a half-close,
+    // only a failed write shows that the client has gone.
     const isResponseLost =
       this.#clientClose !== undefined || this.isClientSlow || this.#outgoingChunks.length > 0;
     const resetKind = isResponseLost ? 'responseLost' : 'reset';
@@ -431,7 +444,10 @@ export class ConnectionMachine {
     this.#closingStep = 'end';
   }
 
-  /** Lets go of what a closed connection will not send, since others may keep the connection. */
+  /**
+   * Frees the request and the responses of a closed connection, since other objects may still refer
+   * to the connection.
+   */
   dropPendingWork(): void {
     this.#nextRequest = undefined;
     this.#outgoingChunks = NO_CHUNKS;

@@ -2,8 +2,9 @@
  * Turns a client's bytes into frames, within the broker's memory for requests.
  *
  * Invariants:
- * - A request holds its memory until it is answered, or until its connection closes. It keeps the
- *   requests of idle connections out only while it arrives, which depends on its client alone.
+ * - A request holds its memory until it is answered, or until its connection closes. But it can
+ *   delay the requests of idle connections only while its own bytes are still arriving, which
+ *   depends on its client alone.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next
  *   request.
  */
@@ -83,8 +84,8 @@ export class RequestReader {
   }
 
   /**
-   * Passes the further bytes to another reader, by default to that of requests. Call this only
-   * between frames.
+   * Passes all further bytes to `frames`, by default the reader of requests. Call this only between
+   * frames.
    */
   switchTo(frames = this.#requestFrames): void {
     frames.push(this.frames.takeBufferedBytes());
@@ -97,7 +98,10 @@ export class RequestReader {
     this.retryReadAhead();
   }
 
-  /** Call this when the connection may have become idle. */
+  /**
+   * Tries again to read a request that got no memory while responses were pending. Call this when
+   * the connection may have become idle.
+   */
   retryReadAhead(): void {
     if (!this.#isReadAheadRefused) return;
 

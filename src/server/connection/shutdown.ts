@@ -1,4 +1,7 @@
-/** Follows a connection through the broker's shutdown: what arrives, and who waits for it. */
+/**
+ * One connection's state during the broker's shutdown: how many bytes have arrived since it began,
+ * and the callback that waits for the connection's last response.
+ */
 import type { Connection } from '../../world/network.ts';
 
 /** A client that has been silent for this long has no request in flight. */
@@ -18,9 +21,12 @@ export class ConnectionShutdown {
     this.#onDrained = onDrained;
   }
 
-  /** Whether the frame that `followingBytes` follow in the reader has come during the shutdown. */
+  /**
+   * Whether the frame that was just read has arrived during the shutdown. `followingBytes` is the
+   * number of buffered bytes after it.
+   */
   isFrameLate(followingBytes: number): boolean {
-    // The broker may have closed its files by now.
+    // After the connection has drained, every frame is late: the broker may have closed its files.
     if (this.#onDrained === undefined) return true;
 
     // If fewer bytes follow the frame than have arrived, some of those belong to the frame.
