@@ -97,7 +97,7 @@ export interface AuthorizationDenial {
   readonly apiName: string | undefined;
   /** The DENY that has matched. Undefined if an ALLOW is missing. */
   readonly matchedDenyAcl?: Acl | undefined;
-  /** Set if the rights in a profile have refused the client, instead of ACLs. */
+  /** Set if the denial comes from the rights saved in a cluster's profile, instead of from ACLs. */
   readonly profileReason?: { readonly evidence: string; readonly remedy: string } | undefined;
 }
 

@@ -3,7 +3,9 @@
  */
 import { formatJavaAddress } from '../basics/java-address.ts';
 
-/** Whether an address is in the range. The address must have Java's spelling. */
+/**
+ * Whether an address is in the range. The address must be written as Java's InetAddress prints it.
+ */
 export type AddressRangeMatcher = (address: string) => boolean;
 
 export type AddressRangeParseResult =

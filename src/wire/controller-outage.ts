@@ -6,5 +6,8 @@
  */
 export const NO_ACTIVE_CONTROLLER_MESSAGE = 'no active controller';
 
-/** A leader may have stored the change before it noticed the loss of its majority. */
+/**
+ * Part of the error message for a change whose outcome is unknown: the controller may have stored
+ * it before it noticed the loss of its majority.
+ */
 export const MAY_TAKE_EFFECT_MESSAGE = 'the change may still take effect afterwards';

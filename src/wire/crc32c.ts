@@ -17,8 +17,9 @@ import { createNativeModuleLoader } from './compression/native-module.ts';
 const MIN_NATIVE_BYTES = 300;
 
 /**
- * Loading the native code takes milliseconds and half a megabyte, which the few metadata records of
- * a startup do not repay.
+ * The bytes to checksum with the tables before the native code is loaded. Loading takes
+ * milliseconds and half a megabyte, which does not pay off for the few metadata records of a
+ * startup.
  */
 let bytesUntilNativeLoad = 16 * 1024;
 

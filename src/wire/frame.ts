@@ -35,7 +35,10 @@ const LARGE_FRAME_BYTES = 128 * 1024;
 const FRAME_START_BUFFER_BYTES = 4096;
 let sharedFrameStartBuffer: Buffer | undefined;
 
-/** Spares a small frame the search for its memory, which is a call into C++. */
+/**
+ * Releases a frame's pooled memory. Small frames have none, and skip the look-up, which is a call
+ * into C++.
+ */
 export function releaseFrame(frame: Buffer): void {
   if (frame.length >= NODE_POOL_THRESHOLD_BYTES) releaseBuffer(frame);
 }
@@ -138,7 +141,8 @@ export class FrameReader {
 
   #wasReadIntoFrame(chunk: Buffer): boolean {
     const frame = this.#frame;
-    // Reading `buffer` is a call into C++, which most small requests can do without.
+    // Check the length first: reading `buffer` is a call into C++, which most small requests can
+    // skip.
     return (
       frame.length > 0 &&
       chunk.buffer === frame.buffer &&

@@ -41,7 +41,7 @@ type ApiCodecs = { readonly [N in ApiName]: ServerApi<N> };
 
 const DEFAULT_SERVED_APIS: ServedApis = buildServedApis(BROKER_APIS);
 
-/** `apis`: the codecs. */
+/** The APIs to serve, by key. `apis` has their codecs. */
 export function buildServedApis(
   ranges: readonly AdvertisedRange[],
   apis: ApiCodecs = SERVER_APIS,
@@ -130,7 +130,8 @@ export function encodeResponseFrame<N extends ApiName>(
 }
 
 /**
- * A frame with errors carries its response, so that the broker need not examine other responses.
+ * A response frame. If it has an error code, it also carries the response object, so that code that
+ * reports errors need not examine every response.
  */
 type Frame = readonly Chunk[] & { readonly failedResponse?: object };
 

@@ -97,7 +97,7 @@ export function sortLikeTimelineHashMap<T>(
     .map(({ entry }) => entry);
 }
 
-/** The id of a share partition, from which its coordinator follows. */
+/** The key whose hash selects the coordinator of a share partition. */
 export const formatShareCoordinatorKey = (key: {
   readonly groupId: string;
   readonly topicId: string;

@@ -29,8 +29,9 @@ export interface LostReplicasDiagnosis {
 export const MAX_LISTED_PARTITIONS = 5;
 
 /**
- * A replica that is offline although its broker runs has lost its directory. `precaution` comes
- * before the election in the remedy: a sentence of advice, or empty.
+ * Explains the leaderless partitions that have an offline replica on a running broker, which means
+ * that the broker has lost the replica's directory. `precaution` is a sentence of advice that the
+ * remedy puts before the election, or empty.
  */
 export function diagnoseLostReplicas(
   topic: string,
@@ -44,7 +45,8 @@ export function diagnoseLostReplicas(
   );
   const partitionIndexes = leaderlessPartitions.map(({ partitionIndex }) => partitionIndex);
 
-  // The precaution may stop another broker.
+  // For the command's bootstrap server, choose a broker that has lost a directory, because
+  // following the precaution may stop any other.
   const broker = brokers.find(({ nodeId }) =>
     leaderlessPartitions[0]?.offlineReplicas.includes(nodeId),
   );

@@ -45,7 +45,7 @@ export function haveSamePartitionState(
 interface EncodedPartition {
   readonly draft: PartitionDraft;
   readonly bytes: Buffer;
-  /** The one that `bytes` has now. */
+  /** The topic id that is currently written in `bytes`. */
   topicId: string;
   decodedValue: PartitionValue | undefined;
 }
@@ -110,7 +110,9 @@ export class MetadataSequenceDecoder {
   }
 }
 
-/** A varint may be padded, which would move the ids. */
+/**
+ * Whether the three varints before the ids take one byte each. A padded varint would move the ids.
+ */
 const hasShortHeader = (bytes: Buffer): boolean =>
   (bytes.readUIntBE(0, PARTITION_ID_POSITION) & 0x80_8080) === 0;
 

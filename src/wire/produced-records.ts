@@ -1,6 +1,6 @@
 /**
- * Checks that do not depend on the partition. Source: Apache Kafka's
- * ProduceRequest.validateRecords; KIP-110.
+ * Checks the records of a Produce request, as far as that does not depend on the partition. Source:
+ * Apache Kafka's ProduceRequest.validateRecords; KIP-110.
  */
 import { ZSTD } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';

@@ -81,7 +81,10 @@ export class RecordBatch {
     return this.buffer.subarray(this.position, this.position + this.sizeInBytes);
   }
 
-  /** Most other fields depend on it, so the usual value skips the argument checks of `readInt8`. */
+  /**
+   * Most other getters read the magic, so the usual value 2 skips the argument checks of
+   * `readInt8`.
+   */
   get magic(): number {
     const magicPosition = this.position + MAGIC_POSITION;
     return this.buffer[magicPosition] === 2 ? 2 : this.buffer.readInt8(magicPosition);

@@ -19,7 +19,9 @@ const MAX_SIZE_LOG2 = 24;
  * requested size.
  */
 const MAX_FREE_BYTES = 64 * 1024 * 1024;
-/** Smaller views are copied instead of lent, since the receiver would copy them anyway. */
+/**
+ * Views below this size are copied instead of shared, since the receiver would copy them anyway.
+ */
 export const MIN_SHARED_VIEW_BYTES = 2048;
 
 /**
@@ -101,8 +103,8 @@ function allocateBlockMemory(sizeLog2: number): Buffer {
   try {
     return Buffer.from(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
   } catch {
-    // Each WebAssembly memory reserves ten gigabytes of address space. A process can have thirteen
-    // thousand of these, or fewer if its address space is limited (ulimit -v).
+    // Fall back to ordinary buffers for good. Each WebAssembly memory reserves ten gigabytes of
+    // address space, so a process can have only thirteen thousand, or fewer under `ulimit -v`.
     canUseWasmMemory = false;
     return Buffer.allocUnsafeSlow(size);
   }

@@ -23,17 +23,17 @@ export interface ProtocolError {
 }
 
 /**
- * What a message says, for code that acts on it. The control interface sends these fields with the
- * message.
+ * The facts in an error message as fields, for code that acts on them. The HTTP control interface
+ * sends them with the message.
  */
 export interface ErrorFields {
   /** The broker that can do the operation, and a clause for people that says why. */
   readonly referral?: { readonly brokerId: number; readonly reason: string };
-  /** A wait has seen no request of the awaited API. */
+  /** True if a test's wait for a request has seen no request of that API at all. */
   readonly sawNothing?: boolean | undefined;
-  /** The condition of a wait, in words. */
+  /** The condition that a test has waited for, in words. */
   readonly awaited?: string;
-  /** What the wait has found instead. */
+  /** The state that was found instead of the awaited condition. */
   readonly actualState?: string;
   /** The Blumfeld feature that the operation needs and another Kafka lacks, such as `faults`. */
   readonly need?: string;

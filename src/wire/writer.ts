@@ -350,7 +350,10 @@ function byteLength(value: Bytes): number {
   return size;
 }
 
-/** Input can cause this: each byte of invalid UTF-8 is read as a character of three bytes. */
+/**
+ * A client's input can cause this error: each byte of invalid UTF-8 is read as a character that
+ * takes three bytes when it is written again.
+ */
 export class StringTooLong extends RangeError {}
 
 function measureStringBytes(value: string): number {

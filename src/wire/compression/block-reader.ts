@@ -19,8 +19,8 @@ const PAGE_BYTES = 64 * 1024;
 /** Enough for a megabyte of records in lz4 blocks of 4 MiB. */
 const MAX_CACHED_MEMORY_BYTES = 8 * 1024 * 1024;
 /**
- * Each step costs at least one garbage collection, while pages that are never written take no
- * memory.
+ * Limits each growth of a large decoder memory. The steps are this big because each costs at least
+ * one garbage collection, while pages that are never written take no memory.
  */
 const MAX_GROWTH_BYTES = 256 * 1024 * 1024;
 /** Blocks are read and written in steps of eight bytes, which may go past their end. */

@@ -22,7 +22,7 @@ export interface ConversionRules {
   /** Whether the release has the codec zstd (KIP-110). */
   readonly knowsZstd: boolean;
   /**
-   * Whether fetched records keep their size: they are torn or filled up after the conversion
+   * Whether converted records are cut or padded to the size that they had before the conversion
    * (KIP-283).
    */
   readonly keepsSize: boolean;

@@ -71,7 +71,8 @@ export function downConvertRecords(
 
     const chunks = [firstConvertedBatch];
     let remainingBytes = Math.max(0, records.length - firstConvertedBatch.length);
-    // If the first batches are control batches, real releases return the batch after them twice.
+    // The rest always starts at the second batch. So if the first batches are control batches, the
+    // batch after them is returned twice, as Apache Kafka's releases do.
     for (const group of groupBatchesBySize(batches.slice(1))) {
       if (remainingBytes === 0) break;
       const { error, records: convertedGroup } = runConversion(() => convert(group));
@@ -120,7 +121,10 @@ function downConvertBatch(batch: RecordBatch, magic: 0 | 1, fetchOffset: number)
   });
 }
 
-/** The first `size` bytes of a message that is longer. Its header is repeated in each group. */
+/**
+ * Returns `size` bytes of padding: the start of a message that declares a greater length, so
+ * clients ignore it as torn. The header is repeated every CONVERSION_GROUP_BYTES.
+ */
 function buildPaddingMessage(size: number): Buffer {
   const bytes = Buffer.alloc(size + LOG_OVERHEAD);
   for (let position = 0; position < size; position += CONVERSION_GROUP_BYTES) {
