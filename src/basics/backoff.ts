@@ -1,6 +1,6 @@
 /**
- * Larger powers of two would become infinite at some point, and then turn a first pause of 0 into
- * NaN.
+ * Caps the exponent, because a power of two becomes Infinity at some point, and an initial backoff
+ * of 0 times Infinity is NaN.
  */
 const MAX_DOUBLINGS = 64;
 

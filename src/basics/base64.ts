@@ -1,8 +1,8 @@
 /** Decodes base64 that people or other programs have written. */
 
 /**
- * Returns undefined for other text. Node.js would leave out its invalid characters, and return
- * other bytes.
+ * Returns undefined if the text is not base64. `Buffer.from` alone would skip the invalid
+ * characters, and return wrong bytes.
  */
 export function tryDecodeBase64(text: string): Buffer | undefined {
   const digits = text.replaceAll(/\s+/g, '').replace(/={1,2}$/, '');

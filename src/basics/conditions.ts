@@ -1,4 +1,7 @@
-/** Waits for conditions on a state whose owner calls `check` after each change. */
+/**
+ * Waits until a condition on some state is met. The owner of the state calls `recheckAll` after
+ * each change.
+ */
 interface Timers {
   after(delayMs: number, callback: () => void): { cancel(): void };
 }

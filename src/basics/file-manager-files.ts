@@ -5,7 +5,7 @@
 export const isFileManagerFile = (name: string): boolean =>
   /^(?:\._|(?:\.DS_Store|Thumbs\.db|desktop\.ini)$)/i.test(name);
 
-/** Folders stay: a topic may be named `._orders`. */
+/** Keeps folders whatever their name, because a topic may be named `._orders`. */
 export const withoutFileManagerFiles = <
   Entry extends { readonly name: string; readonly directory: boolean },
 >(

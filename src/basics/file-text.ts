@@ -24,7 +24,7 @@ export function detectUtf16Encoding(bytes: Buffer): 'utf-16le' | 'utf-16be' | un
   return undefined;
 }
 
-/** `encoding`: that of files without a mark. Java reads properties files as `latin1`. */
+/** `encoding` applies unless the file is UTF-16. Java reads properties files as `latin1`. */
 export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const utf16Encoding = detectUtf16Encoding(bytes);
   if (utf16Encoding !== undefined) {
@@ -38,8 +38,8 @@ export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf
 }
 
 /**
- * For text that is stored. Throws an Error that names the line, instead of replacing characters of
- * other encodings.
+ * Decodes text that will be stored. For invalid bytes, it throws an Error that names the line,
+ * while `decodeTextFile` would put in replacement characters.
  */
 export function decodeTextFileStrictly(bytes: Buffer): string {
   const encoding = detectUtf16Encoding(bytes);

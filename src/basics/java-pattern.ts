@@ -6,7 +6,10 @@ const TOKEN_PATTERN = /\\Q(.*?)(?:\\E|$)|\\[pP]\{\w*\}|\\.|\[\^?\]?|&&|./gsu;
 /** Escapes with the same meaning in JavaScript. Short names of properties are general categories. */
 const COMMON_ESCAPE_PATTERN = /^\\(?:[bBdDwWfnrtux]|[pP]\{[A-Z][a-z]?\})$/;
 
-/** In Java, white space is ASCII. Each list ends with a range, so that a hyphen after it is text. */
+/**
+ * Spells out `\s` and `\S`, because Java counts only ASCII as white space. Each list ends with a
+ * range, so that a hyphen after it in a character class is a literal hyphen.
+ */
 const CLASS_MEMBERS_BY_ESCAPE: ReadonlyMap<string, string> = new Map([
   ['\\s', ' \\t-\\r'],
   ['\\S', '\\0-\\x08\\x0e-\\x1f!-\\u{10ffff}'],
@@ -15,7 +18,10 @@ const CLASS_MEMBERS_BY_ESCAPE: ReadonlyMap<string, string> = new Map([
 const LINE_END_CHARACTERS = '\\n\\r\\x85\\u2028\\u2029';
 const BEFORE_LAST_LINE_END = `(?=(?:\\r\\n|[${LINE_END_CHARACTERS}])?$)(?!(?<=\\r)\\n)`;
 
-/** These tokens have another meaning in a class. */
+/**
+ * The JavaScript source for tokens outside a character class. Inside a class, they mean something
+ * else.
+ */
 const SOURCE_BY_TOKEN: ReadonlyMap<string, string> = new Map([
   ['.', `[^${LINE_END_CHARACTERS}]`],
   ['$', BEFORE_LAST_LINE_END],
@@ -29,9 +35,13 @@ const SOURCE_BY_TOKEN: ReadonlyMap<string, string> = new Map([
 const toLiteralSource = (text: string): string =>
   text.replaceAll(/./gsu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
 
-/** Returns the source for the flag `u`. Throws SyntaxError for a part that only Java supports. */
+/**
+ * Returns the source of a JavaScript RegExp with the flag `u`. Throws SyntaxError for a part that
+ * only Java supports.
+ */
 export function translateJavaPattern(pattern: string): string {
-  // Only newer releases of Node.js know flags, and they ignore the case of other letters.
+  // Refuse inline flags such as `(?i)`. Only newer releases of Node.js support them, and those
+  // ignore the case of other letters than Java does.
   if (/(?<!\\)\(\?[a-z-]/i.test(pattern)) throw new SyntaxError('flags');
 
   let isInClass = false;

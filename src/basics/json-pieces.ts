@@ -1,6 +1,6 @@
 /** Writes JSON in pieces, so that long texts in it do not block the event loop. */
 
-/** About this number of characters. */
+/** The approximate number of characters in one piece. */
 const CHUNK_LENGTH = 256 * 1024;
 
 const isPlainObjectOrArray = (value: unknown): value is object =>

@@ -53,7 +53,8 @@ export interface JsonParseOptions {
   /** Called with the path of each member and item, and with its position in the text. */
   readonly onMember?: (path: readonly (string | number)[], position: number) => void;
   /**
-   * Called with the path of a member that its object has already. Otherwise, the last value counts.
+   * Called with the path of a member whose name occurs again in the same object. Unless it throws,
+   * the last value counts.
    */
   readonly onDuplicate?: (path: readonly (string | number)[]) => void;
 }

@@ -1,6 +1,6 @@
 /** Parses text that may not be JSON. */
 
-/** Returns undefined for other text. */
+/** Returns undefined if the text is not JSON. */
 export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -15,7 +15,7 @@ export class LogLineLimit {
     this.#periodMs = periodMs;
   }
 
-  /** True if no key gets another line in the period of the last `claim`. */
+  /** True if the period of the last `claim` has used up its lines, so that every key is refused. */
   get isReached(): boolean {
     return this.#loggedKeys.size >= MAX_LINES_PER_PERIOD;
   }

@@ -9,7 +9,7 @@ export interface NameMapping {
 interface MappedName {
   readonly name: string;
   readonly mapping: NameMapping;
-  /** The text of each `*` for which `to` has none. */
+  /** The texts that the remaining `*`s of `from` have matched, if `to` has fewer `*`s. */
   readonly droppedTexts: readonly string[];
 }
 

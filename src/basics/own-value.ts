@@ -1,3 +1,6 @@
-/** Looks up text from outside in a table. `table[key]` would also find `constructor`. */
+/**
+ * Looks up an untrusted key in a table. `table[key]` would also find inherited members such as
+ * `constructor`.
+ */
 export const getOwnValue = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;

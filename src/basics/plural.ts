@@ -1,4 +1,4 @@
-/** Puts English words into the number that a count requires. */
+/** Chooses the singular or plural of an English word for a count. */
 
 /** Only the word: `pluralize(2, 'broker')` is `brokers`; `pluralize(1, 'is', 'are')` is `is`. */
 export const pluralize = (

@@ -23,8 +23,9 @@ const SINGLE_ITEM_STEPS = 512;
 const ITEMS_PER_LATER_STEP = 32;
 
 /**
- * For items that cost less than a `yield` through several generators. The first items are a step
- * each, so that small work can also be interrupted everywhere.
+ * Whether to yield after the item at `index`, in loops whose items cost less than a `yield` through
+ * several generators. Later items share a step. The first items are a step each, so that a short
+ * loop can still be interrupted after any item.
  */
 export const endsGrowingStep = (index: number): boolean =>
   index < SINGLE_ITEM_STEPS || index % ITEMS_PER_LATER_STEP === 0;
