@@ -46,7 +46,7 @@ export interface CopiedRecord {
 /** A key or value that names a schema, or seems to. */
 interface PartWithSchemaId extends SchemaIdAndData {
   readonly part: RecordPart;
-  /** With the id, unless that is in a header. */
+  /** The whole key or value, including the schema id unless that is in a header. */
   readonly bytes: Buffer;
   /** The subject that is named after the topic and the part. */
   readonly subject: string;
@@ -86,7 +86,7 @@ export interface CopyOptions {
   readonly formats?: { readonly [Part in RecordPart]?: MaskableFormat | undefined };
   /** The schemas of the source. */
   readonly schemas: SourceSchemas;
-  /** Asks the registry of the source. */
+  /** Asks the registry of the source whether a subject has the schema with an id. */
   readonly isSchemaOfSubject?: SubjectMatcher;
   /** Undefined if the source has no schemas. */
   getTargetSchemas(): Promise<TargetSchemas | undefined>;
@@ -123,10 +123,12 @@ export class RecordCopier {
       isKeyChanged &&
       this.#options.formats?.key === undefined &&
       parseSchemaIdPrefix(key) !== undefined;
-    // The masks encode a key again, even if they replace none of its fields.
+    // A key also counts as masked if encoding it again has changed its bytes, even though none of
+    // its fields was replaced.
     maskingFindings.isKeyMasked ||= isKeyChanged && !hasNewKeyId;
 
-    // Joins and compaction need all records of a key in the partition where producers put it.
+    // A masked key gets no partition, so that the sender hashes it. Joins and compaction need all
+    // records of a key in the partition where producers put it.
     return {
       copy: {
         key,
@@ -206,8 +208,9 @@ export class RecordCopier {
   }
 
   /**
-   * For a part without masks, whose data need not be printable. Returns undefined if its id has to
-   * stay as it is.
+   * Returns the data of a part without masks unchanged, even if it cannot be decoded. Returns
+   * undefined if its schema id must not be replaced, because the schema is unknown or the bytes
+   * only look like an id.
    */
   async #keepData(
     namedPart: PartWithSchemaId,
@@ -222,7 +225,8 @@ export class RecordCopier {
     try {
       schema = await schemas.findSchema(id, subject);
     } catch (error) {
-      // The registry can hold schemas that no codec can use.
+      // The registry can hold schemas that no codec can use. Without masks, and with a certain id,
+      // the data can be copied without one.
       if (fields.length > 0 || !(await isIdCertain())) throw error;
       return data;
     }
@@ -259,7 +263,8 @@ export class RecordCopier {
       await getSchemaShape(schema, protobufMessageName),
     );
     if (!masker.hasMasksForPart(part)) return data;
-    // Encoding it again would remove its spaces, and a key with other bytes is another key.
+    // Keep the bytes of JSON that no mask has changed. Encoding it again would remove its spaces,
+    // and a key with other bytes is another key.
     if (schema.schemaType === 'JSON' && maskedJson === json) return data;
 
     try {
@@ -274,14 +279,15 @@ export class RecordCopier {
 }
 
 /**
- * For a schema of another subject than the topic's. Other binary data can begin like an id, above
- * all a Long, and a new id would damage it.
+ * Whether the data fits the schema, for an id that is not of the topic's subject. Other binary
+ * data, above all a Long, can begin like an id, and replacing that id would damage it.
  */
 async function resemblesSchemaData(
   { bytes, data }: PartWithSchemaId,
   schema: SourceSchema,
 ): Promise<boolean> {
-  // Too many Longs end with three bytes that are well-formed Protobuf.
+  // For eight bytes, require a full decoding. Too many Longs end with three bytes that are
+  // well-formed Protobuf.
   const framing = bytes.length === LONG_BYTES ? undefined : await loadProtobufFraming(schema);
   if (framing?.isMessageWithIndexes(data) || framing?.isMessageWithoutIndexes(data)) return true;
 
@@ -293,8 +299,8 @@ const loadProtobufFraming = async ({ schema }: SourceSchema) =>
   schema.schemaType === 'PROTOBUF' ? import('../registry/records/protobuf-framing.ts') : undefined;
 
 /**
- * Other formats can have data that their JSON does not show, and that only encoding them again
- * removes: gzip's file name, or an earlier value of a Protobuf field.
+ * Whether the decoded JSON shows everything in the bytes. Other formats can hide data that only
+ * encoding them again removes: gzip's file name, or an earlier value of a Protobuf field.
  */
 const isPrintedInFull = ({ name, wrappers }: DataFormat): boolean =>
   (name === 'json' || name === 'uuid') && !wrappers.includes('gzip');
@@ -316,7 +322,8 @@ function maskWithFormat(
 
   const maskedJson = masker.maskJsonPart(part, json, shape);
   if (!masker.hasMasksForPart(part)) return bytes;
-  // Other bytes for the same key would belong in another partition.
+  // Keep the bytes if no mask has changed anything, because a key with other bytes would belong in
+  // another partition.
   if (maskedJson === json && isPrintedInFull(format)) return bytes;
 
   try {
@@ -354,8 +361,8 @@ export function replaceSchemaIdAndData(
 }
 
 /**
- * Returns undefined if the data does not match the schema. The error could contain values that have
- * to be masked.
+ * Returns undefined if the data does not match the schema. The error is dropped, because it could
+ * contain values that have to be masked.
  */
 export function tryDecodeWithSchema(
   { codec }: Pick<SourceSchema, 'codec'>,

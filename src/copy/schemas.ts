@@ -9,7 +9,10 @@ interface RegisteredVersion {
   readonly version: number;
 }
 
-/** The two names differ if the URL of the target names a context. */
+/**
+ * The name of a subject in the source and in the target. The names differ if the URL of the target
+ * names a context.
+ */
 interface CopiedSubject {
   readonly source: string;
   readonly target: string;
@@ -78,8 +81,8 @@ export class SchemaCopier implements TargetSchemas {
   /** Subjects that the target did not have before. */
   readonly #createdSubjects: CopiedSubject[] = [];
   /**
-   * Versions in the target that stay: it had them before, they are live in the source, or a schema
-   * refers to them.
+   * The versions in the target that `finish` must not delete: the target had them before, they are
+   * live in the source, or a schema refers to them.
    */
   readonly #retainedVersionKeys = new Set<string>();
   /** The copies of versions that are soft-deleted in the source. */
@@ -124,7 +127,8 @@ export class SchemaCopier implements TargetSchemas {
       findSubjectVersion(subjectVersions, preferredSubject) ?? subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
 
-    // Readers of the target look for the id in the context of its URL.
+    // Register the subject in the context that the target's URL names, because readers of the
+    // target look for the id there.
     const { context, name } = parseSubject(chosenVersion.subject);
     const subject = {
       source: chosenVersion.subject,
@@ -194,7 +198,8 @@ export class SchemaCopier implements TargetSchemas {
   }
 
   /**
-   * The level of a new subject is NONE at first, because its versions may have been registered at
+   * Returns the live versions in the source. A subject that is new in the target gets the
+   * compatibility level NONE until `finish`, because its versions may have been registered under
    * different levels.
    */
   async #prepareSubject(subject: CopiedSubject): Promise<readonly number[]> {

@@ -16,7 +16,10 @@ import {
   type ValueShape,
 } from './value-shape.ts';
 
-/** Python cannot read a date after the year 9999. Nanoseconds do not reach that far. */
+/**
+ * The date types whose masks must stay within the years 1 to 9999, because Python cannot read a
+ * later date. Timestamps in nanoseconds cannot reach that far.
+ */
 const UNITS_PER_DAY = new Map([
   ['date', 1n],
   ['timestamp-millis', DAY_MS],
@@ -69,7 +72,10 @@ function buildTypeShape(type: AvroType): ValueShape {
   }
 }
 
-/** Other bytes of the same length could have more digits than the precision allows. */
+/**
+ * Masks the digits of a decimal and not its bytes, because other bytes of the same length could
+ * exceed the precision.
+ */
 const buildDecimalShape = (precision: number, scale: number): ValueShape => ({
   mask(text, valueMasker) {
     const hexDigits = Buffer.from(text, 'latin1').toString('hex');

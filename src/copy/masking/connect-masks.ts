@@ -43,7 +43,10 @@ export const DECIMAL_SHAPE: ValueShape = {
   },
 };
 
-/** `substitute` stands in for what is no date, such as `infinity`. */
+/**
+ * Text that is no date, such as `infinity`, gets the mask of `substitute`, so that the result is a
+ * valid date.
+ */
 const buildDateShape = (substitute: string): ValueShape => ({
   mask: (text, valueMasker) =>
     valueMasker.maskText(DATE_TIME_PATTERN.test(text) ? text : substitute),
@@ -62,7 +65,10 @@ const INTERVAL_SHAPE: ValueShape = {
       : valueMasker.maskText(text),
 };
 
-/** Only JSON's three words would not be JSON after the mask of a text. */
+/**
+ * JSON in a string is masked like any text, except a bare `true`, `false` or `null`, whose mask
+ * would not be JSON. `true` becomes `false`, and the other two stay.
+ */
 const JSON_SHAPE: ValueShape = {
   selectShape: (json) =>
     typeof json === 'string' && /^\s*(?:true|false|null)\s*$/.test(json)
@@ -130,7 +136,9 @@ function buildEnumShape(symbols: readonly string[]): ValueShape {
   };
 }
 
-/** The lowest bits come first. */
+/**
+ * Masks a bit string, and clears the bits beyond `bitCount`. The first byte has the lowest bits.
+ */
 const buildBitsShape = (bitCount: number): ValueShape => ({
   mask(text, valueMasker) {
     const bytes = valueMasker.maskBytes(Buffer.from(text, 'base64'));
@@ -143,6 +151,7 @@ const buildBitsShape = (bitCount: number): ValueShape => ({
 
 const adaptFloatShape = (shape: ValueShape): ValueShape => ({
   ...shape,
-  // The only strings are `NaN` and the infinities, which JsonConverter reads as 0.
+  // A string in a float field is `NaN` or an infinity, which JsonConverter reads as 0. So it gets
+  // the mask of 0.0.
   mask: (_text, valueMasker) => new JsonNumber(valueMasker.maskText('0.0')),
 });

@@ -20,7 +20,10 @@ export interface ConnectSchema {
 export const DECIMAL_NAME = 'org.apache.kafka.connect.data.Decimal';
 
 const PRIMITIVE_TYPE_PATTERN = /^(?:int(?:8|16|32|64)|float|double|boolean|string|bytes)$/;
-/** A schema that was inferred from data can have an e-mail address as the name of a field. */
+/**
+ * Matches e-mail addresses. A schema that was inferred from data can have one as a field's name,
+ * and is then not kept readable as a schema.
+ */
 const ADDRESS_PATTERN = /.@.+\./;
 
 /** Whether a reader could take the object for an envelope. */

@@ -1,11 +1,17 @@
-/** What is data in an envelope of Kafka Connect, and what a sink needs to read this data. */
+/**
+ * Decides which parts of a Kafka Connect envelope are data to mask, and which stay readable because
+ * a sink needs them.
+ */
 import { isObject, type Json, printJson } from '../../basics/json-text.ts';
 import { buildPrimitiveShape, DECIMAL_SHAPE, listEnumSymbols } from './connect-masks.ts';
 import type { ConnectSchema } from './connect-schema.ts';
 import { maskGeometry } from './geometry.ts';
 import { ANY_SHAPE, type ValueShape } from './value-shape.ts';
 
-/** Anything else in the same place could be data. `pattern` applies to the value's JSON. */
+/**
+ * Keeps a value readable only if its JSON matches `pattern`. Anything else in that place could be
+ * data, and is masked.
+ */
 const keepIfMatching = (
   pattern: RegExp,
   neededAs: NonNullable<ValueShape['neededAs']>,
@@ -20,7 +26,8 @@ const SHAPE_BY_SCHEMA_MEMBER = new Map<string, ValueShape>([
   ['type', { neededAs: 'type' }],
   ['optional', keepIfMatching(/^(?:true|false)$/, 'type')],
   ['version', SIZE_SHAPE],
-  // Debezium names its schemas after tables, whose names can contain anything.
+  // Keep a schema's name if it is a qualified name, or has one of Debezium's suffixes. Debezium
+  // names schemas after tables, so the part before the suffix can be anything.
   [
     'name',
     keepIfMatching(/^"(?:[A-Za-z_][\w$-]*(?:\.[\w$-]+)+|.+\.(?:Envelope|Key|Value))"$/, 'name'),
@@ -42,7 +49,10 @@ const GEOMETRY_SHAPE: ValueShape = {
     maskGeometry(Buffer.from(text, 'base64'), valueMasker).toString('base64'),
 };
 
-/** The fields of Debezium's structs that mean more than their type says. */
+/**
+ * Fields of Debezium's structs that need their own shape, because a mask by their plain type would
+ * make them invalid.
+ */
 const SPECIAL_FIELDS: readonly (readonly [
   struct: RegExp,
   field: string,

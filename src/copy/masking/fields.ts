@@ -51,7 +51,10 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
   return { pathText: text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
 }
 
-/** For a field that was not found. Empty, unless the path leads past an envelope's two members. */
+/**
+ * Advice for a field that was not found: if the part is a Kafka Connect envelope, the path has to
+ * begin with `payload`. Empty if it does, if it begins with `schema`, or for other parts.
+ */
 export function adviseEnvelopePath(
   { part, pathSegments }: MaskedField,
   envelopeParts: ReadonlySet<string>,
@@ -94,7 +97,7 @@ export class MaskingFindings {
   /** The values before they were masked. */
   readonly maskedTexts = new TextsByPath();
   readonly readableTexts = new TextsByPath();
-  /** Readable names that can be data. */
+  /** Names of members and headers that stay readable, although they could be data. */
   readonly readableFieldNames = new TextsByPath();
   /** Masked fields that contain readable names which could be the keys of a map. */
   readonly pathsWithReadableNames = new Set<string>();
@@ -107,7 +110,10 @@ export class MaskingFindings {
   isKeyMasked = false;
 }
 
-/** The names that are left to find within a value. */
+/**
+ * A flag's field, with the segments of its path that are still to be matched below the current
+ * value.
+ */
 interface FieldSearch {
   readonly field: MaskedField;
   readonly pathSegments: readonly string[];
@@ -126,7 +132,10 @@ interface ValueLocation {
 const isMasked = ({ coveringMask, staysReadable }: ValueLocation): boolean =>
   coveringMask !== undefined || !staysReadable;
 
-/** Addresses, ids, numbers and names with spaces are data. */
+/**
+ * Without a schema, a member's name that matches counts as a field. Other names, such as addresses,
+ * ids, numbers and names with spaces, count as data.
+ */
 const FIELD_NAME_PATTERN = /^[$@]?[A-Za-z_]+(?:[-_][A-Za-z]+)*\d?$/;
 const JSON_START_PATTERN = /^\s*(?:\{\s*"|\[\s*[[{"]|"\s*[[{])/;
 
@@ -208,7 +217,10 @@ export class RecordMasker {
     });
   }
 
-  /** A name in the data may contain dots. `displayName`: the name for messages. */
+  /**
+   * Returns the location of a member. Its name may contain dots, and so match several segments of a
+   * path. `displayName`: the name for messages.
+   */
   #descendToMember(location: ValueLocation, name: string, displayName: string): ValueLocation {
     const searches = location.searches.flatMap(({ field, pathSegments }) =>
       pathSegments.flatMap((_name, i) =>
@@ -243,7 +255,10 @@ export class RecordMasker {
     };
   }
 
-  /** Notes a value, and returns whether it has to be masked. */
+  /**
+   * Records the texts as masked or readable for the report, and returns whether the value has to be
+   * masked.
+   */
   #traceAndShouldMask(location: ValueLocation, ...texts: string[]): boolean {
     const { maskedTexts, readableTexts } = this.maskingFindings;
     if (!isMasked(location)) {
@@ -260,7 +275,8 @@ export class RecordMasker {
 
   #maskBytes(bytes: Buffer, location: ValueLocation): Buffer {
     const text = tryDecodeUtf8(bytes);
-    // Numbers in binary contain control characters, even if they are valid UTF-8.
+    // Treat text with control characters as binary, because a binary number can be valid UTF-8 by
+    // chance.
     const isBinary =
       text === undefined || (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text)));
     if (isBinary) {
@@ -335,7 +351,8 @@ export class RecordMasker {
           )
         : json;
     }
-    // Either value would reveal the other one.
+    // A masked boolean is always false. With only two values, a one-to-one mask would reveal the
+    // original.
     if (typeof json === 'boolean') return this.#traceAndShouldMask(location) ? false : json;
 
     const { encoding } = shape;
@@ -343,7 +360,8 @@ export class RecordMasker {
       const bytes = Buffer.from(json, encoding);
       if (!isMasked(location) || location.searches.length > 0) {
         const maskedBytes = this.#maskBytes(bytes, location);
-        // The mask of a text can have fewer or more bytes than the text.
+        // The mask of a text can have another length than the text. If the type has a fixed length,
+        // mask the raw bytes instead.
         const fits = shape.hasFixedLength !== true || maskedBytes.length === bytes.length;
         return (fits ? maskedBytes : this.#valueMasker.maskBytes(bytes)).toString(encoding);
       }
@@ -358,11 +376,12 @@ export class RecordMasker {
     return traceAndShouldMask(json) ? shape.mask(json, this.#valueMasker) : json;
   }
 
-  /** Text can contain JSON with further fields. */
+  /** Masks a string. If it contains JSON, the fields within that JSON are masked. */
   #maskText(text: string, location: ValueLocation): string {
     const nestedJson = tryParseJson(text);
     if (nestedJson === undefined) {
-      // JSON that is cut off may contain the field.
+      // Text that begins like JSON but does not parse may be cut off, and may contain the field of
+      // a `--mask`. Mask all of it.
       let { coveringMask } = location;
       if (coveringMask === undefined && JSON_START_PATTERN.test(text)) {
         coveringMask = location.searches.find(({ field }) => !field.staysReadable)?.field;
@@ -396,7 +415,10 @@ export class RecordMasker {
     return ANY_SHAPE;
   }
 
-  /** Notes what a sink needs, and returns whether it stays. Only a mask that names it changes it. */
+  /**
+   * For a value that a Kafka Connect sink needs: returns whether it stays readable, and adds a note
+   * for the report. It is masked only if a `--mask` names it.
+   */
   #traceAndShouldKeep(json: Json, location: ValueLocation, { neededAs }: ValueShape): boolean {
     const { part, path } = location;
     const isNamedByMask = this.#fields.some(({ pathText, pathSegments, staysReadable }) => {
@@ -421,7 +443,10 @@ export class RecordMasker {
     return true;
   }
 
-  /** Both the paths to a default and those to its field apply. */
+  /**
+   * Masks a default value in an envelope's schema. Two sets of flags apply: those that name the
+   * default itself, and those that name its field in the payload.
+   */
   #maskDefault(
     json: Json,
     location: ValueLocation,
@@ -450,7 +475,8 @@ export class RecordMasker {
     }
     const maskedDefault = this.#maskJson(json, defaultLocation, shape);
 
-    // A field counts as found only if the payload has it.
+    // Undo the matches that only the default has caused. A field counts as found only if the
+    // payload has it.
     for (const field of unmatchedDataFields) matchedFields.delete(field);
     return maskedDefault;
   }
@@ -482,7 +508,7 @@ export class RecordMasker {
       }
 
       let outputName = isNameMasked ? this.#valueMasker.maskText(name) : name;
-      // Short keys with letters beyond ASCII can have the same mask.
+      // Keep the names distinct: short keys with letters beyond ASCII can have the same mask.
       while (maskedObject.has(outputName)) outputName += '_';
       maskedObject.set(outputName, this.#maskJson(value, childLocation, memberShape));
     }
@@ -498,7 +524,10 @@ export class RecordMasker {
   }
 }
 
-/** Names are guessed only without a schema. What a schema does not expect is data. */
+/**
+ * The shape of a child that its parent's shape does not describe. Without a schema, names are still
+ * guessed. Under a schema, all names in the unexpected child count as data.
+ */
 const getUndescribedShape = (parentShape: ValueShape): ValueShape =>
   parentShape === ANY_SHAPE ? ANY_SHAPE : OPEN_SHAPE;
 
@@ -506,13 +535,16 @@ const isSchemaIdHeader = (name: string, value: Buffer): boolean =>
   (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value')) &&
   parseSchemaIdHeader(value, Buffer.alloc(0)) !== undefined;
 
-/** Protobuf's JSON writes `user_id` as `userId`. */
+/** Ignores case and underscores, because Protobuf's JSON writes `user_id` as `userId`. */
 export const isSameFieldName = (a: string, b: string): boolean =>
   normalizeFieldName(a) === normalizeFieldName(b);
 
 const normalizeFieldName = (name: string): string => name.replaceAll('_', '').toLowerCase();
 
-/** Binary data can contain text, or be a number of Java's serializers. */
+/**
+ * The readings of binary data that the report searches for leaks: as text, and as an Integer or
+ * Long of Java's serializers.
+ */
 function listPossibleDecodings(bytes: Buffer): readonly string[] {
   if (bytes.length === 4) return [bytes.toString(), String(bytes.readInt32BE())];
   if (bytes.length === 8) return [bytes.toString(), String(bytes.readBigInt64BE())];
@@ -522,7 +554,10 @@ function listPossibleDecodings(bytes: Buffer): readonly string[] {
 const hasFields = (json: Json | undefined): boolean =>
   isObject(json) || isArray(json) || (typeof json === 'string' && JSON_START_PATTERN.test(json));
 
-/** Of two members with the same name, the masks see only the last one. */
+/**
+ * Whether JSON that masks apply to has a member twice. The masks see only the last one, so the text
+ * must be printed again, which drops the earlier one.
+ */
 function hasUnreadMember(text: string, location: ValueLocation): boolean {
   if (!isMasked(location) && location.searches.length === 0) return false;
 

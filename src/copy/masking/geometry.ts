@@ -10,13 +10,22 @@ const TRIANGLE = 17;
 const Z_FLAG = 0x8000_0000;
 const M_FLAG = 0x4000_0000;
 const SRID_FLAG = 0x2000_0000;
-/** By the thousands of the type: plain, with Z, with M, and with both. */
+/**
+ * The number of coordinates of a point, by the thousands digit of the geometry's type code: plain,
+ * with Z, with M, and with both.
+ */
 const DIMENSION_COUNTS = [2, 3, 3, 4];
 
-/** Latitudes and longitudes remain such. */
+/**
+ * A coordinate within one of these limits gets a mask within it, so that latitudes and longitudes
+ * stay valid.
+ */
 const DEGREE_LIMITS = [90, 180];
 
-/** Equal coordinates get equal masks, so rings stay closed. What is no geometry is masked as bytes. */
+/**
+ * Equal coordinates get equal masks, so rings stay closed. Bytes that are not a valid geometry are
+ * masked as plain bytes.
+ */
 export function maskGeometry(bytes: Buffer, valueMasker: ValueMasker): Buffer {
   const view = new DataView(Uint8Array.from(bytes).buffer);
   let position = 0;

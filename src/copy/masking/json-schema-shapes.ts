@@ -45,7 +45,8 @@ function maskString(
   text: string,
   valueMasker: ValueMasker,
 ): string {
-  // Such a constant is the only valid value, or it tells the type of its object.
+  // Keep a `const` that is not one of several choices. It is the only valid value, or it identifies
+  // the type of its object.
   if (subschemas.some(({ keywords, isChoice }) => !isChoice && keywords['const'] === text)) {
     return text;
   }
@@ -97,7 +98,10 @@ function selectItemSchema(
   return toList(tupleSchemas)[index] ?? restSchema ?? unevaluatedItems;
 }
 
-/** Adds the schemas that can apply to the same value. `if` and `not` only test it. */
+/**
+ * Adds the subschemas that can apply to the same value, such as those of `allOf` and `$ref`. Leaves
+ * out `if` and `not`, which only test the value.
+ */
 function collectApplicableSchemas(declaredSchemas: readonly Subschema[]): readonly Subschema[] {
   const subschemaByKeywords = new Map<Keywords, Subschema>();
   const collect = (subschema: Subschema): void => {

@@ -11,14 +11,17 @@ const LOWERCASE_LETTERS = UPPERCASE_LETTERS.toLowerCase();
 const HEX_DIGITS = `${DIGITS}abcdef`;
 
 const FEISTEL_ROUNDS = 8;
-/** Enough for all years. Only numbers such as the float -0E99 have no valid mask. */
+/**
+ * Limits the retries of `maskNumberWithin`. It is enough to find a valid mask for any year. Only
+ * numbers such as the float -0E99 have none.
+ */
 const MAX_MASK_ATTEMPTS = 10_000;
 
 const NUMBER_PATTERN = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?([eE][+-]?\d+)?$/;
 
 /**
- * A mask stays on the same side of each limit, so that it fits into the same types: times of a day,
- * and integers.
+ * The largest values of integer types, and of a time of day in milliseconds and microseconds. A
+ * mask stays on the same side of each limit, so that it fits into the same types.
  */
 const INTEGER_TYPE_LIMITS = [
   86_399_999n,
@@ -114,7 +117,10 @@ export class ValueMasker {
     return maskedBytes;
   }
 
-  /** Masks a valid number until it is valid again. Unlike clamping, this keeps masks distinct. */
+  /**
+   * Masks a number, and masks the result again until `isValid` accepts it. Unlike clamping, this
+   * keeps masks distinct. An invalid number is masked only once.
+   */
   maskNumberWithin(text: string, isValid: (text: string) => boolean): string {
     if (!isValid(text)) return this.maskText(text);
 
@@ -135,14 +141,15 @@ export class ValueMasker {
   #maskNumber(numberMatch: RegExpExecArray): string {
     const [, sign = '', integerDigits = '', fraction, exponent = ''] = numberMatch;
     if (fraction !== undefined) {
-      // Shares and probabilities remain below 1.
+      // Keep an integer part of 0, so that ratios and probabilities stay below 1.
       const maskedInteger =
         integerDigits === '0' ? integerDigits : this.#maskInteger(integerDigits);
       const maskedFraction = this.#replaceCharacters(fraction, () => DIGITS);
       return `${sign}${maskedInteger}.${maskedFraction}${exponent}`;
     }
 
-    // The lowest integer of a type has no positive counterpart.
+    // The lowest integer of a type, such as -2^31, has no positive counterpart in the type. Mask
+    // the digits of the highest one instead, so that the mask still fits.
     const isTypeMinimum =
       sign === '-' &&
       integerDigits.length <= MAX_DIGITS &&
@@ -150,7 +157,7 @@ export class ValueMasker {
     const digits = isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits;
 
     let maskedDigits = this.#maskInteger(digits);
-    // -0 would be the same integer as the mask of another number.
+    // Mask again to avoid -0, which would equal 0, the mask of another number.
     if (sign === '-' && maskedDigits === '0') maskedDigits = this.#maskInteger(maskedDigits);
     return `${sign}${maskedDigits}${exponent}`;
   }
@@ -251,8 +258,8 @@ export class ValueMasker {
   }
 
   /**
-   * One symbol has no halves, so the network would shift all values alike. It gets the next one in
-   * a secret order instead.
+   * With one symbol, the Feistel network has no halves, and would shift all values alike. So map
+   * the symbol to its successor in a secret order of the alphabet.
    */
   #permuteSingleSymbol(symbol: number, size: number): number {
     const ranks = this.#computeKeyedHash(FEISTEL_ROUNDS + 1, String(size), 4 * size);
@@ -272,7 +279,10 @@ export class ValueMasker {
   }
 }
 
-/** Returns undefined for numbers that begin with a superfluous zero. */
+/**
+ * Returns the index of the first limit that the number does not exceed. Undefined for numbers that
+ * begin with a superfluous zero.
+ */
 function findLimitIndex(digits: string, limits: readonly bigint[]): number | undefined {
   if (digits.length > 1 && digits.startsWith('0')) return undefined;
   return digits.length > MAX_DIGITS

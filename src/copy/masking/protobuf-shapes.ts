@@ -39,7 +39,10 @@ const DURATION_SHAPE: ValueShape = {
     `${valueMasker.maskNumberWithin(text.slice(0, -1), isValidDuration)}s`,
 };
 
-/** Readers need only the name after the last slash. An unusual address before it can be data. */
+/**
+ * For the `@type` of an Any. Readers need only the name after the last slash, so that stays. An
+ * unusual address before it can be data, and is masked.
+ */
 const TYPE_URL_SHAPE: ValueShape = {
   selectShape: (json) =>
     typeof json === 'string' && /^(?:(?:type\.googleapis\.com)?\/)?[^/]*$/.test(json)
@@ -63,7 +66,8 @@ function buildMessageShape(types: ProtobufTypes, type: Type): ValueShape {
     case 'text':
       return type.name === 'Duration' ? DURATION_SHAPE : ANY_SHAPE;
     case 'only field':
-      // A wrapper is left out if it is not set, so its zero is data.
+      // A wrapper such as Int32Value is left out if it is not set, so a zero in it is real data,
+      // and not the default of an unset field.
       return {
         ...buildFieldShape(types, type.fieldsArray[0] as Field),
         textOfUnsetField: undefined,
@@ -110,7 +114,8 @@ function buildFieldShape(types: ProtobufTypes, field: Field): ValueShape {
   if (field.repeated) return { getItemShape: () => shape };
   if (!field.map) return shape;
 
-  // The keys `true` and `false` have no distinct masks.
+  // Treat the keys of a map of booleans as field names, which stay readable, because `true` and
+  // `false` have no distinct masks.
   const kind = (field as unknown as MapField).keyType === 'bool' ? 'field' : 'key';
   return { describeMember: () => [kind, shape] };
 }
@@ -125,7 +130,10 @@ function buildItemShape(types: ProtobufTypes, { type, resolvedType }: Field): Va
   return SHAPE_BY_SCALAR_TYPE.get(type) ?? INTEGER_SHAPE;
 }
 
-/** The first name of each number, because an alias would be no mask. */
+/**
+ * Returns one name for each number of the enum. Masking a symbol to its alias would leave the value
+ * unchanged.
+ */
 function listDistinctSymbols({ values }: Enum): readonly string[] {
   const symbolByNumber = new Map<number, string>();
   for (const [symbol, number] of Object.entries(values)) {

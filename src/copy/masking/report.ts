@@ -12,13 +12,16 @@ import {
 } from './fields.ts';
 
 /**
- * Values of fewer bytes occur within other text by chance. They count only as whole words, and
- * numbers only as equal values.
+ * A masked value of fewer bytes occurs within other text by chance. It counts as leaked only as a
+ * whole word, or, for a number, as an equal value.
  */
 const MIN_SUBSTRING_MATCH_BYTES = 4;
-/** With fewer letters and digits, a value in another spelling is often a coincidence. */
+/**
+ * A masked value is also searched without its punctuation, but only if it has at least this many
+ * letters and digits. Shorter matches are often coincidences.
+ */
 const MIN_NORMALIZED_MATCH_LENGTH = 7;
-/** Keys of maps can give a record any number of paths. */
+/** Limits the warnings, because the keys of maps can give a record any number of paths. */
 const MAX_FINDINGS = 20;
 
 export class MaskReport {
@@ -28,7 +31,7 @@ export class MaskReport {
   /** The number of records for each finding. */
   readonly #recordCountByFinding = new Map<string, number>();
   readonly #envelopeParts = new Set<string>();
-  /** Unlike findings, all of them are shown. */
+  /** The number of records for each note about envelopes. `MAX_FINDINGS` does not limit these. */
   readonly #recordCountByNote = new Map<string, number>();
   #hasMoreFindings = false;
   #recordCount = 0;
@@ -153,7 +156,10 @@ function* findLeakedValues({
   }
 }
 
-/** One finding for all, because Debezium's names repeat the server, the database and the table. */
+/**
+ * Reports masked values that are readable in the names of a Connect schema. All paths share one
+ * finding, because Debezium's names repeat the server, the database and the table.
+ */
 function findValuesInSchemaNames({
   maskedTexts,
   readableSchemaNames,

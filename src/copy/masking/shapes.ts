@@ -64,7 +64,10 @@ const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
   ],
 ]);
 
-/** The times of a window stay, like the timestamp of the record. */
+/**
+ * The shape of data with `--key-format` or `--value-format`. The times of a windowed key stay
+ * unmasked, like the timestamp of the record.
+ */
 export async function loadValueShapeForMasking(format: DataFormat): Promise<ValueShape> {
   const [wrapper, ...innerWrappers] = format.wrappers;
   if (wrapper !== undefined) {

@@ -1,4 +1,4 @@
-/** How the schemas of all formats describe a value to the masks. */
+/** The interface through which the schemas of all formats tell the masking code what a value is. */
 import type { Json, JsonNumber, JsonObject } from '../../basics/json-text.ts';
 import { NON_FINITE_NUMBER_NAMES } from '../../registry/records/numbers.ts';
 import type { ValueMasker } from './masks.ts';
@@ -17,13 +17,19 @@ export interface ValueShape {
   getItemShape?(index: number): ValueShape;
   /** For an array whose items have different meanings. */
   readonly tupleShapes?: readonly ValueShape[];
-  /** The mask of a string, if that of any text would not match the type. */
+  /** Masks a string whose type would not accept the mask of plain text. */
   mask?(text: string, valueMasker: ValueMasker): Json;
-  /** The same for a number. */
+  /** Masks a number whose type would not accept the mask of a plain number. */
   maskNumber?(number: JsonNumber, valueMasker: ValueMasker): string;
-  /** A sink of Kafka Connect needs it unmasked: a `value` of the payload, or a part of the schema. */
+  /**
+   * Set if a sink of Kafka Connect needs the value unmasked. `value` is for a value in the payload,
+   * and the others are for parts of the schema.
+   */
   readonly neededAs?: 'value' | 'type' | 'name' | 'symbols';
-  /** For a default in a schema that the record contains: the field that it stands in for. */
+  /**
+   * For a default value in a Kafka Connect schema: the path and the shape of its field in the
+   * payload.
+   */
   readonly defaultOf?: { readonly dataPath: readonly string[]; readonly shape: ValueShape };
   /** For bytes: how the string encodes them. */
   readonly encoding?: 'latin1' | 'base64';
@@ -35,7 +41,9 @@ export interface ValueShape {
    * The text that the decoder prints for a field that is not set. It is no data, so it cannot leak.
    */
   readonly textOfUnsetField?: string | undefined;
-  /** What the value is, if paths cannot find the fields within it. */
+  /**
+   * Set if a `--mask` cannot name the fields within the value. It describes the value in the error.
+   */
   readonly unaddressableDescription?: string;
 }
 
@@ -74,7 +82,8 @@ export const buildIntegerShape = ([min, max]: IntegerRange): ValueShape => ({
   maskNumber({ text, isInteger }, valueMasker) {
     if (!isInteger) return valueMasker.maskText(text);
 
-    // The time 24:00 is valid, but all of its masks would be later.
+    // Treat the value just above the range as its maximum. The time 24:00 is valid, but its own
+    // masks would be later times, which are not.
     const digits = BigInt(text) === max + 1n ? String(max) : text;
     return valueMasker.maskNumberWithin(
       digits,
