@@ -74,10 +74,16 @@ export function parseArguments<F extends Flags>(
   return { values, positionals: positionals ?? parsed.positionals, givenFlags };
 }
 
-/** A signed word or a list, which can be meant neither as a short flag nor as a file or command. */
+/**
+ * Matches an argument that must be meant as the value of the flag before it: a word that starts
+ * with `+` or `-`, or a list with commas. Neither looks like a short flag, a file or a command.
+ */
 const DETACHED_VALUE_PATTERN = /^[+-][a-z]{2}[\w,.+-]*$|^[\w.-]+,[+-]?[a-z][a-z,+-]*$/;
 
-/** Node's parser knows no optional values, so it gets such flags without them. */
+/**
+ * Takes the values off flags whose value is optional, because Node's `parseArgs` does not support
+ * those. Returns the values by the index of their argument.
+ */
 function extractOptionalValues(flags: Flags, args: readonly string[], followingArg = '') {
   const remainingArgs = [...args];
   const valueByIndex = new Map<number, string>();

@@ -1,4 +1,7 @@
-/** The names that the launcher looks up. So this file imports nothing. */
+/**
+ * Names of commands and events that the launcher needs before it loads a bundle. So this file
+ * imports nothing.
+ */
 
 /** Commands with the names and flags of Apache Kafka's tools. */
 export const KAFKA_TOOL_NAMES = [
@@ -49,5 +52,8 @@ export const CLUSTER_NODE_COMMAND = 'cluster-node';
 /** The internal command with which `--testcontainers` runs a tool or a registry of a container. */
 export const CONTAINER_PROCESS_COMMAND = 'container-process';
 
-/** The event of `process` after the ready line. The launcher then has missing code caches made. */
+/**
+ * The event that `process` emits after the ready line. On it, the launcher starts to build any
+ * missing V8 code caches.
+ */
 export const READY_EVENT = 'blumfeld:ready';

@@ -125,7 +125,7 @@ function warnAboutUnknownConfigs(
 ): void {
   for (const name of names) {
     if (configs.some((config) => config.name === name)) continue;
-    // A value after the name may be a secret.
+    // Hide anything after `=`, because the value may be a secret.
     const shownName = name.replace(/=.*/s, '=...; write the name without a value');
     warn(`${formatResourceTitle(resource)}: there is no config ${shownName}`);
   }
@@ -138,7 +138,8 @@ async function applyConfigChanges(
 ): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
   if (changes.deleted !== undefined) {
-    // Brokers accept the deletion of any name. The user may lack the right to describe configs.
+    // Warn about unknown names, because brokers accept the deletion of any name. Skip the check if
+    // it fails: the user may lack the right to describe configs.
     const result = await describeConfigs(configResource, kafka).catch(() => undefined);
     if (result?.errorCode === 0) warnAboutUnknownConfigs(resource, changes.deleted, result.configs);
   }

@@ -60,7 +60,8 @@ export const CONSUME_COMMAND = defineClientCommand({
     partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', {
       defaultDescription: 'all',
     }),
-    // The flag reads as undefined if it is left out, because several topics change the default.
+    // `default` is only for the help. The flag itself reads as undefined if it is left out, because
+    // several topics change the default.
     format: { ...valueFlag('FORMAT', FORMAT_HELP_TEXT), default: DEFAULT_FORMAT },
     group: valueFlag(
       'NAME',
@@ -81,7 +82,8 @@ export const CONSUME_COMMAND = defineClientCommand({
       throw new Error(`${commaList} is not a topic; separate several topics with spaces`);
     }
 
-    // The form must not depend on how many topics a pattern happens to match.
+    // Any pattern prints the topic, so that the output format does not depend on how many topics
+    // happen to match.
     const showsTopic = topics.length > 1 || topics.some(isTopicPattern);
     const formatText = values.format ?? (showsTopic ? `%t ${DEFAULT_FORMAT}` : DEFAULT_FORMAT);
     const format = compileRecordFormat(formatText);
@@ -179,7 +181,10 @@ export const CONSUME_COMMAND = defineClientCommand({
   },
 });
 
-/** The flags decide what the command reads, whatever the client's file says. */
+/**
+ * The consumer configs that the flags override, with the values that agree with the flags and so
+ * need no warning.
+ */
 const buildIgnoredConsumerConfigs = (
   group: string | undefined,
   startPosition: StartPosition,
@@ -201,7 +206,10 @@ interface RecordSelection {
   /** Counts only the records that match the filter. */
   readonly maxRecords: number;
   readonly filter: ConsumeFilter | undefined;
-  /** True if the command waits for records, so that a warning cannot wait for its end. */
+  /**
+   * True with `--follow` or `--group`. Warnings are then printed along the way, because the command
+   * may never end.
+   */
   readonly isEndless: boolean;
 }
 

@@ -120,7 +120,8 @@ async function fetchExplanation(
 
     const controlClusterId = await fetchControlClusterId(controlUrl);
     if (controlClusterId === clusterId) {
-      // Only a client can try the advertised addresses.
+      // First try the advertised addresses from here. The control interface cannot tell whether
+      // clients reach them.
       const unreachableCauses = await explainUnreachableBrokers(client);
       return unreachableCauses.length > 0
         ? { ...buildExplanation(unreachableCauses), asked: queriedServer }
@@ -131,7 +132,8 @@ async function fetchExplanation(
       `--control ${new URL(controlUrl).origin} belongs to cluster ${controlClusterId}, and ${client.bootstrapServers} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
     );
   } catch (error) {
-    // A local broker on another port may still have its control interface at the default address.
+    // If nothing answers on the default Kafka port, try the default control address. A local broker
+    // on another port may still listen there.
     const isDefaultClusterUnavailable =
       !isClusterSpecified && error instanceof Refusal && error.kind === 'unavailable';
     const fallbackExplanation = isDefaultClusterUnavailable
@@ -179,8 +181,8 @@ async function callControlApi(
   }
 
   const url = new URL(`/api/${path}`, controlUrl);
-  // The address in the ready line contains the token. A broker with users requires the token even
-  // for reading.
+  // Send the token from the URL, as the ready line prints it, or from the variable. A broker with
+  // users requires it even for reading.
   const token = new URL(controlUrl).searchParams.get('token') ?? process.env[TOKEN_VARIABLE];
   for (const [name, value] of Object.entries(parameters) as [string, string][]) {
     url.searchParams.set(name, value);

@@ -259,7 +259,8 @@ async function exportToBroker(
     [...partitionsByDirectoryId.keys()].filter((id) => id !== brokerIdentity.directoryId),
   );
 
-  // Writing to another directory than the present one would leave the node with two metadata logs.
+  // Refuse if the node keeps its metadata in another of its directories. Writing to `target` would
+  // leave it with two metadata logs.
   const directoryWithMetadata = otherDirectories.find(({ folders }) =>
     folders.some((path) => hasMetadata(files, path)),
   );
@@ -274,13 +275,14 @@ async function exportToBroker(
     );
   }
 
-  // If several folders have the same id, nothing shows which of them is the copy.
+  // Use only directories with a unique id. If several folders have the same id, the original cannot
+  // be told from a backup.
   const otherDataDirs = otherDirectories.flatMap(({ folders }) =>
     folders.length === 1 ? folders : [],
   );
   for (const path of otherDataDirs) await assertDirectoryNotInUse(files, path);
 
-  // metadata.log.dir may lie outside log.dirs.
+  // `target` may hold only metadata, because metadata.log.dir may lie outside log.dirs.
   const isDataDirectory =
     partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
   const dataDirs = isDataDirectory ? [target, ...otherDataDirs] : otherDataDirs;
@@ -358,8 +360,8 @@ const hasMetadata = (files: Files, path: string): boolean =>
   files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined;
 
 /**
- * Returns, for each directory id, the folders next to `target` that have it. A backup has the id of
- * its original.
+ * Returns, for each directory id, the folders next to `target` that have it. There may be several,
+ * because a backup has the id of its original.
  */
 function findSiblingFolders(
   files: Files,

@@ -14,7 +14,10 @@ import { parseArguments } from './arguments.ts';
 import { onStdinEnd, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
-/** The libraries know these lines by their first member: `notice`, `bootstrapServers` or `error`. */
+/**
+ * The Java and Python libraries recognize a line by its first member, which must be `notice`,
+ * `bootstrapServers` or `error`.
+ */
 const printJsonLine = (line: object): void =>
   void process.stdout.write(`${JSON.stringify(line)}\n`);
 

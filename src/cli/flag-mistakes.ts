@@ -1,14 +1,23 @@
-/** Finds flags that are valid, but hardly do what their user means. Scripts may rely on them. */
+/**
+ * Finds flags that are valid, but probably do not do what the user means. They cause warnings and
+ * not errors, because scripts may rely on them.
+ */
 import { resolve } from 'node:path';
 import type { ParsedArguments } from './arguments.ts';
 import type { Flags } from './flags.ts';
 
 type GivenFlags = ParsedArguments<Flags>['givenFlags'];
 
-/** The libraries and the image pass these flags first, so that their users can replace them. */
+/**
+ * Repeating these flags causes no warning. The libraries and the container image pass them first,
+ * so that users can override them.
+ */
 const REPLACEABLE_FLAGS = ['host', 'port', 'control', 'schema-registry'];
 
-/** Returns warnings. Throws an Error if an input would be emptied before it is read. */
+/**
+ * Returns warnings. Throws an Error if an output flag would overwrite an input file before it is
+ * read.
+ */
 export function findFlagMistakes(flags: Flags, givenFlags: GivenFlags): ReadonlySet<string> {
   const warnings = new Set<string>();
 

@@ -18,7 +18,10 @@ interface FlagDetails {
   readonly isHidden?: boolean;
   /** For an output file: whether it is written before or after the inputs are read. */
   readonly writesFile?: 'before-reading' | 'after-reading';
-  /** Completes a warning that begins with the flag, for a value that is valid but hardly meant. */
+  /**
+   * For a value that is valid but probably a mistake, returns the text that follows the flag's name
+   * in the warning.
+   */
   readonly findMistake?: (text: string, laterTexts: readonly string[]) => string | undefined;
 }
 

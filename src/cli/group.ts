@@ -200,7 +200,7 @@ function createResetAction(
   };
 }
 
-/** Without them, nobody could undo a mistaken reset. */
+/** Prints the offsets before the reset, so that a mistaken reset can be undone. */
 function printFormerOffsets(group: string, offsets: readonly NewOffset[]): void {
   const formerOffsets = offsets
     .filter(

@@ -1,11 +1,11 @@
 /**
- * `blumfeld --licenses`: an executable is a single file, so only a command can show the licences in
- * it.
+ * `blumfeld --licenses`. The standalone executable is a single file, so this command is the only
+ * way to read the licences in it.
  */
 import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node/node-files.ts';
 
-/** Relative to build/bin/parts, and to build/src/cli. */
+/** The paths are relative to this module, which runs from build/bin/parts or from build/src/cli. */
 const LICENSE_PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];
 
 /** Blumfeld's licence, then the notices of the software that it contains. */

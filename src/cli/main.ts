@@ -71,8 +71,8 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
   }
 }
 
-// A reader such as `head` may close a pipe early, and a broker continues to run if the disk for its
-// output is full.
+// Ignore errors of stdout and stderr: a reader such as `head` may close a pipe early, and a broker
+// must keep running if the disk for its output is full.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
 void main(process.argv.slice(2)).then((exitCode) => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node/node-files.ts';
 
 const MANUAL_INDEX_PATH = 'docs/README.md';
-/** Relative to build/bin/parts, and to build/src/cli. */
+/** The path is relative to this module, which runs from build/bin/parts or from build/src/cli. */
 const PACKAGE_ROOT = '../../../';
 
 export function formatUserManualLocation(): string {

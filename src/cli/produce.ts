@@ -124,7 +124,10 @@ const FLAGS = {
   ),
 };
 
-/** With `--json`, the lines contain all parts of their records. */
+/**
+ * These flags have no effect with `--json`, because each line then contains all parts of its
+ * record.
+ */
 const NON_JSON_FLAGS = ['key', 'key-separator', 'header'] as const;
 
 export const PRODUCE_COMMAND = defineClientCommand({
@@ -224,7 +227,7 @@ function selectTombstoneKeys(
 }
 
 function warnAboutFileNames(args: readonly string[]): void {
-  // curl reads a file for `@FILE`.
+  // Also try `@FILE` without its `@`, because users of curl may expect that to read the file.
   const fileName = args
     .flatMap((arg) => (arg.startsWith('@') ? [arg, arg.slice(1)] : [arg]))
     .find(isExistingFile);
@@ -256,7 +259,8 @@ function openStdinInput(
   const delimiter = parseBackslashEscapes(values.delimiter);
   const part = values.tombstone ? 'key' : 'value';
   const format = values[`${part}-format`];
-  // Text may be empty. Other values are written as JSON, for which empty lines are skipped.
+  // An empty line is a valid value as plain text. For values that are written as JSON, empty lines
+  // are skipped.
   const hasJsonValues =
     encoders[part] !== undefined && (format === undefined || !isPlainTextFormat(format));
   const isJson = values.json || hasJsonValues;
@@ -284,7 +288,8 @@ function withInputWarnings(
   encoders: KeyValueEncoders,
   parseRecord: RecordParser,
 ): RecordParser {
-  // Only this format stores the white space around JSON.
+  // Warn about CR only for `--value-format json`, the only format that stores the white space
+  // around the JSON.
   let shouldWarnAboutCarriageReturn =
     !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
   const storesLinesVerbatim = !values.raw && encoders.value === undefined;
@@ -345,7 +350,7 @@ async function produce(
   try {
     await sender.sendAll(input, parseAndWarn, (line) => lineSplitter?.getLineNumber(line));
   } catch (error) {
-    // Otherwise, a pending read keeps the process running.
+    // Close standard input, or a pending read keeps the process running.
     process.stdin.destroy();
     throw error;
   } finally {
@@ -364,7 +369,8 @@ async function produceTombstones(
   input: RawRecordBatches,
   lineSplitter?: TextLineSplitter,
 ): Promise<void> {
-  // A misspelt topic must not be created.
+  // Fail if the topic does not exist. `RecordSender.open` would let the broker create a misspelt
+  // one.
   await fetchTopics(client, [options.topic]);
 
   const tombstones: Tombstone[] = [];
@@ -406,7 +412,10 @@ async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<v
   warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);
 }
 
-/** By default, the topic determines the subjects of its schemas. */
+/**
+ * Returns a function that loads the encoders for keys and values: by the flags, or else by the
+ * subjects `TOPIC-key` and `TOPIC-value`.
+ */
 function createEncoderLoader(
   values: FlagValues<typeof FLAGS>,
   topic: string,
@@ -525,7 +534,8 @@ function createPlainParserFactory(
     return (rawRecord, lineNumber) => {
       const separatorIndex = separator.length === 0 ? -1 : rawRecord.indexOf(separator);
       const hasKey = separatorIndex >= 0;
-      // A wrong separator shows at once. Later lines may have no key on purpose.
+      // Warn only about the first line, which already reveals a wrong separator. Later lines may
+      // have no key on purpose.
       if (expectsKeys && !hasKey && lineNumber === 1) {
         warn(
           `Line ${lineNumber} lacks the key separator "${values['key-separator']}", so its record has no key`,

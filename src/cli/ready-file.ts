@@ -21,7 +21,10 @@ export async function writeReadyFile(path: string | undefined, addresses: string
   }
 }
 
-/** A killed server leaves its file behind. */
+/**
+ * Whether the file has the content of a ready file, such as one that a killed server has left
+ * behind.
+ */
 export function isEarlierReadyFile(files: NodeFiles, path: string): boolean {
   try {
     return /^(?:[^\s=]*:\d+)?\n$/.test(files.readFile(path).toString());

@@ -37,8 +37,8 @@ export function onShutdownSignals(
 }
 
 /**
- * Calls `stop` when standard input ends. If another program holds the other end of it as a pipe,
- * that is at the latest when this program ends, even if it is killed.
+ * Calls `stop` when standard input ends. If it is a pipe from another program, that happens at the
+ * latest when that program ends, even if it is killed.
  */
 export function onStdinEnd(stop: () => void): void {
   const { stdin } = process;

@@ -60,8 +60,9 @@ const FLAGS = {
 };
 
 /**
- * These flags name a part of a topic. If `clear` or `delete` ignored them, it would delete more
- * than the user named. If `alter` ignored them, it would change less.
+ * These flags are errors with `alter`, `clear` and `delete` if they do not belong there. Ignoring
+ * `--partitions` would let `clear` or `delete` remove more than the user meant, and ignoring the
+ * others would let `alter` change less.
  */
 const TOPIC_SHAPE_FLAGS: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
 
@@ -259,7 +260,8 @@ async function runClear(
     throw new Failure(`Kafka deletes no records of its internal topic ${internalTopic.name}`);
   }
 
-  // An immediate exit could leave a compacted topic with the wrong policy.
+  // On a signal, finish the current topic first. An immediate exit could leave a compacted topic
+  // with the wrong cleanup.policy.
   let isInterrupted = false;
   onShutdownSignals(() => {
     isInterrupted = true;
@@ -318,7 +320,8 @@ function resolveNamesToDelete(
   namesAndPatterns: readonly string[],
   ifExists: boolean,
 ): string[] {
-  // `_*` would take all schemas with it, so that topic has to be named.
+  // No pattern selects the topic of schemas, so that `_*` cannot delete all schemas. It has to be
+  // named.
   const deletableTopics = allTopics.filter(({ name }) => name !== SCHEMAS_TOPIC);
 
   const names = namesAndPatterns.flatMap((text) => {

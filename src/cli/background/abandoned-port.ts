@@ -1,9 +1,12 @@
-/** Lets a start follow `rm -rf data` at once, while the old process still has the port. */
+/**
+ * Lets a broker start right after `rm -rf data`, by waiting for the old detached process to release
+ * the port.
+ */
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { getPortNotePath } from './state-file.ts';
 
-/** Without a note, which is the usual case, this loads no further code. */
+/** Loads `port-owner.ts` only if a Blumfeld has left a note file for this port, which is rare. */
 export async function waitForAbandonedPort(port: number): Promise<void> {
   if (tryOrUndefined(() => new NodeFiles().stat(getPortNotePath(port))) === undefined) return;
   await (await import('./port-owner.ts')).waitForOwnerWithoutData(port);

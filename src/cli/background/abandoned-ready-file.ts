@@ -4,7 +4,10 @@ import { NodeNetwork } from '../../world/node/node-network.ts';
 import { isPortInUse } from '../../world/port-failures.ts';
 import { isEarlierReadyFile, removeReadyFile } from '../ready-file.ts';
 
-/** If the file's port is in use, its server may still run, and a second start must leave it. */
+/**
+ * Keeps the file if the port that it names is in use, because the server that wrote it may still
+ * run.
+ */
 export async function removeAbandonedReadyFile(path: string): Promise<void> {
   const files = new NodeFiles();
   if (!isEarlierReadyFile(files, path)) return;

@@ -5,7 +5,7 @@ import type { ClusterNode, ProcessState } from './state-file.ts';
 
 export interface NodeStatus extends ClusterNode {
   readonly state: ProcessState['phase'] | 'stopped';
-  /** Differs from `pid` after a restart. */
+  /** The node's process now. It differs from `pid` after a restart of the node. */
   readonly currentPid: number | undefined;
 }
 
@@ -18,7 +18,8 @@ export function findNodeStatuses(dataDir: string, { ready }: ProcessState): Prom
   return Promise.all(
     (ready?.nodes ?? []).map(async (node) => {
       const occupant = await findOccupant(`${dataDir}/${node.name}`);
-      // In a migration, Apache Kafka runs the node, and writes no state.
+      // During a migration, Apache Kafka runs the node and writes no state file, so the node counts
+      // as ready.
       const state = occupant === undefined ? 'stopped' : (occupant.state?.phase ?? 'ready');
       return { ...node, state, currentPid: occupant?.localPid };
     }),

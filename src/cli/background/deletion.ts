@@ -14,7 +14,10 @@ import { removeDirectoryIfEmpty } from '../../world/node/node-detached.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { listNodeFolders } from './occupant.ts';
 
-/** A folder with the name of a partition may also be the user's, such as `2024-01`. */
+/**
+ * Only these files are deleted from a partition's folder, because a folder of the user, such as
+ * `2024-01`, may have a name like that of a partition.
+ */
 const PARTITION_FILE_PATTERN = /^(?:\d{20}\.|leader-epoch-checkpoint|partition\.metadata)/;
 
 const files = new NodeFiles();
@@ -66,7 +69,8 @@ const isUnused = (path: string): boolean =>
     );
 
 async function deleteDirectory(path: string): Promise<void> {
-  // The lock keeps a new broker out, and this command out of the directory of a running one.
+  // Hold the directory's lock, so that no broker starts during the deletion, and no running broker
+  // loses its files.
   const lockPath = `${path}/${LOCK_FILE}`;
   const unlock = await files.lock(lockPath);
   if (unlock === undefined) throw new Error(`${path} is in use again; stop that broker first`);
@@ -84,7 +88,8 @@ async function deleteDirectory(path: string): Promise<void> {
 
     hasOwnGitignore = ownNames.includes(GITIGNORE_FILE);
 
-    // With these files, an interrupted deletion can be repeated.
+    // Delete these entries last. They mark the directory as a broker's, so an interrupted deletion
+    // can be repeated.
     const lastNames = [METADATA_DIRECTORY, META_PROPERTIES_FILE, LOCK_FILE];
     const names = ownNames
       .filter((name) => name !== GITIGNORE_FILE)
@@ -102,7 +107,10 @@ async function deleteDirectory(path: string): Promise<void> {
   );
 }
 
-/** A single broker's folder `broker-1` is a partition of the topic `broker`. */
+/**
+ * Whether a folder belongs to a node of a cluster. The name is not enough: in a single broker's
+ * directory, `broker-1` is a partition of the topic `broker`.
+ */
 const isNodeFolder = (path: string, ownNames: readonly string[]): boolean =>
   isFormatted(path) || ownNames.includes(`${basename(path)}.control`);
 

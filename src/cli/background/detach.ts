@@ -43,7 +43,7 @@ import { getStatePath, type ProcessState, type ReadyState } from './state-file.t
 const LOG_VARIABLE = 'BLUMFELD_DETACHED_LOG';
 const MAX_LOG_BYTES = 5 * 1024 * 1024;
 const STARTUP_TEXT = 'starts in the background';
-/** The user gets the ready line instead. */
+/** This log line is not forwarded to the user, who gets the ready message instead. */
 const READY_LOG_PATTERN = /^\S+ info the \w+ is ready on .*\n/m;
 const DEFAULT_CONTROL_PORT = '9080';
 const STATE_CHECK_INTERVAL_MS = 2000;
@@ -58,7 +58,7 @@ const CONFLICT_BY_FLAG: Readonly<Record<string, string>> = {
 
 interface DetachRequest extends OptionSummary {
   readonly kind: ProcessState['kind'];
-  /** The first one gets the log. */
+  /** The log file is written to the first directory. */
   readonly dataDirs: readonly string[];
   readonly givenFlags: readonly { readonly name: string }[];
 }
@@ -91,9 +91,12 @@ export const detachBroker = (
 ): Promise<number | string> =>
   detach({ ...request, kind: 'broker', dataDirs: listDataDirs(sources) });
 
-/** After `rm -rf data`, no command could find a detached process, and it would keep its ports. */
+/**
+ * Calls `stop` once the state files of this process are gone, as after `rm -rf data`. Without them,
+ * no command could find the detached process, and it would keep its ports.
+ */
 export function onStateLost(getDataDirs: () => readonly string[], stop: () => void): void {
-  // A new broker may have written its own file in the meantime.
+  // A state file also counts as lost if a new broker has replaced it with its own.
   const isLost = (dataDir: string): boolean =>
     tryOrUndefined(() => files.stat(getStatePath(dataDir)) === undefined) === true ||
     (readState(dataDir)?.owner.pid ?? process.pid) !== process.pid;
@@ -175,7 +178,10 @@ async function reportRunning(
   return 0;
 }
 
-/** Programs parse the ready line, so it keeps its form, and gets the numbers of this moment. */
+/**
+ * Puts the current process ids and uptime into the stored ready messages. The wording stays the
+ * same, because programs parse the ready line.
+ */
 function updateMessages(
   { messages }: ReadyState,
   { startTimeMs = 0 }: ProcessState,
@@ -201,7 +207,8 @@ function listDifferences(running: ReadyState, requested: OptionSummary): string[
   const format = (value: string | number | undefined): string =>
     typeof value === 'number' ? 'set' : (value ?? 'not set');
 
-  // Without the flag, or with 0, the control interface has chosen a port.
+  // A process that was started without `--control`, or with 0, has chosen its own port. That is no
+  // difference if it is the requested port.
   const controlPort = /:(\d+)\//.exec(running.addresses.controlUrl ?? '')?.[1];
   const hasControlPort = controlPort === (requested.options['--control'] ?? DEFAULT_CONTROL_PORT);
 
@@ -230,7 +237,10 @@ function printReadyMessage(
   process.stdout.write(`${messages.forTerminals}${logText}${stopText}`);
 }
 
-/** Resolves to undefined if another command is first. */
+/**
+ * Resolves to the exit code, or to undefined if another command is starting a process in the
+ * directory, or has just done so.
+ */
 async function launchUnlessOtherDoes({
   kind,
   dataDirs,
@@ -245,7 +255,7 @@ async function launchUnlessOtherDoes({
     createIgnoredDirectory(files, dataDir);
     unlock = await files.lock(lockPath);
   } catch (error) {
-    // The other command has just removed its lock file.
+    // Another `--detach` has just removed the lock file. The caller tries again.
     const isRace = error instanceof StorageFailure && error.code === 'ENOENT' && !isNew;
     if (isRace && files.stat(lockPath) === undefined) return undefined;
     throw new Error(
@@ -298,7 +308,10 @@ async function launch(kind: ProcessState['kind'], dataDir: string): Promise<numb
   }
 }
 
-/** The log begins with warnings about the flags, which this process has printed already. */
+/**
+ * Copies the child's log to stderr. Skips everything up to the startup line, because that has only
+ * warnings about the flags, which this process has printed already.
+ */
 function createLogForwarder(child: DetachedProcess): (hasEnded: boolean) => void {
   const startupPattern = new RegExp(`^[^]*? ${STARTUP_TEXT} .*\n`);
   let earlyText: string | undefined = '';

@@ -14,7 +14,10 @@ import { isLocalProcess, probeLockFile } from '../../world/node/node-lock-probe.
 import { getStatePath, type ProcessState } from './state-file.ts';
 
 const POLL_INTERVAL_MS = 20;
-/** A process writes its state just after it has got the lock, and just after its ready line. */
+/**
+ * How often to poll for a state past `starting`. A process writes its state file only just after it
+ * has got the lock, and again just after its ready line.
+ */
 const MAX_STATE_POLLS = 50;
 
 export const getLogPath = (dataDir: string): string => `${dataDir}/blumfeld.log`;
@@ -23,9 +26,12 @@ export const getLaunchLockPath = (dataDir: string): string => `${getLogPath(data
 
 export interface Occupant {
   readonly dataDir: string;
-  /** Undefined if the lock's holder has written none, or none that this user may read. */
+  /** Undefined if the lock's holder has written no state file, or this user may not read it. */
   readonly state: ProcessState | undefined;
-  /** Undefined if it is unknown, or means nothing on this machine. */
+  /**
+   * The id of the process. Undefined if it is unknown, or if the process runs in another container
+   * or on another machine.
+   */
   readonly localPid: number | undefined;
 }
 
@@ -68,15 +74,18 @@ async function probeDirectory(dataDir: string): Promise<Occupant | undefined> {
     const isAlive = isLocal && isProcessRunning(pid, startedAt);
     const isClaimant = claim?.pid === pid && claim.startedAt === startedAt;
 
-    // A broker has no lock while a test restarts it, and no file lock in a temporary directory. With
-    // the boot and the start time, Linux identifies a process beyond doubt.
+    // If the lock is held, the state must be that of the holder. If not, a live process may still
+    // own the directory: a broker has no lock while a test restarts it, and no file lock in a
+    // temporary directory. Then only `startedAt` is trusted, with which Linux identifies a process
+    // beyond doubt.
     const isOwner = isHeld ? isClaimant || claim === undefined : startedAt !== null;
     if (isAlive && isOwner) return { dataDir, state, localPid: pid };
     if (isHeld && isClaimant && !isLocal) return { dataDir, state, localPid: undefined };
   }
   if (!isHeld) return undefined;
 
-  // Apache Kafka leaves the claim of a killed Blumfeld in the file.
+  // Check that the process named in the lock file is alive. If Apache Kafka holds the lock, the
+  // file may still name a killed Blumfeld.
   const isClaimantAlive =
     claim?.pid !== undefined &&
     isLocalProcess(claim) &&
@@ -96,7 +105,9 @@ export function listNodeFolders(dataDir: string): string[] {
     .toSorted();
 }
 
-/** Nodes of a cluster may outlive its process, so their folders count, too. */
+/**
+ * Also looks in the folders of a cluster's nodes, because they may outlive the cluster's process.
+ */
 export async function findFirstOccupant(
   dataDirs: readonly string[],
 ): Promise<Occupant | undefined> {
@@ -114,7 +125,7 @@ export async function isLaunching(dataDirs: readonly string[]): Promise<boolean>
   return false;
 }
 
-/** For an occupant that these commands cannot stop. */
+/** Describes an occupant that `blumfeld stop` cannot stop. */
 export function describeOtherOccupant({ dataDir, state, localPid }: Occupant): string {
   if (state !== undefined) {
     return `${dataDir} is in use by a ${state.kind} in another container or on another machine`;

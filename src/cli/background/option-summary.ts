@@ -12,7 +12,10 @@ import type { ClusterCommandOptions } from '../cluster/options.ts';
 import type { StartOptions } from '../start/options.ts';
 
 export interface OptionSummary {
-  /** By the name of the flag or setting. A text may be shown, and a number is a checksum. */
+  /**
+   * The values by the name of the flag or setting. A string may be shown to the user. A number is
+   * the checksum of a value that is not shown.
+   */
   readonly options: Readonly<Record<string, string | number>>;
   /** For the options that come from a variable: its name. */
   readonly variables?: Readonly<Record<string, string>>;
@@ -31,7 +34,10 @@ const VARIABLE_BY_FLAG: Readonly<Record<string, string>> = {
   'schema-registry-ca': 'BLUMFELD_SCHEMA_REGISTRY_CA',
 };
 
-/** These do not change what the broker does, or select it. */
+/**
+ * Options that are not compared here: they do not change what the broker does, or they only
+ * identify the broker.
+ */
 const IGNORED_NAMES = new Set(['clock', 'dataDir', 'warnings', 'clusterNodePropertiesFile']);
 export const DIRECTORY_SETTINGS = new Set(['log.dirs', 'log.dir', 'metadata.log.dir']);
 
@@ -61,7 +67,8 @@ export function summarizeStartOptions(
     if (origin === '--host') continue;
 
     for (const [name, value] of values) {
-      // A misspelt override is an error, which a repeated start must not hide.
+      // Keep an unknown `--override` in the summary. It is an error, and a second `--detach` must
+      // not report success for it.
       const isMistake = origin === '--override' && !isKnownSetting(name);
       if (!isMistake && !hasEffect(name)) continue;
 

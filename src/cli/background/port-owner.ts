@@ -22,7 +22,7 @@ function readPortNote(port: number | string): PortNote | undefined {
   return isAlive ? (note as PortNote) : undefined;
 }
 
-/** Returns the note of a process that still holds its data directory. */
+/** Returns the port's note, if the process that wrote it still holds its data directory. */
 export async function findPortOwner(port: number | string): Promise<PortNote | undefined> {
   const note = readPortNote(port);
   const occupant = note && (await findFirstOccupant(note.dataDirs).catch(() => undefined));
@@ -36,7 +36,10 @@ export function findOwnerWithoutData(port: number | string): PortNote | undefine
   return hasData === false ? note : undefined;
 }
 
-/** A detached process without its data ends by itself. Until then, it keeps all its ports. */
+/**
+ * Waits for a detached process on this port whose data directory is gone. Such a process ends by
+ * itself, but keeps all its ports until then.
+ */
 export async function waitForOwnerWithoutData(port: number): Promise<void> {
   const note = findOwnerWithoutData(port);
   if (note?.logFile === undefined) return;

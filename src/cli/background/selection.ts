@@ -33,7 +33,8 @@ export interface Selection {
 export function listDataDirs(sources: readonly SettingsSource[]): string[] {
   if (!sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return [];
 
-  // Other settings may be invalid, which must not keep a broker from being stopped.
+  // Read only the directory settings, so that another, invalid setting cannot keep a broker from
+  // being stopped.
   const directorySources = sources.map((source) => ({
     ...source,
     values: new Map([...source.values].filter(([name]) => DIRECTORY_SETTINGS.has(name))),
@@ -71,7 +72,10 @@ export function selectDataDirs({
   return { candidates: names.map((name) => [resolve(name)]), isNamed: false };
 }
 
-/** `ending` completes the first line. A second one helps a user who is in the wrong folder. */
+/**
+ * `ending` is appended to the first line. If the user has named no directory, a second line says
+ * where the Blumfeld on the default port runs.
+ */
 export async function formatNothingRuns(
   { candidates, isNamed }: Selection,
   ending = '',

@@ -1,4 +1,7 @@
-/** Removes the ready file of a killed broker, for which a script would not wait. */
+/**
+ * Removes the ready file of a killed broker. A script that waits for the file would otherwise go on
+ * before the new broker is ready.
+ */
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
@@ -6,7 +9,10 @@ import { isEarlierReadyFile, removeReadyFile } from '../ready-file.ts';
 import { findFirstOccupant } from './occupant.ts';
 import { listDataDirs } from './selection.ts';
 
-/** If a broker runs in the data directory, the file is its own, and a second start must leave it. */
+/**
+ * Keeps the file if a broker runs in the data directory, because the file then belongs to that
+ * broker.
+ */
 export async function removeStaleReadyFile(
   path: string,
   sources: readonly SettingsSource[],

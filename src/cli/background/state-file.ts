@@ -29,7 +29,7 @@ export interface ClusterNode {
   /** The name of its folder. */
   readonly name: string;
   readonly address: string;
-  /** The first process, as in the ready message. */
+  /** The id of the node's process at the cluster's start, as in the ready message. */
   readonly pid: number | undefined;
   /** The arguments of `blumfeld start`. */
   readonly startArgs: readonly string[];
@@ -54,9 +54,12 @@ export interface ProcessState {
   readonly phase: 'starting' | 'ready' | 'stopping';
   readonly owner: ReturnType<typeof describeCurrentProcess>;
   readonly dataDirs: readonly string[];
-  /** Tells the directory from a copy, which has the same file. */
+  /**
+   * The inode of the data directory. A copy of the directory has the same state file, but another
+   * inode.
+   */
   readonly directoryInode?: number | undefined;
-  /** Undefined in the foreground. */
+  /** The log of a detached process. Undefined for a process in the foreground. */
   readonly logFile?: string | undefined;
   readonly version?: string;
   readonly startTimeMs?: number;
@@ -88,7 +91,10 @@ export class StateRecorder {
     return this.#state.dataDirs;
   }
 
-  /** Only the holder of a directory's lock may write there, so the state follows the locks. */
+  /**
+   * Runs `start`, and writes the state file into each data directory as soon as its lock is taken,
+   * because only the lock's holder may write there.
+   */
   async recordStartup<T>(start: () => Promise<T>, onlyDataDir?: string): Promise<T> {
     observeLocks((lockFile) => {
       const dataDir = dirname(lockFile);
@@ -103,7 +109,10 @@ export class StateRecorder {
     }
   }
 
-  /** `hasFixedPorts`: whether another start may ask for the same ports. */
+  /**
+   * With `hasFixedPorts`, also writes a `PortNote` for each port, because another start may ask for
+   * the same ports.
+   */
   recordReady(ready: ReadyState, hasFixedPorts: boolean): void {
     if (this.#state.phase !== 'starting') return;
 
@@ -120,7 +129,10 @@ export class StateRecorder {
     this.#update({ phase: 'ready', version: formatVersionLine(), startTimeMs, ready });
   }
 
-  /** In the foreground, the ready line and the exit code say the same. */
+  /**
+   * Logs only in a detached process. In the foreground, the ready line and the exit code give the
+   * same information.
+   */
   #log(predicate: string): void {
     if (this.#state.logFile === undefined) return;
 
@@ -146,16 +158,17 @@ export class StateRecorder {
     }
   }
 
-  /** Returns the problem, if there is one. A broker also runs without these files. */
+  /** Returns an error message instead of throwing, because a broker can run without these files. */
   #tryAddLine(path: string, line: string): string | undefined {
     try {
       if (this.#firstLineByPath.has(path)) {
-        // After `rm -rf`, the path may belong to another broker.
+        // Append only to the file that this process has created. After `rm -rf`, the path may
+        // belong to another broker.
         if (this.#isOwn(path)) appendToExistingFile(path, line);
         return undefined;
       }
 
-      // An existing file would keep its permissions, and may be a link.
+      // Remove an existing file first, because it would keep its permissions, and may be a link.
       this.#files.remove(path);
       this.#files.writeFile(path, line, 'owner');
       this.#firstLineByPath.set(path, line);
@@ -171,7 +184,10 @@ export class StateRecorder {
     return text !== undefined && `${text.split('\n')[0]}\n` === this.#firstLineByPath.get(path);
   }
 
-  /** The locks are released by now, so the next broker may have written its own files. */
+  /**
+   * Removes only files that are still this process's own. Its locks are already released, so the
+   * next broker may have replaced them.
+   */
   #removeFiles(keptPaths: readonly string[]): void {
     for (const path of this.#firstLineByPath.keys()) {
       if (!keptPaths.includes(path) && this.#isOwn(path)) {

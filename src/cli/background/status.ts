@@ -27,13 +27,13 @@ import {
 } from './selection.ts';
 import type { ProcessState, ReadyState } from './state-file.ts';
 
-/** As for the scripts that start services, and for pg_ctl. */
+/** The exit code with which init scripts and pg_ctl report a stopped service. */
 const NOTHING_RUNS_EXIT_CODE = 3;
 
 /** The output of `--json`. */
 interface Status extends Partial<ReadyState['addresses']> {
   readonly state: ProcessState['phase'] | 'degraded' | 'unavailable' | 'stopped' | 'unknown';
-  /** For people. */
+  /** A sentence for people to read. Programs use `state`. */
   readonly message: string;
   readonly kind?: ProcessState['kind'];
   readonly dataDirs: readonly string[];

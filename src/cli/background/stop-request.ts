@@ -30,7 +30,7 @@ function hasStopLine(dataDir: string): boolean {
   return text?.includes(`\n${STOP_LINE}`) === true;
 }
 
-/** For Windows. */
+/** Polls the state files for the stop line. Only needed on Windows. */
 export function onStopRequest(recorder: StateRecorder, stop: () => void): void {
   startBackgroundTask({
     intervalMs: CHECK_INTERVAL_MS,

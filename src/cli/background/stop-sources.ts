@@ -1,7 +1,10 @@
 /** What stops a broker or a cluster, besides a signal. */
 import type { StateRecorder } from './state-file.ts';
 
-/** In the foreground, only Windows loads further code and needs a timer. */
+/**
+ * Calls `stop` on a stop request in the state file (on Windows), or when a detached process loses
+ * that file. In all other cases, no code is loaded and no timer runs.
+ */
 export async function watchStateFile(
   recorder: StateRecorder,
   isDetached: boolean,

@@ -26,7 +26,10 @@ import { requestStop } from './stop-request.ts';
 
 const SLOW_STOP_MS = 5000;
 const STOP_TIMEOUT_MS = 60_000;
-/** Except on Linux, an ended process seems to run until its parent has noticed the end. */
+/**
+ * How long to wait for the process to end after its state file is gone. Except on Linux, an ended
+ * process seems to run until its parent has noticed the end.
+ */
 const MAX_EXIT_WAIT_MS = 2000;
 
 const print = (line: string): void => void process.stdout.write(`${escapeMultilineText(line)}\n`);
@@ -79,7 +82,8 @@ async function stopOccupants(dataDirs: readonly string[]): Promise<ProcessState[
   const stoppedStates: ProcessState[] = [];
 
   for (;;) {
-    // In this order, a broker that gets its lock between the two checks is not missed.
+    // Check the launch lock first, so that a broker that gets its own lock between the two checks
+    // is not missed.
     const wasLaunching = await isLaunching(dataDirs);
     const occupant = await findFirstOccupant(dataDirs);
     if (occupant !== undefined) stoppedStates.push(await stopOccupant(occupant));
@@ -103,7 +107,7 @@ async function stopOccupant(occupant: Occupant): Promise<ProcessState> {
   const startMs = clock.monotonic();
   let lastStateMs = startMs;
 
-  // A further signal would end a stopping process at once.
+  // Do not signal a process that is already stopping, because a second signal ends it at once.
   if (state.phase !== 'stopping') requestStop(dataDir, pid);
   const slowTimer = clock.after(SLOW_STOP_MS, () => warn(`${subject} is still stopping`));
   try {

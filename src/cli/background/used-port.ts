@@ -1,4 +1,7 @@
-/** Completes the error about a port in use with what the command knows: who has it, and the flag. */
+/**
+ * Adds to the error about a port in use which Blumfeld has the port, and which flag chooses another
+ * one.
+ */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { findOwnerWithoutData, findPortOwner } from './port-owner.ts';
 import { formatStopCommand } from './selection.ts';

@@ -1,6 +1,7 @@
 /**
- * `blumfeld check`: `run` in the worst case, with brokers that refuse nothing for the rights of the
- * profile. After the tests, it compares what they have used with what production gives.
+ * `blumfeld check`: runs tests like `blumfeld run --worst-case`, on brokers that do not enforce the
+ * rights of the profile. After the tests, it compares the topics and rights that they have used
+ * with those of production.
  */
 import { basename, join } from 'node:path';
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
@@ -39,7 +40,10 @@ import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
 import { buildVerdict, type Verdict } from './verdict.ts';
 
-/** Production has long had its first group and its first transaction. */
+/**
+ * All delays except those of cold coordinators, because production has had its coordinators since
+ * its first group and its first transaction.
+ */
 const DEFAULT_DELAYS = '-coordinators';
 
 const CHECK_FLAGS = {
@@ -108,7 +112,8 @@ export const CHECK_COMMAND = defineCommand({
       'worst-case': delays,
     };
 
-    // Tests size their waits for the delay that their container has.
+    // Unless the user has asked for the rebalance delay, containers keep their own initial
+    // rebalance delay, because the timeouts of the tests are sized for it.
     const hasGivenRebalanceDelay = isOn(givenDelays) && givenDelays?.delays.has('rebalance');
     const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories, {
       keepsRebalanceDelayOfContainers: !hasGivenRebalanceDelay,
@@ -162,7 +167,11 @@ async function loadProduction(like: string | undefined, values: FlagValues<typeo
   );
 }
 
-/** Fixtures get the copy in BLUMFELD_LIKE. One that names the original itself stays strict. */
+/**
+ * Writes the copy of the profile that the brokers of this run use, and returns its path. Fixtures
+ * get that path in BLUMFELD_LIKE. A fixture that names the original profile still enforces its
+ * rights.
+ */
 function writeCheckedProfile(
   path: string,
   { profile, visibleTopics }: Production,
@@ -176,16 +185,19 @@ function writeCheckedProfile(
   files.makeDirectory(folder);
   if (testNames.length > 0) files.writeFile(toTestNamesPath(copyPath), JSON.stringify(testNames));
 
-  // A name of the tests may also be that of an unrelated topic in production.
+  // Leave out each topic of production whose name `--test-name` maps to another topic. The tests'
+  // topic of that name is unrelated to it.
   const findProductionName = createNameLookup(testNames);
   const topics = new Map(
     [...visibleTopics].filter(([name]) => (findProductionName(name)?.name ?? name) === name),
   );
 
-  // A run without the delays has to show whether they have failed the tests.
+  // Without the delays, drop the profile's initial rebalance delays too, so that the run shows
+  // whether delays made the tests fail.
   const settings = hasDelays ? profile.settings : withoutInitialRebalanceDelays(profile.settings);
 
-  // An unchanged copy keeps the line numbers of errors true.
+  // Copy the file byte for byte if nothing has changed, so that line numbers in errors match the
+  // original.
   const isChanged = topics.size < profile.topics.size || settings.size < profile.settings.size;
   files.writeFile(
     copyPath,
@@ -219,6 +231,9 @@ function isRefusal(harm: Harm): boolean {
   return kind === 'lost-write' && isCertain && error !== undefined && delays.length === 0;
 }
 
-/** Tests may pass although a limit of production has refused a record. */
+/**
+ * After passed tests, keeps only the refusals in the report. Tests may pass although a limit of
+ * production has refused a record.
+ */
 const selectHarms = (report: RunReport, exitCode: number): RunReport =>
   exitCode === 0 ? { ...report, harms: report.harms.filter(isRefusal) } : report;

@@ -20,20 +20,25 @@ export interface Usage {
 
 export interface Comparison {
   readonly missingTopics: readonly string[];
-  /** Production lacks them, but would let the clients create them as they did here. */
+  /** Topics that production lacks, but would let the clients create as they did in this run. */
   readonly creatableTopics: readonly string[];
-  /** Those of the profile that clients have used. */
+  /** The topics of the profile that clients have used. */
   readonly presentTopics: readonly string[];
   readonly unknownTopics: readonly string[];
   readonly testOnlyTopics: readonly string[];
   readonly allowedRights: readonly UsedRight[];
   readonly lackingRights: readonly UsedRight[];
-  /** Those of `lackingRights` that only `--strict` does not take for the tests' own. */
+  /**
+   * The `lackingRights` that probably only the tests need. Without `--strict`, they would be in
+   * `rightsOfTests`.
+   */
   readonly probableRightsOfTests: ReadonlySet<UsedRight>;
   readonly unknownRights: readonly UsedRight[];
-  /** Production refuses them, but tests usually need them. */
+  /**
+   * Rights that production does not grant, but that usually the tests need and not the application.
+   */
   readonly rightsOfTests: readonly UsedRight[];
-  /** The rights with which clients have created or deleted renamed topics. */
+  /** The rights with which clients have created or deleted topics that `--test-name` maps. */
   readonly setUpRights: readonly UsedRight[];
   /** What production would lack without `--test-only`. */
   readonly testOnlyLacks: readonly ResourceUse[];
@@ -46,7 +51,10 @@ interface ComparisonOptions {
   readonly isStrict: boolean;
   /** Whether the tests have used another name for this topic of production. */
   readonly isRenamed: (topic: string) => boolean;
-  /** Whether its name follows from that of another topic. No mapping says that production has it. */
+  /**
+   * Whether the topic's name is built from that of a mapped topic, as `orders.DLT` is. No
+   * `--test-name` says that production has such a topic.
+   */
   readonly isDerived: (topic: string) => boolean;
 }
 
@@ -83,14 +91,16 @@ export function compareWithProduction(
     const { resourceType, resourceName, operation } = right;
     if (isTestOnly(resourceName, operation, resourceType)) return 'test-only';
 
-    // Once production has the topic, these are the tests' own.
+    // Do not report the right to create or delete a missing topic. Once production has the topic,
+    // only the tests need that right.
     const changesTopic = isOnTopic(right) && (operation === 'CREATE' || isOnlyDeletion(right));
     if (changesTopic && missingTopics.has(resourceName)) return 'part-of-missing-topic';
 
     if (changesTopic && isRenamed(resourceName)) return 'of-renamed-topic';
     if (comesFromListOfTopics(right, usage, production)) return 'part-of-hidden-topic';
 
-    // The local broker lacks a topic that production hides from the login, so clients create it.
+    // Do not report the automatic creation of a topic that production has, but hides from the
+    // login. Clients create it only because the local broker lacks it.
     const isAutomaticCreation =
       operation === 'CREATE' && right.apis.every((api) => api === 'Metadata');
     if (isAutomaticCreation && isOnTopic(right) && isHidden(resourceName)) {
@@ -147,7 +157,10 @@ function wouldCreateTopic(right: UsedRight, production: Production): boolean {
   return production.createsTopicsAutomatically || right.apis.some((api) => api !== 'Metadata');
 }
 
-/** The local broker lists its own topics, which production hides from a login without DESCRIBE. */
+/**
+ * Whether a client has described an internal topic only because the local broker listed it.
+ * Production would not list that topic to a login without DESCRIBE.
+ */
 function comesFromListOfTopics(right: UsedRight, usage: Usage, production: Production): boolean {
   const { resourceName, operation, clientId } = right;
   const isOwnTopic = isBrokerManagedTopic(resourceName) || resourceName === SCHEMAS_TOPIC;
@@ -166,7 +179,8 @@ function withoutImpliedRights(rights: readonly UsedRight[], production: Producti
   return [...rightsByResource.values()].flatMap((resourceRights) => {
     const operations = [...new Set(resourceRights.map(({ operation }) => AclOperation[operation]))];
     return resourceRights.filter((right) => {
-      // WRITE on any topic replaces it (KIP-679), but not in the releases whose Produce asks for it.
+      // WRITE on any topic implies IDEMPOTENT_WRITE (KIP-679), except in old releases, where
+      // Produce itself asks for that right.
       if (right.operation === 'IDEMPOTENT_WRITE') return right.apis.includes('Produce');
 
       const implyingOperations = IMPLYING_OPERATIONS.get(AclOperation[right.operation]);
@@ -176,7 +190,11 @@ function withoutImpliedRights(rights: readonly UsedRight[], production: Producti
   });
 }
 
-/** A test sets up the application's topics, writes its input, and reads its output. */
+/**
+ * Returns a function that guesses whether only the tests need a right. Tests typically create and
+ * delete topics, write to a topic that the application may only read, and read one that it may only
+ * write.
+ */
 function createTestRules(
   rights: readonly UsedRight[],
   production: Production,
@@ -191,7 +209,8 @@ function createTestRules(
         operation: askedOperation,
       });
 
-    // A DENY may take away a right that the application has had.
+    // A right with a DENY ACL is not attributed to the tests, because the DENY may take away a
+    // right that the application needs.
     if (['allowed', 'denied'].includes(decide(operation))) return false;
     return decide(operation === 'READ' ? 'WRITE' : 'READ') === 'allowed';
   };
@@ -222,7 +241,8 @@ function createTestRules(
     }
 
     if (resourceType === 'GROUP') {
-      // A consumer that assigns its partitions itself may only look for its group's coordinator.
+      // A consumer that assigns its partitions itself may only look up its group's coordinator. The
+      // group then has no topics, so use those that the client has read.
       const topics = rightsByGroup.get(resourceName)?.flatMap((other) => other.topics) ?? [];
       return areAllOfTests(
         right,

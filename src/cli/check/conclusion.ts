@@ -24,12 +24,12 @@ export interface CheckedRun {
   readonly usage: RunUsage;
   /** Undefined unless `--like` names a profile. */
   readonly production: Production | undefined;
-  /** That of production, if `--like` names it or its profile does. */
+  /** The Kafka release of production, if `--like` or its profile names one. */
   readonly release: string | undefined;
   readonly hasWorstCase: boolean;
   /** The initial rebalance delays that containers have kept, as `name=value`. */
   readonly containerDelays: readonly string[];
-  /** Empty without `--strict`. */
+  /** The refusals of records that production's limits would cause. Empty without `--strict`. */
   readonly refusedRecords: readonly Harm[];
   readonly isStrict: boolean;
   readonly testOnlyPatterns: readonly string[];
@@ -49,7 +49,7 @@ const listVersionReasons = ({ usage: { refusedVersions }, release }: CheckedRun)
     ? []
     : [describeRefusedVersions(refusedVersions, release)];
 
-/** No client has named a topic or a group. */
+/** Decides the result of a run in which no client has named a topic or a group. */
 export function concludeWithoutUsage(run: CheckedRun): Conclusion {
   const { usage, release, exitCode } = run;
 

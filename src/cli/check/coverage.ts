@@ -13,7 +13,10 @@ import type { RunUsage } from './usage.ts';
 const MAX_LISTED_NAMES = 3;
 const MAX_LISTED_USES = 12;
 
-/** The other phrases cover these gaps, as far as they concern what the tests have used. */
+/**
+ * Gaps of the profile that need no line of their own, because `listUnchecked` has specific phrases
+ * for them, as far as they concern what the tests have used.
+ */
 const COVERED_GAP_PATTERN =
   /^(?:(?:acls|topics|settings|groups)$|acls\.uncovered|rights|topics\.|groups\.|settings\.(?:super|allow)\.)/;
 
@@ -51,13 +54,17 @@ function formatUses(uses: readonly ResourceUse[]): string {
   return formatTruncatedList([...new Set(texts)], MAX_LISTED_USES);
 }
 
-/** What production refuses, and a flag has left out although the application may need it. */
+/**
+ * Lists what production refuses or lacks, and what `--test-name` or `--test-only` has left out of
+ * the comparison although the application may need it.
+ */
 export function* listHiddenByFlags(
   { setUpRights, testOnlyLacks }: Comparison,
   testOnlyPatterns: readonly string[],
   production: Production,
 ): Iterable<string> {
-  // Apache Kafka refuses CreateTopics without the right even if the topic exists.
+  // An application that sends CreateTopics needs the right even if the topic exists, because Apache
+  // Kafka checks the right first.
   const refusedRights = setUpRights.filter(
     (right) => right.apis.some((api) => api !== 'Metadata') && isRefused(right, production),
   );
@@ -93,7 +100,8 @@ export function* listUnchecked(
     yield `whether the application itself creates ${formatNames(creatableTopics)} (if only the tests do, add ${formatTestOnlyFlag(patterns)})`;
   }
 
-  // With the ACLs of all users, the other topics may be those of other applications.
+  // List unused topics only if the visible topics are those of this login. In a profile with the
+  // ACLs of all users, they may belong to other applications.
   const { profile, visibleTopics } = production;
   const areLoginTopics = profile.rights !== undefined || visibleTopics.size < profile.topics.size;
   const usedTopics = new Set(presentTopics);
@@ -149,7 +157,11 @@ function* listUncheckedRights(
   }
 }
 
-/** Tests often give the application's group another name, which then has to be left out. */
+/**
+ * Whether every group of the run was left out as one of the tests, although a client reads a topic
+ * that production allows. Tests often give the application's group another name, so its rights go
+ * unchecked.
+ */
 function hasOnlyGroupsOfTests(
   { allowedRights, lackingRights, unknownRights }: Comparison,
   usage: RunUsage,

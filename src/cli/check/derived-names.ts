@@ -2,7 +2,7 @@
 import type { NameMapping } from '../../basics/name-mapping.ts';
 import { replaceRandomParts } from '../../lab/needs-and-risks/stable-names.ts';
 
-/** Kafka's names of topics have no other characters between their words. */
+/** Matches the only characters that can separate words in the name of a Kafka topic. */
 export const WORD_END_PATTERN = /[._-]/g;
 
 /** The derived name is `prefix + base + suffix`. */
@@ -12,7 +12,10 @@ export interface Derivation {
   readonly suffix: string;
 }
 
-/** A number of any length may be random. */
+/**
+ * Whether the text has a letter outside its random parts. Digits do not count, because any number
+ * may be random.
+ */
 export const hasFixedWord = (text: string): boolean =>
   /[a-z]/i.test(replaceRandomParts(text, () => ''));
 

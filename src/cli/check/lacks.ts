@@ -32,11 +32,14 @@ export interface Lack {
   readonly command: string;
   /** The value of `--test-only` that leaves it out. */
   readonly testOnly: string;
-  /** With `--strict`: tests usually do this, and the application usually does not. */
+  /** Only true with `--strict`: usually the tests need this right, and not the application. */
   readonly isProbablyOfTests: boolean;
 }
 
-/** A profile does not name the login that has read it. */
+/**
+ * Stands for the principal in suggested commands, because a profile does not name the login that
+ * has read it.
+ */
 export const PLACEHOLDER_PRINCIPAL = 'User:NAME';
 
 const listClientIds = (rights: readonly UsedRight[]): string[] =>
@@ -106,7 +109,7 @@ export function listLacks(
       (resourceName): ResourceUse => ({ resourceType: 'TOPIC', resourceName }),
     ),
   ];
-  // Thousands of random names may share one pattern.
+  // Cache the result for each pattern, because thousands of random names may share one.
   const limitedPatterns = new Map<string, string>();
   const withLimitedPattern = (lack: Lack): Lack => ({
     ...lack,
@@ -115,7 +118,8 @@ export function listLacks(
     ),
   });
 
-  // Random names are mostly those of tests, and must not push the others off the screen.
+  // List the lacks with random names last. They mostly belong to the tests, and must not push the
+  // others off the screen.
   const isRandom = ({ testOnly }: Lack): number => Number(/[*?]/.test(testOnly));
   return [...topicLacks, ...rightLacks]
     .map(withLimitedPattern)
@@ -123,8 +127,9 @@ export function listLacks(
 }
 
 /**
- * An application may refuse a topic with other partitions or configs than it has asked for, as
- * Kafka Streams does. Tests ask for one replica, so production's default applies to those.
+ * Repeats the partitions and configs that the client has asked for, because an application may
+ * refuse a topic with others, as Kafka Streams does. Leaves out the replication factor, because
+ * tests ask for one replica.
  */
 function formatCreateCommand(name: string, request: RequestedTopic | undefined): string {
   const { partitions = -1, configs = {} } = request ?? {};
@@ -135,7 +140,10 @@ function formatCreateCommand(name: string, request: RequestedTopic | undefined):
   return formatShellCommand('kafka-topics', '--create', '--topic', name, ...flags);
 }
 
-/** Users paste this pattern unread, so it must hide neither a missing topic nor another right. */
+/**
+ * Suggests a `--test-only` pattern for one right. Users paste it unread, so it must hide neither a
+ * missing topic nor another right.
+ */
 function suggestNarrowPattern(right: Right, checkedNames: readonly string[]): string {
   const { resourceType, resourceName, operation } = right;
   const isChecked = checkedNames.includes(resourceName);
@@ -151,7 +159,10 @@ function suggestNarrowPattern(right: Right, checkedNames: readonly string[]): st
   return isOwnGroup ? pattern : `${pattern}:${operation}`;
 }
 
-/** A topic that the tests create may have another name in the next run. */
+/**
+ * Suggests a pattern for a topic that production lacks, because the tests may give it another name
+ * in the next run. Other resources keep their exact name.
+ */
 function suggestRightPattern(
   { resourceType, resourceName }: Right,
   { profile }: Production,
@@ -180,14 +191,18 @@ function describeRight(right: Right, production: Production, productionNames: re
     operation,
     text: `${operation} on ${formatResource(right)}${denialText}`,
     command: denyAcl === undefined ? allowCommand : formatDenyCommand(denyAcl, right, principal),
-    // The application's own rights on this name have to stay checked.
+    // For a name that production has, leave out only this operation, so that the application's own
+    // rights on it stay checked.
     testOnly: isInProduction
       ? `${suggestRightPattern(right, production)}:${operation}`
       : suggestPattern(name, productionNames),
   };
 }
 
-/** A wider DENY also guards against others, so its command only shows the ACLs of the resource. */
+/**
+ * Suggests removing the DENY ACL only if it denies exactly this right. A wider one also restricts
+ * other users or resources, so the command then only lists the ACLs.
+ */
 function formatDenyCommand(acl: Acl, right: Right, principal: string): string {
   const { resourceType, resourceName, operation } = right;
   const resourceFlag = `--${LABEL_BY_RESOURCE_TYPE[resourceType].replace(' ', '-')}`;

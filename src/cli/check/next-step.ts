@@ -19,7 +19,10 @@ function mapTopicSettingDefaults(): ReadonlyMap<string, string | null | undefine
   return new Map([['num.partitions', '1'], ...entries]);
 }
 
-/** The command itself is not repeated, because its arguments may contain secrets. */
+/**
+ * After failed tests, says how to find the cause. The text does not repeat the test command,
+ * because its arguments may contain secrets.
+ */
 export function chooseNextStep(run: CheckedRun, comparison: Comparison | undefined): string | null {
   if (run.exitCode === 0) return null;
 
@@ -57,7 +60,10 @@ function listProfileChanges(
   return [...topicChanges, ...settingChanges];
 }
 
-/** Without a profile, a topic has what its creator asks for, or else one partition. */
+/**
+ * Lists how the profile's topic differs from what the tests would get without a profile: what its
+ * creator asks for, or else one partition.
+ */
 function listTopicChanges(topic: ProfileTopic, request: RequestedTopic | undefined): string[] {
   const { partitions: requestedCount = -1, configs: requestedConfigs = {} } = request ?? {};
   const usualCount = Math.max(1, requestedCount);

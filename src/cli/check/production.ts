@@ -25,12 +25,18 @@ import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 
 export type Right = Pick<UsedRight, 'principal' | 'resourceType' | 'resourceName' | 'operation'>;
 
-/** `denied` stands for a DENY ACL, against which no further ACL helps. */
+/**
+ * `refused` means that no ACL allows the right. `denied` means that a DENY ACL matches, so adding
+ * an ALLOW would not help.
+ */
 export type Decision = 'allowed' | 'refused' | 'denied' | 'unknown';
 
 export interface Production {
   readonly profile: Profile;
-  /** Without those that production hides from `--principal`, and so from its list of topics. */
+  /**
+   * The profile's topics that `--principal` may describe, and so would see in production's list of
+   * topics.
+   */
   readonly visibleTopics: Profile['topics'];
   readonly createsTopicsAutomatically: boolean;
   findTopic(name: string): 'present' | 'missing' | 'unknown';
@@ -118,7 +124,10 @@ function listLoginNames(
   return [...new Set(names)].filter((name) => !isNamePrefix(name));
 }
 
-/** A misspelt name must not pass only because the cluster hides this setting. */
+/**
+ * If the profile lacks `auto.create.topics.enable` because the cluster may hide it, assumes false,
+ * so that a misspelt topic name does not pass.
+ */
 function createsTopicsAutomatically(profile: Profile): boolean {
   const setting = profile.settings.get('auto.create.topics.enable');
   if (setting !== undefined) return setting.toLowerCase() === 'true';
@@ -136,7 +145,8 @@ function createRightsJudge(
     const operations = findOperations(operation, ResourceType[resourceType], resourceName);
     if (operations !== undefined) return operations.includes(operation) ? 'allowed' : 'refused';
 
-    // The login would have seen a topic that exists, and on which it has a right.
+    // A missing topic counts as refused: if it existed and the login had a right on it, the profile
+    // would list it.
     return resourceType === 'TOPIC' && findTopic(resourceName) === 'missing'
       ? 'refused'
       : 'unknown';
@@ -164,7 +174,7 @@ function createAclJudge(
     findMissingProfileParts(profile).has(UNCOVERED_RESOURCES_GAP);
   const authorizer = new StandardAuthorizer({ superUsers, allowsWithoutAcl, log: SILENT_LOG });
 
-  // The application's host is unknown, so it counts as one that the ACLs allow.
+  // The application's host is unknown, so treat each ALLOW ACL as valid for every host.
   for (const [index, acl] of acls.entries()) {
     const host = acl.permissionType === 'ALLOW' ? WILDCARD : acl.host;
     authorizer.put(String(index), toNumericAcl({ ...acl, host }));

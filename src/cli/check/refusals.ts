@@ -8,7 +8,10 @@ import { formatNames } from './coverage.ts';
 import type { TestOnlyMatcher } from './test-only.ts';
 import type { RunUsage } from './usage.ts';
 
-/** Older releases answer a record without a key in a compacted topic with CORRUPT_MESSAGE. */
+/**
+ * The errors with which a topic's configs refuse a record. CORRUPT_MESSAGE is how older releases
+ * answer a record without a key in a compacted topic.
+ */
 const ERRORS_OF_TOPIC_CONFIGS: ReadonlySet<string | undefined> = new Set<ErrorName>([
   'CORRUPT_MESSAGE',
   'INVALID_RECORD',
@@ -20,7 +23,10 @@ const ERRORS_OF_TOPIC_CONFIGS: ReadonlySet<string | undefined> = new Set<ErrorNa
 export const isRefusedRecord = ({ kind, error, isInjected }: Harm): boolean =>
   kind === 'lost-write' && ERRORS_OF_TOPIC_CONFIGS.has(error) && isInjected !== true;
 
-/** A broker with another profile, or with none, does not have production's limits. */
+/**
+ * Counts only the brokers that use the checked profile, because the others do not have production's
+ * limits.
+ */
 export const listRefusedRecords = (directories: RunDirectories): readonly Harm[] =>
   buildRunReport(directories, undefined, ({ setup }) => setup?.profile === 'checked').harms.filter(
     isRefusedRecord,
@@ -28,7 +34,10 @@ export const listRefusedRecords = (directories: RunDirectories): readonly Harm[]
 
 export interface RefusingTopics {
   readonly certain: readonly string[];
-  /** A producer may have split its batch, and stored the parts among too many other records. */
+  /**
+   * Topics with an uncertain MESSAGE_TOO_LARGE. The producer may have split the batch, and stored
+   * its parts among too many other records for the broker to recognize them.
+   */
   readonly possible: readonly string[];
 }
 
@@ -64,6 +73,9 @@ export function listVersionNotes({ refusedVersions }: RunUsage): string[] {
   });
 }
 
-/** Most clients send no request in a version that the broker does not list. They give up instead. */
+/**
+ * A hint that the clients do not support the broker's release: most clients give up after
+ * ApiVersions, rather than send a version that the broker does not list.
+ */
 export const hasOnlyAskedForVersions = ({ apis }: RunUsage): boolean =>
   apis.size === 1 && apis.has('ApiVersions');

@@ -1,4 +1,4 @@
-/** Leads to `--test-name` if the tests have used none of production's topics. */
+/** Suggests `--test-name` flags if the tests have used none of production's topics. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
 import type { Comparison } from './comparison.ts';
@@ -24,7 +24,10 @@ const NEW_TOPICS_NOTE =
   'If the application uses these names in production, too, the JSON of --report=FILE lists what is lacking there.';
 
 export interface TestNameAdvice {
-  /** For the topics whose names differ from production's only by a prefix or a random part. */
+  /**
+   * The `--test-name` flags for the topics whose names differ from production's only by a prefix or
+   * a random part.
+   */
   readonly flags: string | null;
   readonly lines: readonly string[];
 }
@@ -37,7 +40,8 @@ export function adviseTestNames(
   const topics = [...missingTopics, ...creatableTopics, ...testOnlyTopics];
   if (presentTopics.length > 0 || topics.length === 0 || visibleTopics.size === 0) return undefined;
 
-  // Production has lost a topic that an ACL or a mapping names.
+  // Give no advice if an ACL or a mapping names one of the topics. The name is then right, and
+  // production really lacks the topic.
   const profileNames = new Set(listProfileNames(profile));
   const isOfProduction = (name: string): boolean =>
     profileNames.has(name) || renaming.listTestNames('TOPIC', name).length > 0;
@@ -60,7 +64,10 @@ export function adviseTestNames(
 const formatExample = (name: string): string =>
   `If a name stands for one of production's topics, say which, as in: ${formatTestNameFlag({ from: toPattern(name), to: 'TOPIC' })}`;
 
-/** The pattern of a topic, `orders-*=orders`, would also rename the group `orders-audit`. */
+/**
+ * Maps groups and transactional ids to themselves where a topic's pattern would rename them by
+ * accident, as `orders-*=orders` would the group `orders-audit`.
+ */
 function listKeptNames(mappings: readonly NameMapping[], { usage }: Renaming): NameMapping[] {
   const findMapping = createNameLookup(mappings);
   return usage.rights
@@ -74,11 +81,17 @@ function listKeptNames(mappings: readonly NameMapping[], { usage }: Renaming): N
 interface Guess {
   readonly mapping: NameMapping;
   readonly topic: string;
-  /** Whether the name has words before production's, such as `test-`, but possibly `dlq-`. */
+  /**
+   * Whether the guess drops words before production's name. They may be harmless, as `test-`, or
+   * mark another topic, as `dlq-`.
+   */
   readonly dropsPrefix: boolean;
 }
 
-/** Two topics of the tests must not count as one of production, since it may lack the second. */
+/**
+ * Guesses the topic of production for each name of the tests. Avoids guesses that would merge two
+ * topics of the tests into one, because production may lack the second.
+ */
 function guessMappings(
   names: readonly string[],
   topics: Production['visibleTopics'],
@@ -86,7 +99,7 @@ function guessMappings(
   const allNames = new Set(names);
   const guessByName = new Map<string, Guess>();
 
-  // A base is shorter than the names that extend it.
+  // Guess short names first, so that `orders` has its guess before `orders.DLT` needs it.
   for (const name of names.toSorted((a, b) => a.length - b.length)) {
     const derivation = listDerivations(name, allNames).find(({ base }) => guessByName.has(base));
     const baseGuess = derivation && guessByName.get(derivation.base);
@@ -109,7 +122,11 @@ function withoutAmbiguousGuesses(guessByName: ReadonlyMap<string, Guess>): Map<s
   );
 }
 
-/** `orders-*=orders` would hide `orders-eu-17`. It hides no name that extends `orders-17`. */
+/**
+ * Drops each guess whose pattern would also rename an unrelated topic, as `orders-*=orders` would
+ * `orders-eu-17`. A name that extends a mapped one, such as `orders-17.DLT`, does not count as
+ * unrelated.
+ */
 function withoutWideGuesses(
   guessByName: ReadonlyMap<string, Guess>,
   names: ReadonlySet<string>,
@@ -152,7 +169,8 @@ function guessMapping(name: string, topics: Production['visibleTopics']): Guess 
     const topic = stem.slice(index);
     if (!topics.has(topic)) continue;
 
-    // A prefix is usually that of the groups, too.
+    // If only a prefix differs, map the prefix itself (`test-*=*`), because the tests usually give
+    // their groups the same prefix.
     const prefix = stem.slice(0, index);
     const hasOnlyPrefix = pattern === name;
     const mapping = hasOnlyPrefix ? { from: `${prefix}*`, to: '*' } : { from: pattern, to: topic };

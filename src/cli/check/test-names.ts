@@ -16,14 +16,20 @@ type ResourceType = UsedRight['resourceType'];
 
 /** What the mappings have done in one run. */
 export interface Renaming {
-  /** With production's names. */
+  /** The usage of the run, with the tests' names replaced by production's. */
   readonly usage: RunUsage;
   readonly unusedMappings: readonly NameMapping[];
   /** Such as `test-sink for reports`. */
   readonly descriptions: readonly string[];
-  /** A pattern has dropped more than random parts, so each may be a name of its own. */
+  /**
+   * Names from which a pattern has dropped a part that is not random. Each may be a separate
+   * resource, and not the one that it was mapped to.
+   */
   readonly doubtfulNames: readonly string[];
-  /** By production's name: the mapping that would spell out each topic with a derived name. */
+  /**
+   * For each topic whose name extends a mapped one, such as `weather-17.DLT`: the `--test-name`
+   * mapping that would name it explicitly. The key is production's name.
+   */
   readonly derivedTopics: ReadonlyMap<string, NameMapping>;
   toProductionName(topic: string): string;
   /** Empty if the tests have used only production's name. */
@@ -32,7 +38,7 @@ export interface Renaming {
 
 export interface TestNames {
   readonly givenMappings: readonly NameMapping[];
-  /** The given ones, and one for each name that no pattern may change. */
+  /** `givenMappings`, and a mapping to itself for each name that no pattern may change. */
   readonly mappings: readonly NameMapping[];
 }
 
@@ -74,7 +80,10 @@ export const listProfileNames = ({ topics, groups, acls = [], rights }: Profile)
   ),
 ];
 
-/** `weather-*=weather` must not hide a missing right on production's own `weather-alerts`. */
+/**
+ * Adds mappings that keep known names unchanged. Otherwise, `weather-*=weather` would rename
+ * production's own `weather-alerts`, and hide a missing right on it.
+ */
 export function resolveTestNames(
   givenMappings: readonly NameMapping[],
   profile: Profile | undefined,
@@ -98,7 +107,10 @@ export function resolveTestNames(
   return { givenMappings, mappings: [...givenMappings, ...keptMappings] };
 }
 
-/** A broker can give a topic the configs of only one name. */
+/**
+ * Refuses chains such as `a=b` with `b=c`, because a broker can give the topic `b` the configs of
+ * only one production topic.
+ */
 function refuseChain(mappings: readonly NameMapping[]): void {
   const targets = new Set(mappings.map(({ to }) => to));
   const link = mappings.find(
@@ -121,8 +133,9 @@ interface RunName {
 }
 
 /**
- * With `weather-*=weather`, `weather-17.DLT` beside `weather-17` stands for `weather.DLT`. As
- * `weather`, it would pass although production lacks it.
+ * Returns a function that translates a name of the run into production's, and keeps derived names
+ * apart. With `weather-*=weather`, `weather-17.DLT` beside `weather-17` stands for `weather.DLT`.
+ * Mapped to `weather`, it would pass although production lacks it.
  */
 function createRunNameLookup(usage: RunUsage, mappings: readonly NameMapping[]) {
   const findMapping = createNameLookup(mappings);
@@ -239,7 +252,8 @@ export function* listUncheckedNames(
     yield `whether production has and allows ${names} (a pattern of --test-name has dropped a part that is not random)`;
   }
 
-  // A broker knows only the mappings, so it has given these topics the configs of their bases.
+  // Brokers apply only the given mappings, so a derived topic such as `weather-17.DLT` got the
+  // configs of `weather`. Its own configs were not checked.
   const entries = [...derivedTopics].filter(([name]) => topics.has(name));
   if (entries.length > 0) {
     const names = formatTruncatedList(

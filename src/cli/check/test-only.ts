@@ -13,8 +13,8 @@ export interface ResourceUse extends Pick<Right, 'resourceType' | 'resourceName'
 }
 
 /**
- * Without an operation, it asks whether the name belongs to the tests altogether. Without a type,
- * it asks for a topic.
+ * Whether `--test-only` covers this operation on the name. Without `operation`: whether it covers
+ * the name with all operations. `type` defaults to a topic.
  */
 export type TestOnlyMatcher = (name: string, operation?: string, type?: ResourceType) => boolean;
 
@@ -49,7 +49,8 @@ export function createTestOnlyMatcher(patterns: readonly string[]): TestOnlyMatc
     return (name, operation, type = 'TOPIC') => {
       if (onlyOperation !== undefined && onlyOperation !== operation) return false;
 
-      // The name of a group may itself begin like the prefix of a type.
+      // First try the whole pattern as a name, because a group's name may itself begin with a
+      // prefix such as `topic:`.
       if (expression?.matches(name)) return true;
       const hasType = typePrefix !== undefined && typePrefix === PREFIX_BY_TYPE[type];
       return hasType && expression?.matches(`${typePrefix}${name}`) === true;
@@ -78,7 +79,8 @@ export function limitToType(
     ).length > 0;
   if (!isWide && !fitsOtherType()) return pattern;
 
-  // In `group:read`, the name would be taken for an operation.
+  // A group named `read` would give `group:read`, which is parsed as the name `group` with the
+  // operation READ. A `?` for the last letter prevents that.
   const limitedPattern = `${PREFIX_BY_TYPE[type] ?? ''}${pattern}`;
   const isMisread =
     withoutOperation(pattern) === pattern && withoutOperation(limitedPattern) !== limitedPattern;
@@ -111,17 +113,26 @@ export function listAccidentalMatches(
   return uses.filter((use) => !intendedUses.has(use));
 }
 
-/** After a space, a value with a leading dash would be taken for a flag. */
+/**
+ * Joins a value that begins with a dash to its flag with `=`. After a space, it would be taken for
+ * a flag.
+ */
 export const formatFlag = (flag: string, value: string): string =>
   `${flag}${value.startsWith('-') ? '=' : ' '}${formatShellCommand(value)}`;
 
 export const formatTestOnlyFlag = (patterns: readonly string[]): string =>
   formatFlag('--test-only', [...new Set(patterns)].join());
 
-/** The flag splits its value at commas, and trims the parts. */
+/**
+ * Replaces with `?` the characters that a `--test-only` pattern cannot contain literally. For
+ * example, the flag splits its value at commas, and trims the parts.
+ */
 export const toTypableName = (name: string): string => name.replaceAll(/[,*:\s\p{Cc}]/gu, '?');
 
-/** Such a pattern limits only the shape of a name, such as its length. */
+/**
+ * Whether a pattern has wildcards and no letters. It then limits only the shape of a name, such as
+ * its length.
+ */
 export const fitsAnyName = (pattern: string): boolean =>
   /[*?]/.test(pattern) && !/[a-z]/i.test(pattern);
 

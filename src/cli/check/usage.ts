@@ -11,9 +11,15 @@ import type { Usage } from './comparison.ts';
 export interface RunUsage extends Usage {
   /** Whether a client other than Blumfeld's own has asked for a topic, a group or the cluster. */
   readonly hasClients: boolean;
-  /** False if a part of the use is lost, so that production may lack more than it shows. */
+  /**
+   * False if a broker's report of the used rights is missing or cut short. Production may then lack
+   * more than the comparison shows.
+   */
   readonly isComplete: boolean;
-  /** Tests have used a broker with a profile of its own, or one that did not get `--like`. */
+  /**
+   * Whether tests have used a broker with a profile of its own. The next field is for brokers that
+   * did not get `--like`.
+   */
   readonly hasStrictBrokers: boolean;
   readonly hasBrokersWithoutProfile: boolean;
   /** Tests have used the fixture of a release that ignores `--test-name`. */
@@ -47,7 +53,7 @@ export function collectUsage(
 
       const { rows, hasDroppedRows } = reviewNotes.usedRights;
       if (rows.length > 0) usedProfiles.add(setup.profile);
-      // The test of such a broker may provoke a refusal on purpose.
+      // Skip a broker with a profile of its own, because its test may provoke a refusal on purpose.
       if (setup.profile === 'strict') continue;
 
       isComplete &&= !hasDroppedRows;

@@ -26,7 +26,10 @@ interface TextOptions {
   readonly isStrict: boolean;
 }
 
-/** `harmLines` follow what production lacks, so that each cause stands above the details. */
+/**
+ * Prints `harmLines` after what production lacks, because they may only be consequences of those
+ * lacks.
+ */
 export function formatVerdict(
   verdict: Verdict,
   harmLines: readonly string[],
@@ -40,7 +43,8 @@ export function formatVerdict(
     ...formatOtherLacks(verdict, { isFull, isStrict }),
     ...formatActionsOfTests(verdict, isFull),
   ];
-  // Nobody should create such topics in production.
+  // If the missing topics probably only have test names, omit the commands that would create them
+  // in production.
   const lacksTopicsOfTests =
     testNameAdvice.length > 0 && verdict.lacks.some(({ operation }) => operation === null);
 
@@ -61,7 +65,10 @@ export function formatVerdict(
   return lines.map(escapeControlCharacters).join('\n');
 }
 
-/** With `--strict`, each gets its own flag, so that users choose among them. */
+/**
+ * Formats the lacks that do not look like actions of the tests. With `--strict`, each gets its own
+ * `--test-only` flag, so that users can choose among them.
+ */
 function formatOtherLacks(verdict: Verdict, { isFull, isStrict }: TextOptions): string[] {
   const lacks = verdict.lacks.filter(({ isProbablyOfTests }) => !isProbablyOfTests);
   if (lacks.length === 0) return [];
@@ -82,7 +89,10 @@ function formatOtherLacks(verdict: Verdict, { isFull, isStrict }: TextOptions): 
   ];
 }
 
-/** The flag has them all, so none is left off the screen. */
+/**
+ * Lists the lacks that probably come from the tests. The list is never cut short, because the
+ * suggested flag leaves out all of them.
+ */
 function formatActionsOfTests({ lacks, probableTestOnlyFlag }: Verdict, isFull: boolean): string[] {
   if (probableTestOnlyFlag === null) return [];
 
@@ -98,7 +108,10 @@ function formatActionsOfTests({ lacks, probableTestOnlyFlag }: Verdict, isFull: 
   ];
 }
 
-/** A topic and its rights share one entry. On one screen, so do the names of one pattern. */
+/**
+ * A topic and its rights share one entry. Unless `isFull`, so do all names that match the same
+ * `--test-only` pattern.
+ */
 function formatLacks(lacks: readonly Lack[], isFull: boolean): string[] {
   const entries = groupBy(lacks, ({ resourceType, name, testOnly }) =>
     JSON.stringify([resourceType, testOnly, isFull && name]),

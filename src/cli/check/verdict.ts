@@ -31,7 +31,7 @@ export interface Verdict extends Conclusion {
   readonly probableTestOnlyFlag: string | null;
   /** Not empty if the tests have used none of production's topics, but others. */
   readonly testNameAdvice: readonly string[];
-  /** The flags for those of these topics that resemble production's. */
+  /** The `--test-name` flags for the tests' topics whose names resemble production's. */
   readonly testNameFlags: string | null;
   /** After failed tests: what may be the cause. */
   readonly nextStep: string | null;
@@ -126,7 +126,10 @@ const listUncheckedRecords = ({ possible }: RefusingTopics): string[] =>
 const ASSUMPTION_NOTE =
   'Without --strict, check guesses which actions come from the tests. If the application itself does one of them, production will refuse it.';
 
-/** After the first paste, a further action of the tests is less likely than a lost right. */
+/**
+ * Shown if `--test-only` is already given and further rights are lacking. A right that production
+ * has lost is then more likely than a new action of the tests.
+ */
 const LOST_RIGHT_NOTE = 'If the tests have not changed, production has lost these rights.';
 
 function collectFindings(
@@ -188,7 +191,10 @@ function describeUse(right: Right): string {
   return verb ? `${verb} ${right.resourceName}` : `${right.operation} on ${formatResource(right)}`;
 }
 
-/** `--test-only` would hide the right on the application's group. */
+/**
+ * If a group right is lacking and the login's own group was not used, suggests `--test-name`,
+ * because `--test-only` would leave the application's group unchecked.
+ */
 function listGroupNotes(
   { usage }: CheckedRun,
   lacks: readonly Lack[],

@@ -76,7 +76,7 @@ export function readPropertiesFile(
   const { values, warnings = [] } = readSettingsFile(getClientFiles(), file);
   for (const warning of warnings) warn(warning);
 
-  // Any text is valid as properties, also JSON and PEM.
+  // Warn about a JSON or PEM file, because any text parses as properties without an error.
   const [firstName = ''] = values.keys();
   if (/^(?:\{|\[(?:\{|$)|-----BEGIN)/.test(firstName)) {
     warn(`${file} is no properties file, so it has no effect; write one NAME=VALUE in each line`);
@@ -91,7 +91,10 @@ export function loadClientConfig(
     readonly file: string | undefined;
     /** Additional properties. They override the file. */
     readonly properties?: Properties;
-    /** An unusable timeout is an error, as in Apache Kafka's tools. */
+    /**
+     * Makes an invalid timeout an error, as in Apache Kafka's tools. Otherwise, it causes a
+     * warning.
+     */
     readonly rejectsInvalidTimeouts?: boolean;
   },
   environment: Environment,
@@ -99,7 +102,7 @@ export function loadClientConfig(
 ): ClientConfig {
   const fileProperties = readPropertiesFile(options.file, warn);
   const sourceName = options.file ?? 'property';
-  // The scripts of Apache Kafka's tools pass this variable to Java.
+  // Read Java's system properties from KAFKA_OPTS, as the scripts of Apache Kafka's tools do.
   const systemProperties = parseSystemProperties(environment['KAFKA_OPTS'] ?? '');
   const properties = resolveAndTrimProperties(
     new Map([...fileProperties, ...(options.properties ?? [])]),
@@ -193,7 +196,8 @@ function resolveAndTrimProperties(
     environment,
     getClientFiles(),
     (setting, warning) => {
-      // An unresolved reference would be sent as the password.
+      // In a security config, an unresolved reference is an error, because its text would be sent
+      // as the password.
       if (SECURITY_CONFIG_PATTERN.test(setting)) {
         throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.usageError);
       }

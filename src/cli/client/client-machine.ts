@@ -1,4 +1,7 @@
-/** The network and the files of the commands for any Kafka cluster. A container has its own. */
+/**
+ * The network and files that the client commands use: this machine's, unless a command runs on
+ * behalf of a container.
+ */
 import type { NameMapping } from '../../basics/name-mapping.ts';
 import type { Network } from '../../world/network.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
@@ -12,7 +15,7 @@ interface ClientMachine {
 
 let otherMachine: ClientMachine | undefined;
 
-/** It applies to all later commands of this process. */
+/** Replaces the network and files for all later commands of this process. */
 export function setClientMachine(machine: ClientMachine): void {
   otherMachine = machine;
 }

@@ -45,7 +45,10 @@ interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
   readEnvProperties?(environment: Environment): ReadonlyMap<string, string>;
   /** Whether a flag of another subcommand is an error. By default, it causes a warning. */
   rejectsOtherSubcommandFlag?(subcommand: string, flag: keyof F): boolean;
-  /** Whether the output leaves out the data of brokers that do not answer. */
+  /**
+   * Set for commands whose output silently lacks the data of brokers that do not answer. They end
+   * with a warning that names those brokers.
+   */
   readonly warnsOfUnreachableBrokers?: boolean;
   /** Throws an Error whose message is one sentence. */
   createAction(
@@ -126,7 +129,8 @@ export function defineClientCommand<F extends Flags>(
       exitCode: EXIT_CODE.usageError,
     }),
     async run(args, name) {
-      // This comes first, or a script would take a start that fails for one that is ready.
+      // Remove an old ready file before anything can fail. Otherwise, a script that waits for the
+      // file would take a failed start for a ready server.
       const readyFile = (args.values as Readonly<Record<string, unknown>>)['ready-file'];
       if (typeof readyFile === 'string') {
         const { removeAbandonedReadyFile } = await import('../background/abandoned-ready-file.ts');
@@ -154,8 +158,8 @@ export function defineClientCommand<F extends Flags>(
 }
 
 /**
- * A command with several clusters does not read the variable for `--command-config`. The variable
- * does not say which one it means, and the wrong one would get its login or the copied records.
+ * Hides BLUMFELD_COMMAND_CONFIG from a command with several clusters. The variable does not say
+ * which cluster it means, and the wrong one would get its login or the copied records.
  */
 function selectEnvironment(name: string, values: Readonly<Record<string, unknown>>): Environment {
   const { env } = process;

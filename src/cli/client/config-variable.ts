@@ -11,13 +11,16 @@ import { loadClientConfig, parseBootstrapServers } from './client-config.ts';
 import type { Properties } from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 
-/** A broker would take a variable `KAFKA_...` for one of its settings. */
+/**
+ * The name does not begin with `KAFKA_`, because a broker would take such a variable for one of its
+ * settings.
+ */
 export const COMMAND_CONFIG_VARIABLE = 'BLUMFELD_COMMAND_CONFIG';
 
 interface ConnectionSources {
   readonly servers: string | undefined;
   readonly file: string | undefined;
-  /** From the command's own variables. */
+  /** Client configs from the command's own environment variables. */
   readonly properties?: Properties;
 }
 
@@ -42,7 +45,8 @@ export function loadCommandConfig(
     return { config: loadClientConfig(sources, environment) };
   }
 
-  // A mistake in the flag must not be blamed on the variable.
+  // Validate `--bootstrap-server` first, so that its error does not get the variable's name as a
+  // prefix.
   if (servers !== undefined) parseBootstrapServers(servers);
   const config = blameVariable(() =>
     loadClientConfig({ ...sources, file: variableFile }, environment),
@@ -57,7 +61,8 @@ export function loadCommandConfig(
     blameVariable(() => haveCommonBroker(intendedServers, requestedServers));
   if (isSameCluster) return { config, variableFile };
 
-  // Fixtures set KAFKA_BOOTSTRAP_SERVERS. If the file won, a test could delete production's topics.
+  // Refuse to choose between the two variables. Test fixtures set KAFKA_BOOTSTRAP_SERVERS, so if
+  // the file won, a test could delete production's topics.
   if (servers === undefined) {
     throw new Failure(
       `The file of ${COMMAND_CONFIG_VARIABLE} names ${intendedServers}, but KAFKA_BOOTSTRAP_SERVERS names ${requestedServers}; unset one of them, or choose with --bootstrap-server`,
@@ -71,7 +76,10 @@ export function loadCommandConfig(
   return { config: loadClientConfig(sources, environment) };
 }
 
-/** The command line does not show the file, so an error has to say where it comes from. */
+/**
+ * Puts the variable's name before any error of `load`, because the command line does not show where
+ * the file comes from.
+ */
 function blameVariable<T>(load: () => T): T {
   try {
     return load();

@@ -1,6 +1,9 @@
 /** Asks the user before a change that cannot be undone. */
 
-/** Nobody would see a question that goes to a file, and piped input is not meant as an answer. */
+/**
+ * Requires a terminal on both sides: nobody would see a question that goes to a file, and piped
+ * input is not meant as an answer.
+ */
 export const canAskUser = (): boolean => process.stdin.isTTY && process.stderr.isTTY;
 
 /** Reads one line of standard input. Any answer but yes declines, as does the end of the input. */

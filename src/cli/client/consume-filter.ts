@@ -63,7 +63,8 @@ export class ConsumeFilter {
     const key = await this.#decodePart(topicRecord, 'key');
     const value = await this.#decodePart(topicRecord, 'value');
 
-    // A part that cannot be decoded matters only if an expression comes to read it.
+    // The getters note a decoding problem only when an expression reads that part. Otherwise, the
+    // problem does not matter.
     let problem: string | undefined;
     const readText = (part: DecodedPart): string | null => {
       problem ??= part.problem;
@@ -100,7 +101,10 @@ export class ConsumeFilter {
     return isMatching;
   }
 
-  /** A misspelt field equals null, so it would silently match nothing or everything. Warns once. */
+  /**
+   * Warns once about fields that no record has had. A misspelt field equals null, so it would
+   * silently match nothing or everything.
+   */
   warnAboutMissingFields(): void {
     if (this.#hasReportedFields) return;
     const { missingFields } = this.#fieldTracker;
@@ -158,7 +162,8 @@ export class ConsumeFilter {
       const text = codec.decode(schemaReference.data, READABLE_FORM);
       return { text, jsonNames: this.#getJsonNames(codec) };
     } catch (error) {
-      // Otherwise, a group would commit past all records of an outage.
+      // Stop if the registry is unreachable or rejects the login. Otherwise, a group would skip all
+      // records during the outage, and commit their offsets.
       const isRegistryDown = error instanceof RegistryRefusal && error.kind === 'unavailable';
       if (isRegistryDown || error instanceof RejectedLogin) throw error;
       return { problem: `${subject}, which cannot decode it: ${getErrorMessage(error)}` };

@@ -48,7 +48,7 @@ export const RECORD_PARTS = ['key', 'value'] as const;
 export type ByRecordPart<T> = { readonly [Part in RecordPart]?: T | undefined };
 
 export interface LoadedFormat {
-  /** With the content of its files. */
+  /** The format, with the text of its schema files filled in. */
   readonly format: DataFormat;
   readonly codec: RecordCodec;
   /** The flag with its value, for messages. */
@@ -84,8 +84,8 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
 }
 
 /**
- * Imports are relative to a root, which is the file's folder, a folder above it, or the current
- * one.
+ * Reads the files that a `.proto` file imports, also indirectly. It looks for each in the file's
+ * folder, then in the folders above it, and then in the current one.
  */
 async function loadProtoImports(
   file: string,

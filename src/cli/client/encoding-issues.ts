@@ -8,7 +8,7 @@ export interface EncodingIssue {
   /** Completes a sentence that begins with `The input`. */
   readonly problem: string;
   /**
-   * Whether the characters are certain. Encodings other than UTF-8 and UTF-16 could only be
+   * True for UTF-8 and UTF-16, which can be converted reliably. Any other encoding could only be
    * guessed.
    */
   readonly isUnicode: boolean;
@@ -16,11 +16,14 @@ export interface EncodingIssue {
 
 export const CARRIAGE_RETURN_PROBLEM = 'has CR in its line ends, which becomes part of the records';
 
-// The patterns are for Latin-1, which has one character for each byte.
+// These patterns run on the input decoded as Latin-1, which has one character for each byte.
 const UTF16_BOM_PATTERN = /^(?:\xff\xfe|\xfe\xff)/;
 const UTF16_TEXT_PATTERN = /(?:[\t\n\r -~]\0){4}/;
 const UTF8_BOM_PATTERN = /(?:^|\n)\xef\xbb\xbf/;
-/** The escapes of colours in logs are text, too. */
+/**
+ * Matches a control character, unless it begins an ANSI colour sequence, which text logs often
+ * contain.
+ */
 const BINARY_DATA_PATTERN = /[^\t\n\f\r -\xff](?!\[[\d;]*[mK])/;
 
 /**

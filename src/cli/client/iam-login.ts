@@ -16,7 +16,7 @@ export interface IamLoginContext {
   readonly hosts: readonly string[];
 }
 
-/** A shaded jar adds a prefix to the package. */
+/** Allows any prefix before the package, because a shaded jar adds one. */
 export const IAM_HANDLER_CLASS_PATTERN =
   /(?:^|\.)software\.amazon\.msk\.auth\.iam\.IAM(?:Client|OAuthBearerLogin)CallbackHandler$/;
 
@@ -81,7 +81,8 @@ export function createIamLogin(
 }
 
 function readAwsKeys(options: Properties, context: IamLoginContext): AwsKeys {
-  // The keys in the variables may belong to someone with other rights.
+  // Refuse options that select a role or profile. Ignoring them would log in with the keys in the
+  // variables, which may belong to someone with other rights.
   const unsupportedOption = UNSUPPORTED_IDENTITY_OPTIONS.find((name) => options.has(name));
   if (unsupportedOption !== undefined) {
     const exportCommand = formatExportCommand('--profile NAME --format env');

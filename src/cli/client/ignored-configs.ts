@@ -8,8 +8,9 @@ import type { Properties } from './client-file.ts';
 export type NoOpConfigValues = Readonly<Record<string, string | ((value: string) => boolean)>>;
 
 /**
- * The size of a buffer is left to the operating system. Pauses and timeouts of connection attempts
- * do not grow.
+ * Connection configs that have no effect, with the values that cause no warning. This client leaves
+ * buffer sizes to the operating system, and its reconnect backoff and connection timeout do not
+ * grow.
  */
 export const IGNORED_CONNECTION_CONFIGS: NoOpConfigValues = {
   'client.dns.lookup': 'use_all_dns_ips',

@@ -57,7 +57,10 @@ export function createConfigReader(configs: JavaClientConfigs) {
   };
 }
 
-/** Several parts of a command read the same config. */
+/**
+ * The configs that have already caused a warning, because several parts of a command read the same
+ * config.
+ */
 const warnedNamesByConfigs = new WeakMap<JavaClientConfigs, Set<string>>();
 
 /**
@@ -92,7 +95,7 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
   };
 }
 
-/** The configs that no consumer applies. */
+/** The consumer configs that no command applies, with the values that cause no warning. */
 export const IGNORED_CONSUMER_CONFIGS: NoOpConfigValues = {
   'client.rack': '',
   'interceptor.classes': '',
@@ -115,7 +118,7 @@ export function parseFetchLimits(
   };
 }
 
-/** The same for every member of a group. */
+/** The times and limits that apply to every command that joins a group. */
 export function parseGroupMemberLimits(
   configs: JavaClientConfigs,
   { readInteger } = createLenientConfigReader(configs),

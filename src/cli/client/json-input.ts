@@ -47,8 +47,8 @@ export class JsonInput {
   }
 
   /**
-   * Checks the records of each group of lines after they were read. Schema ids differ between
-   * clusters.
+   * Passes each batch of lines on, and then checks that the schema ids in its records mean the same
+   * in this cluster, because ids differ between clusters.
    */
   async *withSchemaChecks(input: RawRecordBatches): AsyncGenerator<readonly Buffer[]> {
     let hasWarned = false;
@@ -66,7 +66,8 @@ export class JsonInput {
     for (const [record, lineNumber] of records) {
       for (const part of RECORD_PARTS) {
         const expectedJson = record.expectedJsonByPart[part];
-        // Binary numbers in keys look like ids.
+        // Only values are warned about for a missing "decoded", because a binary number in a key
+        // can look like a schema id.
         const lacksDecodedValue =
           shouldEncodeDecodedField && part === 'value' && part in record.expectedJsonByPart;
         if (expectedJson === undefined && !lacksDecodedValue) continue;

@@ -8,7 +8,10 @@ import type { ConfigWarningHandler } from '../../config/config-problem.ts';
 
 const CONNECTION_CONFIG_PATTERN = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;
 
-/** Those that only clients have. Brokers have all others as well. */
+/**
+ * The connection configs that only clients have. All other valid names are taken from the broker
+ * configs.
+ */
 const CLIENT_ONLY_CONFIGS = [
   'bootstrap.servers',
   'bootstrap.controllers',

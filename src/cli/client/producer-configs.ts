@@ -16,8 +16,8 @@ export const ACKS_BY_NAME: Readonly<Record<string, number>> = { all: -1, '-1': -
 const ROUND_ROBIN_PARTITIONER_CLASS = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
 
 /**
- * Classes of Apache Kafka 3 that files still name. Without `partitioner.class`, producers now work
- * like these.
+ * Matches an empty `partitioner.class`, and two classes of Apache Kafka 3 that files still name.
+ * The built-in partitioning does the same as those classes.
  */
 const BUILT_IN_PARTITIONER_PATTERN =
   /^(?:org\.apache\.kafka\.clients\.producer\.internals\.(?:Default|(UniformSticky))Partitioner)?$/;
@@ -87,7 +87,10 @@ export function parseProducerLimits(
   };
 }
 
-/** The values of the other configs that agree with these options. */
+/**
+ * Returns, for each producer config that the command ignores, the values that agree with these
+ * writer options and so need no warning.
+ */
 export function buildIgnoredProducerConfigs({
   acks = -1,
   codec = 0,

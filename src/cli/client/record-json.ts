@@ -43,7 +43,8 @@ export function formatRecordAsJson(
     readable: isReadable && decoded !== undefined ? true : undefined,
   });
 
-  // The JSON of a schema has integers with more digits than JavaScript's numbers.
+  // Insert the decoded JSON as text, because its integers may have more digits than JavaScript's
+  // numbers can hold.
   const decodedMembers = Object.entries(decoded ?? {}).flatMap(([part, json]) =>
     json === undefined ? [] : [`"${part}":${json}`],
   );
@@ -104,7 +105,10 @@ type JsonPath = readonly (string | number)[];
 export interface JsonRecord extends InputRecord {
   /** The parts that were encoded, with their JSON. */
   readonly sourceJsonByPart: Partial<Record<RecordPart, string>>;
-  /** What `consume` has decoded by the schema that the bytes of a part name. */
+  /**
+   * The line's "decoded" JSON for each part whose bytes are sent unchanged. The schema that those
+   * bytes name should decode them to this.
+   */
   readonly expectedJsonByPart: Partial<Record<RecordPart, unknown>>;
 }
 
@@ -151,15 +155,17 @@ export function parseJsonRecord(
   const [key = null, value = null] = RECORD_PARTS.map((part) => {
     const encoder = encoders[part];
     const hasFormat = toJsonObject(members['formats'])[part] !== undefined;
-    // The bytes of a format name no schema, so they are valid in any cluster.
+    // Without an encoder, keep the bytes of a part that was decoded by a chosen format. They
+    // contain no schema id, so they are valid in any cluster.
     const shouldReencode = shouldEncodeDecodedField && (encoder !== undefined || !hasFormat);
     const mayUseDecoded = members[part] === undefined || shouldReencode;
     const usesDecoded = mayUseDecoded && decodedMembers[part] !== undefined;
     const bytes = usesDecoded ? undefined : parseJsonBytes(part, members[part], warn);
 
     if (bytes !== undefined) {
-      // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that
-      // `consume` has marked.
+      // Check that the bytes fit the chosen format, or the key "198" would be stored as text among
+      // Longs. Skip the check if `consume` has listed the part in "errors", so that a copy keeps
+      // such records.
       if (bytes !== null && toJsonObject(members['errors'])[part] === undefined) {
         encoder?.validateBytes?.(bytes);
       }
@@ -178,7 +184,8 @@ export function parseJsonRecord(
       return bytes;
     }
 
-    // Bytes that are shown in hex, for example, would be stored as this text.
+    // Refuse the output of `consume --readable`: bytes that it shows in hex, for example, would be
+    // stored as that text.
     if (usesDecoded && members['readable'] === true) {
       throw new Error(
         'has the readable form, which cannot be encoded exactly; run consume without --readable',
@@ -197,7 +204,8 @@ export function parseJsonRecord(
     if (encoder.encodeText !== undefined) {
       return usesDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
     }
-    // Readers would take the former id from the header, and the new one for data.
+    // Remove the old schema id header. Readers would use its id, and take the new id before the
+    // data for part of the data.
     headers = headers.filter(([name]) => name.toString() !== getSchemaIdHeaderName(part));
     return encoder.encodeJson(json);
   });
@@ -213,8 +221,8 @@ export function parseJsonRecord(
 }
 
 /**
- * Returns the function for the warnings of a line, such as `Line 7`. Only the first line with a
- * warning is reported.
+ * Returns a factory of `warn` functions for lines such as `Line 7`. Each distinct warning is
+ * reported only for the first line that has it.
  */
 export function createLineWarningReporter(
   report: (message: string) => void,
@@ -337,7 +345,7 @@ function parseJsonBytes(
   return bytes;
 }
 
-/** UTF-8 cannot store an escape such as `\ud83d` without its second half. */
+/** Refuses an escape such as `\ud83d` without its second half, because UTF-8 cannot store it. */
 function encodeUtf8(fieldName: string, text: string): Buffer {
   if (/\p{Surrogate}/u.test(text)) {
     throw new Error(

@@ -77,7 +77,7 @@ class LineEndingNormalizer {
   }
 }
 
-/** The lines of Java's BufferedReader. */
+/** Splits lines like Java's BufferedReader: at LF, CRLF or CR. */
 export function splitLinesLikeJava(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
   const splitter = new Splitter(LF);
   const lineEndingNormalizer = new LineEndingNormalizer();
@@ -94,7 +94,8 @@ const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 export type LineKind = 'text' | 'json' | 'json text';
 
 /**
- * Lines as editors and Windows save them. Converts UTF-16 to UTF-8, and removes byte-order marks.
+ * Splits text into lines, whichever way an editor or Windows has saved it. Converts UTF-16 to
+ * UTF-8, and removes byte-order marks.
  */
 export class TextLineSplitter {
   readonly #splitter: Splitter;
@@ -122,7 +123,7 @@ export class TextLineSplitter {
     return [...this.push(bytes), ...this.end()];
   }
 
-  /** Counts blank lines, too. */
+  /** The line's number in the input, in which skipped blank lines count, too. */
   getLineNumber(line: Buffer): number | undefined {
     return this.#lineNumbers.get(line);
   }
@@ -163,7 +164,7 @@ export class TextLineSplitter {
     const lines: Buffer[] = [];
     for (const rawLine of rawLines) {
       this.#lineCount++;
-      // Files that were joined have a mark in the middle.
+      // Check every line for a byte-order mark, because concatenated files have one in the middle.
       const hasByteOrderMark =
         rawLine[0] === BYTE_ORDER_MARK[0] && rawLine.indexOf(BYTE_ORDER_MARK) === 0;
       const line = hasByteOrderMark ? rawLine.subarray(BYTE_ORDER_MARK.length) : rawLine;
@@ -185,7 +186,7 @@ export function decodeUtf8Line(line: Buffer): string {
   return line.toString();
 }
 
-/** PowerShell's `>>` appends UTF-16 to a file in UTF-8. */
+/** Mentions UTF-16 because PowerShell's `>>` appends UTF-16 to a file in UTF-8. */
 export const NUL_BYTES_MESSAGE =
   'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
 

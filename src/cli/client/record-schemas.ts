@@ -81,7 +81,7 @@ export class RecordSchemas {
   readonly #schemasByCacheKey = new Map<string, Promise<SchemaWithCodec | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
   readonly #retryAtMsByCacheKey = new Map<string, number>();
-  /** Schemas whose records could not be decoded. */
+  /** The schemas for which a warning has been printed, so that each gets only one. */
   readonly #reportedSchemaIds = new Set<number | string>();
 
   /**
@@ -100,7 +100,7 @@ export class RecordSchemas {
     this.#findClusterRegistry = findClusterRegistry;
   }
 
-  /** Decodes only these parts of the record. */
+  /** Decodes the key, the value or both, as `parts` says. */
   async decode(
     topicRecord: TopicRecord,
     parts: readonly RecordPart[],
@@ -167,7 +167,7 @@ export class RecordSchemas {
         return Buffer.concat([prefix, codec.encode(json, protobufMessageName)]);
       } catch (error) {
         if (error instanceof InvalidJson) {
-          // With --raw, broken JSON would be stored.
+          // Suggest --raw only for plain text. For broken JSON, it would store the mistake.
           const advice =
             suggestJsonFix(json) ??
             (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
@@ -254,8 +254,8 @@ export class RecordSchemas {
       );
     }
 
-    // Binary numbers in keys look like ids, and a cluster without schemas has no records that need
-    // them.
+    // Warn about an unknown schema id only for values, because a binary number in a key can look
+    // like an id. In a cluster without a registry, no record is expected to have a schema.
     const hasUnknownValueSchema = resolvedSchema === undefined && part === 'value';
     if (hasUnknownValueSchema && (await this.getRegistry()) !== undefined) {
       return warnOnce(
@@ -309,7 +309,10 @@ export class RecordSchemas {
     return { schema, codec: await loadSchemaCodecLazily(schema) };
   }
 
-  /** Nothing in a record names the context of its id, and the wrong schema may fit its bytes. */
+  /**
+   * Warns once if another context of the registry has a different schema with this id. A record
+   * does not name its context, and the wrong schema may fit its bytes.
+   */
   async #warnOfAmbiguousId(registry: SchemaRegistry, id: number, subject: string): Promise<void> {
     if (registry.context !== undefined || this.#hasReportedAmbiguousId) return;
 
@@ -346,7 +349,8 @@ export class RecordSchemas {
 
     try {
       const registry = await this.#findClusterRegistry(this.#client);
-      // Reads the topic, so that its errors appear here.
+      // Any request makes the registry read its topic, so that an error of that read is caught
+      // here.
       await registry?.getCompatibilityLevel(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
@@ -364,7 +368,7 @@ function printWarning(text: string): void {
 
 const toContextPath = (context: string): string => `/contexts/${context.slice(1) || context}`;
 
-/** Most commands read and write no records with schemas, and start faster without this code. */
+/** Imports the codecs on demand, because most commands need none, and start faster without them. */
 async function loadSchemaCodecLazily(schema: SchemaWithReferences): Promise<RecordCodec> {
   const { loadSchemaCodec } = await import('../../registry/records/codecs.ts');
   return loadSchemaCodec(schema);

@@ -28,7 +28,10 @@ import {
 const MIN_PRODUCE_VERSION_FOR_BATCHES = 3;
 const MIN_PRODUCE_VERSION_FOR_ZSTD = 7;
 
-/** `copy` opens a sender for each topic, and warns only once. */
+/**
+ * The clients whose ignored configs have been warned about, because `copy` opens a sender for each
+ * topic.
+ */
 const warnedClients = new WeakSet<KafkaClient>();
 
 export interface SenderOptions extends WriterOptions {
@@ -37,7 +40,10 @@ export interface SenderOptions extends WriterOptions {
   readonly partition: number | undefined;
   /** Waits for the outcome of each group of records before it reads the next one. */
   readonly isSync?: boolean;
-  /** What the command offers for records that are too old for the topic's retention. */
+  /**
+   * The command's own remedies, for the warning about records that are too old for the topic's
+   * retention.
+   */
   readonly retentionAdvice?: readonly string[];
   /**
    * Called with each record that a broker rejects; the other records are written. If undefined, the

@@ -100,7 +100,10 @@ function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | unde
 export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> =>
   (await openEmbeddedRegistry(client)).registry;
 
-/** The same, but connects only with the first request, so that the cluster may start later. */
+/**
+ * Like `openClusterRegistry`, but connects only with the first request, so that the cluster may
+ * start later.
+ */
 export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
   let httpClientPromise: Promise<HttpClient> | undefined;
   return new SchemaRegistry(formatKafkaUrl(client), async (request) => {
@@ -118,8 +121,8 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
 }
 
 /**
- * The same as `openClusterRegistry`, but returns undefined if a registry of another vendor writes
- * to the topic. Scripts for earlier releases write and read the bytes of such records.
+ * Like `openClusterRegistry`, but returns undefined if a registry of another vendor writes to the
+ * topic. The commands then use plain bytes, as scripts for earlier releases expect.
  */
 export async function openRegistryUnlessOtherVendor(
   client: KafkaClient,
@@ -160,8 +163,8 @@ const formatKafkaUrl = ({ config }: KafkaClient): string =>
   `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
 
 /**
- * The error code with which the cluster describes this topic. It takes less time than to load the
- * code that reads it.
+ * Returns the error code of Metadata for the topic of schemas. This check is faster than loading
+ * the code that reads the topic.
  */
 export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<number> {
   const request = { topics: [{ name: SCHEMAS_TOPIC }], allowAutoTopicCreation: false };
@@ -190,7 +193,8 @@ export async function mayTopicHaveSchemaSubjects(
     restart: () => undefined,
   };
 
-  // The registry explains why the topic cannot be read.
+  // If the topic cannot be read, answer true. The caller then opens the registry, which reports the
+  // reason.
   return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, recordHandler).catchUp().then(
     () => hasMatchingSubject,
     () => true,

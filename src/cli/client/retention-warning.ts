@@ -10,7 +10,7 @@ import { warn } from '../warn.ts';
 
 const RETENTION_CONFIG_NAMES = ['retention.ms', 'cleanup.policy', 'message.timestamp.type'];
 const DEFAULT_RETENTION_MS = 604_800_000;
-/** Younger records cost no request. */
+/** Only a record older than this makes the command request the topic's configs. */
 const MIN_CHECKED_AGE_MS = 60_000;
 /** A record is about to expire after this part of the retention. */
 const NEAR_EXPIRY_RATIO = 0.9;
@@ -24,14 +24,14 @@ export class RetentionWarning {
   /** The request for the configs, which runs beside the writes. It never rejects. */
   pendingConfigRequest: Promise<void> | undefined;
 
-  /** `suggestions`: what the command itself offers. */
+  /** `suggestions`: the command's own remedies, which the warning lists first. */
   constructor(kafka: Kafka, topic: string, suggestions: readonly string[] = []) {
     this.#kafka = kafka;
     this.#topic = topic;
     this.#suggestions = [...suggestions, "raise the topic's retention.ms"];
   }
 
-  /** Kafka writes -1 for a record without a timestamp. */
+  /** Ignores -1, which is Kafka's value for a record without a timestamp. */
   observeTimestamp(timestamp = -1): void {
     const ageMs = timestamp < 0 ? 0 : this.#kafka.clock.now() - timestamp;
     if (ageMs <= this.#oldestAgeMs) return;

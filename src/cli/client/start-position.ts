@@ -191,7 +191,8 @@ async function findOffsetsOfLastRecords(
   let pendingRanges = ranges.map((range) => ({ ...range, missingRecordCount: count }));
 
   for (let step = count; ; step *= 2) {
-    // A range that has no more offsets than records are missing is read from its start anyway.
+    // Stop searching a partition once enough records are found, or if it has too few offsets left.
+    // In the second case, it is read from its start.
     pendingRanges = pendingRanges.filter(
       (range) => range.missingRecordCount > 0 && range.end - range.start > range.missingRecordCount,
     );

@@ -21,7 +21,10 @@ const SKIP_SEARCH_ADVICE = '--partition N or --partitioner java|librdkafka write
 
 export type Tombstone = InputRecord & { readonly key: Buffer };
 
-/** A user who may only write the topic gets no configs, and then no warning. */
+/**
+ * Warns if the topic is not compacted. A user who may only write the topic cannot read its configs,
+ * and gets no warning.
+ */
 export async function warnUnlessCompacted(client: KafkaClient, topic: string): Promise<void> {
   if (!(await client.supportsApi('describeConfigs', 0))) return;
 
@@ -72,13 +75,13 @@ async function visitKeys(
   name: string,
   visit: (key: Buffer, partition: number) => void,
 ): Promise<void> {
-  // This refuses a name with `*`, which would be read as a pattern.
+  // `fetchTopic` refuses a name with `*`, which `readTopicRange` would take for a pattern.
   const topic = await fetchTopic(client, name);
   const chunks = readTopicRange(client, [topic.name], {
     partitions: [],
     startPosition: 'earliest',
     isFollowing: false,
-    // An open transaction would hide its own keys, and all later ones.
+    // With READ_COMMITTED, an open transaction would hide its own keys, and all later ones.
     isolationLevel: READ_UNCOMMITTED,
   });
   const noticeTimer = client.clock.after(LONG_SEARCH_MS, () =>
@@ -88,7 +91,8 @@ async function visitKeys(
   try {
     for await (const records of chunks) {
       for (const { record, partition } of records) {
-        // The tombstone of an earlier attempt must not hide that a key is misspelt.
+        // Skip tombstones, so that one from an earlier attempt does not make a misspelt key look
+        // present.
         if (record.key !== null && record.value !== null) visit(record.key, partition);
       }
     }

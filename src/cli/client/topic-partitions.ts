@@ -9,8 +9,8 @@ export interface TopicPartitions {
 const MAX_PARTITION = 2 ** 31 - 1;
 
 /**
- * Parses `NAME` or `NAME:0,2`. Returns undefined if the text is neither, because a wrong partition
- * could lose its offset.
+ * Parses `NAME` or `NAME:0,2`. Returns undefined for any other text instead of guessing, because a
+ * command could change the offset of the wrong partition.
  */
 export function parseTopicPartitions(text: string): TopicPartitions | undefined {
   const [, topic, partitionList] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? [];

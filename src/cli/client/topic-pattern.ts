@@ -8,8 +8,8 @@ export type TopicIdentity = Pick<Topic, 'name' | 'isInternal'>;
 export const isTopicPattern = (text: string): boolean => text.includes('*');
 
 /**
- * As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka
- * and its tools.
+ * A pattern skips internal topics, and names that begin with `_` unless the pattern does, too.
+ * Those belong to Kafka and its tools, like hidden files in a shell.
  */
 export function isTopicSelected(
   { name, isInternal }: TopicIdentity,

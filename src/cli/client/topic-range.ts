@@ -16,10 +16,16 @@ import {
 } from './start-position.ts';
 import { describeUnmatchedPattern, isTopicPattern, isTopicSelected } from './topic-pattern.ts';
 
-/** The machine's time may jump, and timers cannot wait for months. */
+/**
+ * How often to compare the clock with `--until`. A single timer would not do: the machine's time
+ * may jump, and timers cannot wait for months.
+ */
 const END_TIME_CHECK_INTERVAL_MS = 250;
 
-/** A pattern may match thousands of topics, whose requests would time out in one queue. */
+/**
+ * Limits the offset lookups that run at once. A pattern may match thousands of topics, whose
+ * requests would time out if they were all queued together.
+ */
 const MAX_CONCURRENT_TOPICS = 16;
 
 export interface TopicRange {
@@ -75,7 +81,10 @@ export async function fetchSelectedTopics(
 const selectTopics = (topics: readonly Topic[], namesAndPatterns: readonly string[]): Topic[] =>
   topics.filter((topic) => namesAndPatterns.some((text) => isTopicSelected(topic, text)));
 
-/** For later look-ups, in which a pattern may match other topics than at first, or none. */
+/**
+ * Looks the topics up again. Unlike in `fetchSelectedTopics`, a pattern without a match is no
+ * error.
+ */
 async function refetchTopics(
   client: KafkaClient,
   namesAndPatterns: readonly string[],
@@ -99,7 +108,8 @@ export async function* readTopicRange(
   const topics = await fetchSelectedTopics(client, namesAndPatterns, waitsForTopics);
   for (const topic of topics) requirePartitions(topic, range);
 
-  // Only the last records depend on the isolation level: `end` lies behind open transactions.
+  // The start uses the isolation level only for "the last N records". `--from end` means the log
+  // end, even if transactions are open before it.
   const isRelativeToEnd =
     typeof startPosition === 'object' && 'offset' in startPosition && startPosition.offset < 0;
   const [startOffsets, endOffsets] = await Promise.all([
@@ -261,7 +271,7 @@ function openEndlessReader(
   range: TopicRange,
   startOffsets: PartitionOffsets,
 ): PartitionReader {
-  // The topics of a pattern come and go.
+  // With a pattern, a deleted topic is no error, because matching topics come and go.
   const hasPattern = namesAndPatterns.some(isTopicPattern);
   const reader = createReader(client, range, !hasPattern);
   for (const { offset, ...partition } of startOffsets.values()) {
@@ -276,7 +286,10 @@ function openEndlessReader(
   return reader;
 }
 
-/** An idle partition never shows that the time has come, so the clock ends the wait. */
+/**
+ * Follows the topics until `timeMs`. A timer ends the wait, because an idle partition delivers no
+ * record that shows that the time has come.
+ */
 async function* followUntilTime(
   client: KafkaClient,
   namesAndPatterns: readonly string[],
@@ -306,7 +319,8 @@ async function* followUntilTime(
     timer.cancel();
   }
 
-  // The reader may be behind, or may not have found an added topic or partition yet.
+  // Finally, read what is left up to the end time. The first reader may have been behind, or may
+  // not have found a new topic or partition yet.
   const topics = await refetchTopics(client, namesAndPatterns);
   const endOffsets = await resolveOffsets(client, topics, range, { timeMs }, range.isolationLevel);
   // A reader without partitions would wait forever.

@@ -6,7 +6,7 @@ import { warn } from '../warn.ts';
 const EPOCH_TIME_PATTERN = /^[1-3]\d{9}(?:\d{3}){0,3}$/;
 const EPOCH_MS_DIGITS = 13;
 
-/** The configs whose low values cost records. */
+/** The configs for which a value that is too low can delete records. */
 const RETENTION_TIME_PATTERN = /(?:^|\.)(?:retention|compaction\.lag|segment|roll)\.ms$/;
 const RETENTION_SIZE_PATTERN = /(?:^|\.)retention\.bytes$/;
 

@@ -55,7 +55,8 @@ export async function findFreeAddresses({
     const nodePorts = sockets.map(({ port }) => port);
     if (forContainers) {
       const { deriveContainerPort } = await import('../../library/container-listener.ts');
-      // All ports are on the same side of the first one, even near the end of the range.
+      // Shift all container ports by the distance of the last broker's, so that they all lie above
+      // or all below the brokers' ports, even near port 65535.
       const lastPort = firstPort + brokers - 1;
       const distance = deriveContainerPort(lastPort) - lastPort;
       for (let i = 0; i < brokers; i++) {
@@ -76,7 +77,8 @@ export async function findFreeAddresses({
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
 
-    // The probes of fixed ports are closed already, so the system may hand out one of these ports.
+    // Retry until the registry's port differs from those of the nodes. Their probe sockets are
+    // already closed if their ports are fixed, so the system may hand out one of them.
     for (;;) {
       const registrySocket = await probePort(network, host, 0, 'of the schema registry');
       const isNodePort = sockets.some(({ port }) => port === registrySocket.port);
@@ -95,12 +97,13 @@ async function probePort(
   ownerLabel: string,
 ): Promise<ListeningSocket> {
   try {
-    // The broker or its schema registry may open a port of 127.0.0.1 on ::1, too.
+    // For 127.0.0.1, reserve the port on `localhost`, because the broker or its schema registry may
+    // open the same port on ::1, too.
     const reservedHost = host === '127.0.0.1' ? 'localhost' : host;
     if (port === 0) return await reserveFreePort(network, reservedHost);
 
-    // Clients of an earlier run may know this port, so it must not stay open while the other ports
-    // are checked.
+    // Close a fixed port at once. Clients of an earlier run may know it, and must not connect while
+    // the other ports are checked.
     const socket = await network.listen(host, port, (connection) => connection.destroy());
     await socket.close();
     return socket;

@@ -205,7 +205,8 @@ export class ClusterControl implements RestorableKafka {
     const reports = nodeClients.map(async (nodeClient) => {
       const epoch = await fetchActiveControllerEpoch(nodeClient);
       const { address, isAlive } = this.#processes.getNode(nodeClient.id);
-      // A controller that was restarted manually is known only by its response.
+      // A controller that was restarted manually is no child of this process, so it counts as
+      // running if it responds.
       return {
         nodeId: nodeClient.id,
         address,

@@ -9,7 +9,10 @@ export interface NodeControlEndpoint {
   readonly token: string;
   /** Absent until the node is restarted manually. */
   readonly url?: string | undefined;
-  /** As in BrokerSources. No setting says this, and a manual restart must not lose it. */
+  /**
+   * True if a fixture or `blumfeld run` has chosen the host, and not the user. It is stored here
+   * because the properties file cannot say so, and a manual restart must keep it.
+   */
   readonly hasDefaultHost?: boolean | undefined;
 }
 

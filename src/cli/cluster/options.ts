@@ -143,7 +143,8 @@ export async function parseClusterOptions({
   ].flat();
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
-  // These warnings depend on the listeners and the authorizer, which the cluster adds later.
+  // Leave out the warnings about ineffective security settings. They depend on the listeners and
+  // the authorizer, which the cluster adds later.
   const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
 
   const security = parseSecurityOptions(values, process.env, new NodeFiles());
@@ -159,7 +160,7 @@ export async function parseClusterOptions({
     topics,
     overrides: new Map(sources.flatMap((source) => [...source.values])),
     warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
-    // A node may be restarted from another directory.
+    // Make the profile's path absolute, because a node may be restarted from another directory.
     nodeOptions:
       imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
     logLevel,

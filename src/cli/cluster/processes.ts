@@ -64,8 +64,8 @@ const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
 
 /**
- * The nodes do not get the settings of a single broker, such as those of Apache Kafka's images, or
- * what their flags decide.
+ * The variables that nodes do not inherit: the settings of a single broker, such as those of Apache
+ * Kafka's images, and variables for which the nodes get flags.
  */
 const EXCLUDED_ENV_PATTERN = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|WORST_CASE)/;
 
@@ -216,7 +216,7 @@ export class ClusterProcesses {
 
       node.child = node.start();
       node.isAlive = true;
-      // An unexpected exit has ended the watch of this node.
+      // After an unexpected exit, `#watchNodeExit` has returned, so watch the new process.
       if (node.hasExitedUnexpectedly === true) void this.#watchNodeExit(node);
       node.hasExitedUnexpectedly = false;
     };
@@ -259,7 +259,8 @@ export class ClusterProcesses {
       stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
     });
 
-    // The forks of a temporary cluster are in a temporary folder.
+    // Also check the parent directory, because a fork of a temporary cluster lies inside a
+    // temporary `.forks` folder.
     const isTemporary = isTemporaryPath(dataDir) || isTemporaryPath(dirname(dataDir));
     const inheritedVariables = Object.entries(process.env).filter(
       ([name]) => !EXCLUDED_ENV_PATTERN.test(name),
@@ -283,7 +284,8 @@ export class ClusterProcesses {
       );
       await control.open(security !== undefined, security?.certificates?.ca);
 
-      // Clients of a container's published ports cannot reach the address to which they seem to connect.
+      // In a container, brokers get `--published`: a client that connects through a published port
+      // cannot reach the container's own address, at which its connection arrives.
       const isPublished = isWildcardHost(options.host) && isInsideContainer(files, process.env);
 
       const settingsByNodeId = buildSettingsByNodeId(
@@ -293,7 +295,8 @@ export class ClusterProcesses {
         containerListener,
       );
       for (const [id, { address, containerAddress, values }] of settingsByNodeId) {
-        // A path with a comma in a properties file counts as one directory only if it exists.
+        // Create the folder first. In `log.dirs`, a path with a comma counts as one directory only
+        // if it exists.
         createIgnoredDirectory(files, `${dataDir}/${getNodeFolderName(id)}`, isTemporary);
         const file = await control.writeNodeFiles(id, formatProperties(values));
 
@@ -314,8 +317,8 @@ export class ClusterProcesses {
 
         const printNodeLine = (line: string): void =>
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
-        // This command reports the settings and the progress of a start itself, but only the node
-        // sees the data and opens its port on ::1.
+        // Of a node's startup log, forward only the lines about its data, its port on ::1 and its
+        // profile. This command reports the settings and the progress itself.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
           line.includes(IPV6_PORT_IN_USE_TEXT) ||
@@ -390,8 +393,9 @@ export class ClusterProcesses {
 
 /** Returns the `--topic` flags for a node, if it needs them. */
 function buildTopicArgs(nodeId: number, { nodeOptions, topics }: ClusterCommandOptions): string[] {
-  // With --worst-case, a broker delays the topics of which it learns after its start. With a
-  // profile, any may be first.
+  // With --worst-case, every broker needs the flags, because it delays the topics of which it
+  // learns only after its start. With a profile, too, because any broker may be the first to create
+  // the topics.
   const needsTopics =
     nodeId === FIRST_BROKER_ID ||
     isController(nodeId) ||
@@ -527,7 +531,8 @@ function buildSettingsByNodeId(
   return new Map(
     nodes.map(({ id, listener, address, containerPort }) => {
       const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
-      // Apache Kafka refuses to advertise 0.0.0.0, and may get this file in a migration.
+      // For a wildcard host, advertise an empty host name. Apache Kafka may get this file in a
+      // migration, and refuses to advertise 0.0.0.0.
       const advertisedListenerEntries =
         listener === address
           ? []

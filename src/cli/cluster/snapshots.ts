@@ -17,9 +17,7 @@ interface ClusterNodeClients {
   getActiveControllerId(): Promise<number>;
 }
 
-/**
- * A controller that is silent for this time may be suspended, and the others continue without it.
- */
+/** A controller that does not answer within this time may be suspended, so it is skipped. */
 const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */

@@ -29,7 +29,7 @@ import { type ConfigProblem, InvalidConfigError } from '../../config/config-prob
 
 export interface NamedCluster {
   readonly name: string;
-  /** In CSS. */
+  /** The colour that marks the cluster in the console, as a CSS value. */
   readonly colour: string | undefined;
   readonly client: KafkaClient;
   readonly registry: SchemaRegistry;
@@ -46,7 +46,10 @@ const CONSOLE_SETTING_NAMES = [
 
 type ConsoleSettingName = (typeof CONSOLE_SETTING_NAMES)[number];
 
-/** The flags of the command, and other ways to write the settings. */
+/**
+ * Maps other spellings, including the names of the command's flags, to the settings. The keys are
+ * in lower case, without `-`, `_` and `.`.
+ */
 const SETTING_BY_ALIAS: Readonly<Record<string, ConsoleSettingName>> = {
   bootstrapserver: 'bootstrap.servers',
   bootstrapservers: 'bootstrap.servers',
@@ -61,7 +64,7 @@ const SETTING_BY_ALIAS: Readonly<Record<string, ConsoleSettingName>> = {
 /** Configs of Java clients whose names have no dot. */
 const DOTLESS_CONFIG_PATTERN = /^(?:acks|retries)$/;
 
-/** These are visible on a light and on a dark page. */
+/** Each shade is visible on both a light and a dark page. */
 const HEX_COLOUR_BY_NAME: Readonly<Record<string, string>> = {
   red: '#e5484d',
   orange: '#f76b15',
@@ -159,7 +162,10 @@ function resolveSettingName(rawName: string, file: string, line: number): string
   throw createLineError(file, line, `there is no setting ${rawName}${hint}`);
 }
 
-/** People put values in quotation marks, which Java would keep. */
+/**
+ * Removes the quotation marks that people put around values. Java's properties format would keep
+ * them.
+ */
 const stripQuotes = (text: string): string => /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text;
 
 function createNamedCluster(

@@ -76,7 +76,8 @@ function parseListenConfig(
   values: FlagValues<typeof FLAGS>,
 ): ControlConfig & { readonly isRemotelyReachable: boolean } {
   const flags = { control: values.control, 'control-host': values['control-host'] };
-  // `createRegistryFromFlags` reads the address of the registry.
+  // Hide the registry's variable from `parseControlConfig`, because `createRegistryFromFlags` reads
+  // it.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
   const { port, names: hostNames, token } = parseControlConfig(flags, environment) ?? {};
 
@@ -130,8 +131,8 @@ export const CONSOLE_COMMAND = defineClientCommand({
       ];
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
 
-      // The other commands for any Kafka cluster are in the same program, and start faster without
-      // this code.
+      // Import the server on demand. The other client commands are in the same bundle, and start
+      // faster without it.
       const { openControlServer } = await import('../../library/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const needsLogin = clusters.some(
@@ -151,7 +152,8 @@ export const CONSOLE_COMMAND = defineClientCommand({
           }));
           return createConsoleHandler(consoleClusters, { allowsChanges, byteRate }, handlerContext);
         },
-        // Otherwise, the port would publish data for which a cluster or registry demands a login.
+        // Require the token if a cluster or registry needs a login, or if other machines can reach
+        // the port. Otherwise, the console would publish protected data.
         getAccessSettings: () => ({ isSecured: isRemotelyReachable || needsLogin, names: [] }),
       });
       if (controlServer === undefined) throw new Error('no port is free; name one with --control');
@@ -177,7 +179,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
         await controlServer.close();
       }
 
-      // Streams of new messages would keep the process alive.
+      // Exit explicitly, because open streams of new messages would keep the process alive.
       process.exit();
     };
   },

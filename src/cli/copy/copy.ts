@@ -259,7 +259,10 @@ function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
     : { lastCount };
 }
 
-/** Limits the load on the source, even if several topics are read in turns. */
+/**
+ * All ranges that the returned function reads share one rate limiter, so the load on the source
+ * stays limited if several topics are read in turns.
+ */
 function createRangeReader(source: KafkaClient): RangeReader {
   const limits = parseFetchLimits(source.config.properties);
   const options = {
@@ -320,7 +323,7 @@ async function requireMaskedFieldsExist(
 
   let recordCount = 0;
   const remainingReaders = new Set(topicReaders);
-  // In turns, because the first topic may be large and have no such field.
+  // Read the topics in turns, because the first one may be large and have no such field.
   while (remainingReaders.size > 0 && unmatchedFields.size > 0) {
     for (const topicReader of remainingReaders) {
       const nextBatch = await topicReader.next();

@@ -19,15 +19,15 @@ export function createKeyPartitioner(
   random: Random,
 ): (key: Buffer) => number {
   const partitioner = new Partitioner(random, { partitioner: hash });
-  // Leaders and sizes matter only for records without a key.
+  // Any leaders will do, and any record size: they matter only for records without a key.
   partitioner.setLeaders(Array.from({ length: partitionCount }, () => 0));
   return (key) => partitioner.choosePartition(key, 0);
 }
 
 /**
- * Returns the hashes that explain the partition of every key with a schema id. One exception
- * rules a hash out: that key may be in two partitions, and its records would have no order in one.
- * Returns undefined if there is no such key.
+ * Returns the hashes that give the actual partition of every key with a schema id, or undefined if
+ * there is no such key. A single mismatch rules a hash out: that key may be in two partitions, and
+ * its records would have no defined order once merged into one.
  */
 export async function findFittingHashes(
   batches: AsyncIterable<PlacedRecords>,

@@ -24,9 +24,12 @@ export interface ReadableClusters {
 }
 
 interface Decision {
-  /** The keys stay if this is empty, and otherwise follow the first hash. */
+  /**
+   * The hashes that fit the existing keys. The first one places the copied keys. If there is none,
+   * they keep their source partitions.
+   */
   readonly hashes: readonly KeyHash[];
-  /** Whose partitions have decided. */
+  /** The cluster whose existing keys have decided on the hash. */
   readonly decidedBy: 'source' | 'target';
 }
 
@@ -47,8 +50,9 @@ export class KeyPlacement {
   }
 
   /**
-   * The first key with a new id starts a pass over all records, because a decision that changed
-   * later would split keys. Other topics are read only once.
+   * Returns the record with its partition in the target. The first key with a new schema id
+   * triggers an extra pass over all records to choose the hash, because changing the hash later
+   * would split a key across partitions. Topics without such keys are read only once.
    */
   async place(copy: CopiedRecord, hasNewKeyId: boolean): Promise<CopiedRecord> {
     if (copy.key === null || copy.partition === undefined) return copy;
@@ -99,7 +103,8 @@ export class KeyPlacement {
   }
 
   async #decide(): Promise<Decision> {
-    // The keys of an earlier copy come first, or their next records would go to other partitions.
+    // Prefer the hash that fits the keys already in the target. Otherwise, further records of those
+    // keys would go to other partitions.
     const targetHashes = this.#plan.hasRecords ? await this.#findTargetHashes() : undefined;
     if (targetHashes !== undefined && targetHashes.length < KEY_HASHES.length) {
       return { hashes: targetHashes, decidedBy: 'target' };
@@ -113,8 +118,9 @@ export class KeyPlacement {
     }
     if (hashes.length < KEY_HASHES.length) return { hashes, decidedBy: 'source' };
 
-    // A few keys can fit both hashes by chance. Records that are not copied only choose between
-    // the two, because they may be older than some of the partitions.
+    // A few keys can fit both hashes by chance, so sample the last records of each partition, too.
+    // The sample may pick one hash but not rule out both, because it may be older than some of the
+    // partitions.
     const sampleHashes = await this.#findHashesSince(this.#source, {
       offset: -SAMPLE_RECORD_COUNT,
     });
@@ -125,7 +131,7 @@ export class KeyPlacement {
     try {
       return await this.#findHashesSince(this.#target, 'earliest');
     } catch (error) {
-      // Users may have the right to write to a topic, but not to read it.
+      // Only warn, because a user may have the right to write to a topic, but not to read it.
       warn(
         `The keys of topic ${this.#plan.topic.name} in the target cannot be read, so their copies may go to other partitions: ${getErrorMessage(error)}`,
       );
@@ -148,7 +154,7 @@ async function findHashes(
   range: CopyRange,
 ): Promise<readonly KeyHash[] | undefined> {
   const partitionCount = range.topic.partitions.length;
-  // Every hash explains a single partition.
+  // With a single partition, every hash fits.
   if (partitionCount === 1) return KEY_HASHES;
   return findFittingHashes(readRange(range), partitionCount, client.random);
 }

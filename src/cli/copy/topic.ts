@@ -49,7 +49,10 @@ export async function requireDistinctClusters({
   }
 }
 
-/** Clusters that were started from the same snapshot have the same id. */
+/**
+ * Returns the brokers' addresses as well as the id, because different clusters that were started
+ * from the same snapshot have the same id.
+ */
 async function fetchClusterIdentity(kafka: Kafka) {
   const { clusterId, brokers } = await kafka.sendToAnyBroker('metadata', {
     topics: [],
@@ -101,7 +104,8 @@ export async function planTopicCopy(
     );
   }
 
-  // More partitions would change which partition the keys of existing records belong to.
+  // Do not add partitions to a topic with records, because its existing keys would then hash to
+  // other partitions.
   if (hasRecords && Math.max(...startOffsets.keys()) >= partitionCount) {
     const targetPartitionsText = formatCountWithNoun(partitionCount, 'partition');
     const sourcePartitionsText = formatCountWithNoun(topic.partitions.length, 'partition');
@@ -187,7 +191,10 @@ async function topicHasRecords(
     .some((key) => startOffsets.get(key) !== endOffsets.get(key));
 }
 
-/** Users who may only read the topic may not be allowed to read its configs. */
+/**
+ * Only warns if the configs cannot be read, because a user may have the right to read the topic but
+ * not its configs.
+ */
 async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs> {
   const { errorCode, configs } = await describeConfigs(
     { type: ConfigResourceType.TOPIC, name },
@@ -208,8 +215,8 @@ async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs>
 }
 
 /**
- * The configs that are set for the target's topic itself, and a default that would replace
- * timestamps.
+ * Returns the configs that are set on the target's topic itself, and also LogAppendTime if that is
+ * the brokers' default, because it would replace the copied timestamps.
  */
 async function fetchTargetTopicConfigs(name: string, target: Kafka): Promise<Configs> {
   const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [

@@ -40,7 +40,10 @@ export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
 interface FormatPlan extends StorageFormatOptions {
   /** The name of the metadata.version. */
   readonly version: string;
-  /** What Apache Kafka needs instead, since it never makes itself the voter. */
+  /**
+   * The options with this node as an explicit voter, for `--standalone`. Apache Kafka needs them,
+   * because unlike Blumfeld it never makes itself the voter.
+   */
   readonly forApacheKafka: StorageFormatOptions | undefined;
 }
 
@@ -51,7 +54,8 @@ export function buildStorageFormatOptions(
   warn: (message: string) => void,
   imitatedLevels?: ReadonlyMap<string, number>,
 ): FormatPlan {
-  // `--standalone true` means what the flag alone means.
+  // Tolerate a stray `true` or empty word, so that `--standalone true` means the same as
+  // `--standalone`.
   if (options.positionals.some((word) => word !== 'true' && word !== '')) {
     // The values are not shown, since they may be a part of a password.
     throw new Error(
@@ -112,8 +116,8 @@ function resolveInitialVoters(
   }
   if (initialControllersText !== undefined) return parseInitialVoters(initialControllersText);
 
-  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
-  // anyway.
+  // Write this node as the voter only if the settings name several controllers. Otherwise, a node
+  // without voters in its log makes itself the only voter anyway.
   if (options.has('standalone') && hasMultipleControllers(settings)) {
     return [createLocalVoter(settings)];
   }
@@ -130,7 +134,8 @@ function canBeDynamicVoter(settings: BrokerConfigs): boolean {
     const [listener] = parseListenerConfigs(settings).controllerListeners;
     return listener !== undefined && listener.port !== 0;
   } catch (error) {
-    // Variables and flags may still complete the listeners of the file.
+    // Invalid listeners are no error here, because variables and flags may still complete them when
+    // the node starts.
     if (error instanceof SettingsError) return false;
     throw error;
   }
@@ -174,7 +179,8 @@ function parseInitialVoters(text: string): readonly InitialVoter[] {
 function parseInitialVoter(entry: string): InitialVoter {
   const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
   const address = parseHostAndPort(server);
-  // The last character has four unused bits, which Apache Kafka ignores as well.
+  // Decode and re-encode the id. Its last character has four unused bits, which Apache Kafka
+  // ignores as well.
   const directoryId =
     id === undefined ? ZERO_UUID : decodeUuid(Buffer.from(directory, 'base64url'));
   if (address !== undefined && directoryId !== ZERO_UUID) {

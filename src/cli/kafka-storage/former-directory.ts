@@ -34,8 +34,9 @@ export function findFormerDirectoryId(
   });
   const candidateIds = registeredDirectoryIds.filter((id) => replicaDirectoryIds.includes(id));
 
-  // Among several voters, this disk may have replaced the voter's. The node's warning then says
-  // when it may take that id.
+  // Reuse the voter's directory id only if this node is the sole voter. Among several voters, this
+  // may be a new disk that has replaced the voter's. A warning of the node then says when it may
+  // take that id.
   const [voter, ...otherVoters] = state.voters ?? [];
   if (path === nodeDirectories[0] && voter?.voterId === nodeId && otherVoters.length === 0) {
     return voter.voterDirectoryId;

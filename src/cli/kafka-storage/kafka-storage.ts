@@ -126,7 +126,8 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);
 
-    // Beside existing logs, a new metadata log would hide that the former one is missing.
+    // Write a provisional bootstrap only for a node without any logs. Beside existing logs, a new
+    // metadata log would hide that the former one is missing.
     const isNewNode = hasMetadata && !directories.some((directory) => hasLogs(files, directory));
     const provisionalPlan = isNewNode ? formatPlan.forApacheKafka : undefined;
     if (provisionalPlan !== undefined) {

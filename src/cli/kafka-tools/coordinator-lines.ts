@@ -1,6 +1,7 @@
 /**
  * The lines that the formatters of Apache Kafka 3.9 print for the records of the coordinators.
- * Members and partitions have the order of the record here, and that of a hash table there.
+ * Members and partitions keep their order in the record, while Apache Kafka prints them in the
+ * order of a hash table.
  */
 import { readGroupRecord, readTransactionRecord } from '../../wire/coordinator-record.ts';
 import type { GroupMetadataValue } from '../../wire/generated/records/group-metadata.ts';

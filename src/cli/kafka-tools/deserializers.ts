@@ -42,7 +42,7 @@ export function createDeserializer(config: DeserializerConfig): Deserializer | u
   const className = config.properties.get(config.propertyName) ?? '';
   const [, type = ''] = /(?:^|\.)(\w+)Deserializer$/.exec(className) ?? [];
 
-  // For an array, Java prints only an arbitrary number such as `[B@1b6d3586`.
+  // Print a byte array as it is. Java would print only an arbitrary identity such as `[B@1b6d3586`.
   if (className === '' || type === 'ByteArray') return undefined;
 
   const create = getOwnValue(CREATOR_BY_TYPE, type);
@@ -55,11 +55,17 @@ export function createDeserializer(config: DeserializerConfig): Deserializer | u
   return create(config);
 }
 
-/** Java's deserializers of headers read the configs for values. */
+/**
+ * Which configs a deserializer reads, `key` or `value`. As in Java, a deserializer of headers reads
+ * those for values.
+ */
 const getSide = ({ propertyName }: DeserializerConfig): string =>
   propertyName === 'key.deserializer' ? 'key' : 'value';
 
-/** A deserializer gets only the properties that begin with its own, and gets them without it. */
+/**
+ * Reads the deserializer's charset. As in Java, its configs have the name of its own property as a
+ * prefix, as in `key.deserializer.deserializer.encoding`.
+ */
 function getConfiguredDecoding(config: DeserializerConfig): TextDecoding {
   const { propertyName, properties } = config;
   const charset =
@@ -92,7 +98,7 @@ const escapeBytes: Deserializer = (bytes) =>
 const UUID_GROUP_WIDTHS = [8, 4, 4, 4, 12];
 const NON_NEGATIVE_LONG_PATTERN = /^\+?0*(?:[0-7][\da-f]{15}|[\da-f]{1,15})$/i;
 
-/** Java accepts groups of any width, and keeps their last digits. */
+/** Formats a UUID like Java, which accepts groups of any width, and keeps their last digits. */
 function normalizeUuid(text: string): string {
   const groups = text.split('-');
   const isValid =
@@ -126,7 +132,8 @@ function createListDeserializer(config: DeserializerConfig): Deserializer {
   }
 
   const formatEntry = create(config);
-  // Java stores the size of each Boolean.
+  // Java's ListSerializer does not treat Boolean as a type of fixed size, so each entry has its
+  // size before it.
   const fixedSize = type === 'Boolean' ? undefined : getOwnValue(SIZE_BY_TYPE, type);
 
   return (bytes) => {
@@ -144,7 +151,10 @@ function createListDeserializer(config: DeserializerConfig): Deserializer {
 const CONSTANT_SIZE_STRATEGY = 0;
 const VARIABLE_SIZE_STRATEGY = 1;
 
-/** Entries of a constant size follow the indexes of the null entries. Throws DecodeError. */
+/**
+ * In a list with entries of a constant size, the indexes of the null entries come first, and then
+ * the other entries. Throws DecodeError.
+ */
 function readListEntries(reader: Reader, fixedSize: number | undefined): (Buffer | null)[] {
   const readSize = (minimum = 0): number => {
     const size = reader.int32();

@@ -10,12 +10,13 @@ export async function loadFormatter(
   const simpleName = className.split(/[.$]/).at(-1) ?? '';
   if (simpleName === 'NoOpMessageFormatter') return () => undefined;
 
-  // The second one also logs each record, at a level that Apache Kafka's tools do not show.
+  // LoggingMessageFormatter prints the same. It also logs each record, but at a level that Apache
+  // Kafka's tools do not show.
   if (simpleName === 'DefaultMessageFormatter' || simpleName === 'LoggingMessageFormatter') {
     return createRecordFormatter(properties, warn);
   }
 
-  // Otherwise, every command for a cluster would load the codecs of the coordinators' records.
+  // Import on demand, or every client command would load the codecs of the coordinators' records.
   const { createInternalFormatter } = await import('./internal-formatters.ts');
   return createInternalFormatter(className, simpleName);
 }

@@ -8,7 +8,8 @@ export function decodeUtf8LikeJava(bytes: Buffer): string {
   const text = bytes.toString();
   if (!text.includes(REPLACEMENT)) return text;
 
-  // Java replaces an encoded surrogate once, and Node.js each of its bytes.
+  // Turn each encoded surrogate into one invalid byte, because Java replaces it with a single
+  // U+FFFD, and Node.js with one for each byte.
   const binaryText = bytes.toString('latin1').replaceAll(/\xed[\xa0-\xbf][\x80-\xbf]?/g, '\xff');
   return Buffer.from(binaryText, 'latin1').toString();
 }

@@ -8,7 +8,8 @@ import { formatJavaDouble } from '../../basics/java-double.ts';
 export function formatDoubleLikeJava(value: number): string {
   if (Object.is(value, -0)) return '-0.0';
 
-  // The second digit of the smallest doubles is not 0, although the first one identifies them.
+  // Java prints two significant digits for the smallest doubles, such as 4.9E-324, although one
+  // would identify them.
   const text = formatJavaDouble(value);
   return text.includes('.0E-') ? value.toExponential(1).replace('e', 'E') : text;
 }

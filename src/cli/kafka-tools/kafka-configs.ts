@@ -94,7 +94,7 @@ export const KAFKA_CONFIGS: KafkaTool = {
     return 0;
   },
   reportError(message, { args, options }, isRefusal) {
-    // The configs may be passwords.
+    // Hide the value of --add-config in the message, because it may contain passwords.
     const configs = options.value('add-config') ?? '';
     const redactedArgs = args.map((arg) =>
       configs !== '' && arg.endsWith(configs) ? `${arg.slice(0, -configs.length)}[hidden]` : arg,
@@ -160,7 +160,10 @@ function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigE
   return entities;
 }
 
-/** Each type takes one name. Throws where Apache Kafka does, and warns where it ignores the others. */
+/**
+ * Handles more entity names than types. Throws where Apache Kafka does, and warns where it silently
+ * ignores the extra names.
+ */
 function reportExtraNames({ type, name }: ConfigEntity, options: ToolOptions): void {
   if (options.has('alter')) {
     throw new Error('An entity name must be specified for every entity type');
@@ -175,7 +178,7 @@ function reportExtraNames({ type, name }: ConfigEntity, options: ToolOptions): v
 
 function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
   const hasDefaults = TYPES_WITH_DEFAULTS.includes(type);
-  // Refuses several names, like Apache Kafka for these types.
+  // `value` throws if there are several names. Apache Kafka refuses them for these types, too.
   if (type.startsWith('broker') || type === 'ips') options.value('entity-name');
   if (type.startsWith('broker') && name !== undefined && name !== '' && !/^\d+$/.test(name)) {
     throw new Error(

@@ -69,7 +69,8 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       } else if (group !== undefined) {
         await readAsMember(invocation, printer, group, configs, includePattern);
       } else {
-        // A pattern needs a group. It commits nothing, so that it leaves no offsets behind.
+        // A pattern is only supported with a group, so join a temporary one. It commits nothing, so
+        // that it leaves no offsets behind.
         await readAsMember(
           invocation,
           printer,
@@ -107,7 +108,8 @@ function checkOptions(options: ToolOptions, hasIncludePattern: boolean): void {
     throw new UsageError('Options from-beginning and offset cannot be specified together.');
   }
 
-  // Unlike in Apache Kafka, the command line may override the group of a shared file.
+  // Only a `group.id` on the command line conflicts with --group. Unlike in Apache Kafka, --group
+  // may override the one in a config file, which may be shared.
   const group = options.value('group');
   const propertyGroup = options.getKeyValuePairs(...PROPERTY_OPTIONS).get('group.id');
   if (group !== undefined && propertyGroup !== undefined && group !== propertyGroup) {
@@ -236,8 +238,8 @@ class Printer {
     await output.write(output.isTerminal ? escapeBytesForTerminal(bytes) : bytes);
     this.#isWriting = false;
 
-    // The failed record is not reported. Otherwise, the group would commit past it and never read
-    // it again.
+    // Do not count the failed record as printed. Otherwise, the group would commit past it and
+    // never read it again.
     const failedCount = formatError === undefined ? 0 : 1;
     onPrinted?.(this.processedCount - countBefore - failedCount);
     if (formatError !== undefined) throw formatError as Error;
@@ -333,7 +335,8 @@ async function readAsMember(
       ? options.values('topic')
       : new RegExp(`^(?:${includePattern.replaceAll(',', '|')})$`);
 
-  // The member waits for a cluster without a limit, so a wrong address has to fail here.
+  // Contact the cluster before joining. A group member retries without a time limit, so a wrong
+  // address would never fail.
   if (topics instanceof RegExp) {
     await fetchTopics(client, []);
   } else {

@@ -44,7 +44,8 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
     const properties = new Map([...readPropertiesFile(configFile), ...explicitProperties]);
     const parseLine = createLineParser(properties);
 
-    // Java's tool passes --topic to its reader as this property.
+    // An explicit `topic` property wins over --topic, because Java's tool passes the option to its
+    // reader as that property.
     const topic = explicitProperties.get('topic') ?? options.value('topic') ?? '';
     // As in Apache Kafka, only the option selects a codec, and not the config.
     const codec = options.has('compression-codec')
@@ -64,7 +65,7 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
         parseLine(decodeUtf8LikeJava(line)),
       );
     } finally {
-      // Otherwise, a pending read keeps the process running after an error.
+      // Close standard input, or a pending read keeps the process running after an error.
       process.stdin.destroy();
       await sender.close();
     }

@@ -369,7 +369,6 @@ async function runDeleteOffsets({ client, options, output }: ToolInvocation): Pr
         requestedPartitions.push({ topic: text, partition: partitionIndex });
       }
     } catch (error) {
-      // A Refusal of kind 'missing' means that the topic does not exist.
       if (!(error instanceof Refusal) || error.kind !== 'missing') throw error;
       unknownTopics.push({ topic: text, partition: -1 });
       errorCodeByPartition.set(

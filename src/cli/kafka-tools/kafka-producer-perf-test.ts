@@ -212,7 +212,8 @@ async function runPerfTest(
       windowStats.recordLatency(now() - sentMs, value?.length ?? 0);
     });
 
-    // The writer sends requests and receives responses only between turns of the event loop.
+    // Yield to the event loop, because the writer sends requests and receives responses only
+    // between its turns.
     await waitForEndOfTurn(client.clock);
     await reportWindowIfDue();
   }

@@ -44,7 +44,7 @@ export const KAFKA_SHARE_GROUPS: KafkaTool = {
     }
     if (options.has('reset-offsets')) checkResetOptions(options);
 
-    // The last argument ends the error message.
+    // `'.'` is appended to the error message, which ends with a full stop in Apache Kafka's tool.
     const action = requireSingleAction(options, ACTIONS, '.');
     if (action === 'list') await runList(call);
     else if (action === 'describe') await runDescribe(call);

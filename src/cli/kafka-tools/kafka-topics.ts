@@ -88,7 +88,7 @@ function checkOptions(options: ToolOptions): void {
   for (const filter of PARTITION_FILTERS) options.forbidTogether(filter, 'topics-with-overrides');
 }
 
-/** As in Apache Kafka, an id outranks `--topic`, unless it is zero. */
+/** As in Apache Kafka, `--topic-id` wins over `--topic`, unless it is the zero UUID. */
 function getRequestedTopicId(options: ToolOptions): string | undefined {
   const topicId = options.value('topic-id');
   return options.has('describe') && topicId !== ZERO_UUID ? topicId : undefined;
@@ -190,7 +190,8 @@ async function runAlter(invocation: ToolInvocation): Promise<void> {
   const topics = await requireMatchingTopics(invocation);
   const assignments = parseReplicaAssignments(invocation.options);
 
-  // Apache Kafka's tool takes the replicas of all partitions, but the request only the new ones.
+  // Apache Kafka's tool takes the replicas of all partitions, but CreatePartitions takes only those
+  // of the new ones. So skip the existing partitions.
   const listsAllPartitions = assignments.length === partitionCount;
   const topicsBySkippedCount = groupBy(topics, ({ partitions }) =>
     listsAllPartitions ? partitions.length : 0,

@@ -60,12 +60,16 @@ export function createRecordFormatter(
 }
 
 function formatTimestamp({ record, isAppendTime, leaderEpoch }: ConsumerRecord): string {
-  // Only message format 0 has no type of timestamp. Formats 0 and 1 have no leader epoch.
+  // Recognize message format 0, the only one without a timestamp type, by its lack of both a
+  // timestamp and a leader epoch.
   if (record.timestamp === -1 && leaderEpoch === -1) return 'NO_TIMESTAMP';
   return `${isAppendTime ? 'LogAppendTime' : 'CreateTime'}:${record.timestamp}`;
 }
 
-/** Java replaces null with `null.literal` before it deserializes, which surprises its users. */
+/**
+ * As in Java, null is replaced with the text of `null.literal` before it is deserialized. That
+ * surprises users, so a warning or error explains it.
+ */
 function createBytesFormatter(
   propertyName: string,
   properties: ReadonlyMap<string, string>,

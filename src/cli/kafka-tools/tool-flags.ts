@@ -27,9 +27,11 @@ export interface ToolFlags {
   readonly options: OptionKinds;
   /** Subcommands, with the options that only they take. */
   readonly commands?: Readonly<Record<string, readonly string[]>>;
-  /** Required options. */
   readonly requiredOptions?: readonly string[];
-  /** Whether other words, and values of flags, are errors. Tools with subcommands refuse them anyway. */
+  /**
+   * Whether positional arguments, and values given to flags, are errors. Tools with subcommands
+   * refuse them anyway.
+   */
   readonly refusesExtraArguments?: boolean;
 }
 
@@ -92,7 +94,8 @@ const TOOLS = {
         'under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions',
       ),
       ...defineOptions('value', 'topic partitions replication-factor replica-assignment'),
-      // As in Apache Kafka, only --describe reads these, and refuses several values.
+      // Repeatable here, so that, as in Apache Kafka, several values are an error only when the
+      // tool reads the option. Only --describe uses these two.
       ...defineOptions('repeatable', 'topic-id partition-size-limit-per-response'),
       config: 'repeatable',
       'delete-config': { alternative: 'kafka-configs --alter --topic NAME --delete-config' },

@@ -11,7 +11,6 @@ export class UsageError extends Error {
 }
 
 export class ToolOptions {
-  /** Positional arguments. */
   readonly positionals: readonly string[];
   /** The values that were given to options without a value, as in `--force=false`. */
   readonly valuesByFlag = new Map<string, string>();

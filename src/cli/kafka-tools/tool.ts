@@ -134,7 +134,8 @@ function createToolClient(toolName: string, tool: KafkaTool, options: ToolOption
     { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
   );
 
-  // Other clients ignore this config, which a shared file may contain.
+  // Read max.block.ms only for producer tools. Java's other clients ignore it, and a shared file
+  // may contain it.
   const maxBlockMs = toolName.includes('producer')
     ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
     : undefined;
@@ -153,7 +154,7 @@ export function checkArguments(name: string, tool: KafkaTool, options: ToolOptio
   if (flags.commands !== undefined) {
     checkCommand(name, flags.commands, options);
   } else if (flags.refusesExtraArguments === true) {
-    // `--payload-monotonic true` means what the flag alone means.
+    // Tolerate a stray `true`, so that `--payload-monotonic true` means the same as the flag alone.
     refuseUnrecognizedArguments(options.positionals.filter((word) => word !== 'true'));
   }
 

@@ -34,8 +34,8 @@ import { warn } from '../warn.ts';
 const MAX_VALUE_DISPLAY_LENGTH = 200;
 
 /**
- * Has its own client, because releases before 2.0 describe configs or ACLs only in versions that
- * Apache Kafka 4 lacks.
+ * Creates a client that knows all API versions, because releases before 2.0 describe configs or
+ * ACLs only in versions that Apache Kafka 4 lacks.
  */
 export async function fetchProfileWithNewClient(
   config: ClientConfig,
@@ -64,7 +64,10 @@ export async function fetchProfileWithNewClient(
   }
 }
 
-/** A proxy that expects TLS may close the connection without an alert. */
+/**
+ * Whether the error suggests missing TLS or SASL settings. A closed connection counts, because a
+ * proxy that expects TLS may close it without an alert.
+ */
 const mayBeCausedBySecurity = (error: unknown): error is Refusal =>
   error instanceof Refusal &&
   error.kind === 'unavailable' &&
@@ -111,7 +114,10 @@ function warnOfGaps(profile: Profile): void {
   }
 }
 
-/** The exit code 1 always means a change. */
+/**
+ * Compares the cluster with the profile in `file`. Exit code 1 is reserved for differences, so
+ * other failures get other codes.
+ */
 export async function checkProfile(
   { client, output, isJson }: CommandSession,
   file: string,

@@ -1,6 +1,7 @@
 /**
- * Parses `--dependency`. The application gets the value that it always has, such as a URL with a
- * login, in which only the address is replaced. No message contains such a value.
+ * Parses `--dependency`. The application gets its usual value of the variable, such as a URL with a
+ * login, with only the host and port replaced. Error messages never show that value, because it may
+ * contain a password.
  */
 import type { Environment } from '../../basics/environment.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -31,9 +32,10 @@ const ADDRESS_SOURCE = String.raw`(?<host>\[[\da-f:.]+\]|[\w.-]+)(?::(?<port>\d+
 const ADDRESS_PATTERNS = [
   // The driver of MySQL for Go: user:password@tcp(host:port)/database
   String.raw`^(?<prefix>(?:.*@)?tcp\()${ADDRESS_SOURCE}(?=\))`,
-  // JDBC has its login behind the address, where an @ means nothing.
+  // A JDBC URL has its login after the address, so an @ there does not end a login.
   String.raw`^(?<prefix>jdbc:(?<scheme>\w+)[\w:]*:@?//)${ADDRESS_SOURCE}(?=$|[/?;])`,
-  // People do not always escape their password, so the last @ before the parameters ends it.
+  // In other URLs, the login ends at the last @ before the parameters, because people do not always
+  // escape an @ in their password.
   String.raw`^(?<prefix>(?<scheme>\w+)[\w+:-]*://(?:(?:(?!\?\w+=).)*@)?)${ADDRESS_SOURCE}(?=(?:[/;][^@?]*)?(?:$|\?\w+=))`,
   String.raw`^(?<prefix>)${ADDRESS_SOURCE}(?=$|,\w+=)`,
 ].map((source) => new RegExp(source, 'i'));
@@ -43,10 +45,13 @@ const HOST_KEYWORD_PATTERN = /(?<=(?:^|[\s;])(?:host|server)=)[\w.-]+(?=$|[\s;])
 const PORT_KEYWORD_PATTERN = /(?<=(?:^|[\s;])port=)\d+(?=$|[\s;])/i;
 
 export interface DependencyOption {
-  /** Its variable, or those of its host and its port. */
+  /**
+   * The name of the dependency's variable, or the names for its host and its port, joined by a
+   * comma.
+   */
   readonly name: string;
   readonly serviceAddress: NetworkAddress;
-  /** The variables that lead to the service itself. */
+  /** The variables with the service's real address, instead of that of the forwarder. */
   readonly directVariables: Environment;
   buildForwardedVariables(address: NetworkAddress): Environment;
 }
@@ -129,7 +134,8 @@ function findAddress(value: string): AddressInValue {
 
   const { prefix = '', scheme = '', host, port } = match.groups;
   return {
-    // With SRV records, the client looks up other hosts under this name.
+    // Refuse a `+srv` URL. Its client looks up other hosts in DNS, so replacing this one would not
+    // forward the connections.
     host: prefix.includes('+srv://') ? undefined : host,
     port: port ?? DEFAULT_PORT_BY_SCHEME.get(scheme.toLowerCase()),
     replaceAddress: (address) =>
@@ -138,8 +144,9 @@ function findAddress(value: string): AddressInValue {
 }
 
 /**
- * Hides a value that may contain a login. With only the name, the flag would read the environment,
- * and `--between` might empty another database.
+ * Replaces a value that may contain a login with a placeholder. The value is not simply dropped:
+ * with only the name, the flag would read the environment, and `--between` might empty another
+ * database.
  */
 export function toPrintableDependencyFlag(text: string): string {
   const [name = '', ...valueParts] = text.split('=');

@@ -177,12 +177,18 @@ export interface ProveOptions extends RunOptions {
   readonly events: readonly ProofEvent[];
   /** Whether `--only` names the events. */
   readonly hasExplicitEvents: boolean;
-  /** The events of `--without`. `--only` excludes no faults, or it could not repeat a failure. */
+  /**
+   * The events of `--without`, whose faults `rough-weather` also leaves out. `--only` excludes no
+   * faults, so that a run of one event can repeat its failure.
+   */
   readonly excludedEventNames: readonly string[];
   readonly beforeEachRunCommand: string | undefined;
   readonly checkCommand: string | undefined;
   readonly callerCommand: string | undefined;
-  /** The port of a called service that cannot take a free one. */
+  /**
+   * From BLUMFELD_INSTANCE_PORT: the port of a service for `--caller` that cannot listen on a free
+   * one.
+   */
   readonly fixedServicePort: number | undefined;
   readonly dependencies: readonly DependencyOption[];
   readonly hidePasswords: PasswordHider;
@@ -244,7 +250,8 @@ export function parseProveOptions(
   const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
   const input = withTimestamps(inputRecords, new NodeClock().now());
 
-  // Each run is compared with an undisturbed one, so only the events may disturb the application.
+  // Ignore BLUMFELD_WORST_CASE. Each run is compared with an undisturbed one, so only the events
+  // may disturb the application.
   const options = parseRunOptions('prove', values, command, {
     ...environment,
     BLUMFELD_WORST_CASE: undefined,
@@ -307,7 +314,8 @@ export function parseProveOptions(
 
 function parseOutageMs(text: string, flag: string): number {
   const message = `${flag} ${text} is not valid; use a duration with a unit, such as 30s or 2m30s, or 0`;
-  // Whoever writes 30 hardly means milliseconds.
+  // Refuse a number without a unit. It would count as milliseconds, which a user who writes 30
+  // hardly means.
   if (Number(text) > 0) throw new Error(message);
 
   try {

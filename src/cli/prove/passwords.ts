@@ -4,7 +4,10 @@ import type { OutputRecord } from '../../prove/comparing/comparison.ts';
 import type { EventOutcome } from '../../prove/proof.ts';
 
 export const HIDDEN_TEXT = '[hidden]';
-/** A shorter password also occurs by chance. */
+/**
+ * A shorter password is hidden only where a password is expected, because it also occurs in other
+ * text by chance.
+ */
 const MIN_DISTINCTIVE_LENGTH = 6;
 
 const PASSWORD_PATTERNS = [
@@ -24,7 +27,8 @@ export function createPasswordHider(connectionStrings: readonly string[]): Passw
   const sources = connectionStrings.flatMap((connectionString) =>
     findPasswords(connectionString).map((password) => {
       const source = escapeForPattern(password);
-      // In postgres://postgres:postgres@db, to hide each occurrence would give the password away.
+      // If the password is also another part of the URL, as in postgres://postgres:postgres@db,
+      // hide it only in a password's position. Hiding each occurrence would give it away.
       const isAlsoAnotherPart = connectionString.split(password).length > 2;
       return password.length < MIN_DISTINCTIVE_LENGTH || isAlsoAnotherPart
         ? `(?<=:)${source}(?=@)|(?<=${PASSWORD_LABEL_SOURCE})${source}`
@@ -33,7 +37,7 @@ export function createPasswordHider(connectionStrings: readonly string[]): Passw
   );
   if (sources.length === 0) return (text) => text;
 
-  // One password may begin with another.
+  // Try longer passwords first, because one password may begin with another.
   const pattern = new RegExp(sources.sort((a, b) => b.length - a.length).join('|'), 'gi');
   return (text) => text.replaceAll(pattern, HIDDEN_TEXT);
 }
@@ -43,7 +47,10 @@ const findPasswords = (connectionString: string): string[] =>
     .map((match) => match.slice(1).join(''))
     .flatMap((password) => [password, safeDecodeUriComponent(password)]);
 
-/** A dead letter may quote the error of a connection. */
+/**
+ * Hides passwords in the reported records, too, because a dead-letter record may quote a connection
+ * error.
+ */
 export function hidePasswordsInRecords(
   outcome: EventOutcome,
   hidePasswords: PasswordHider,

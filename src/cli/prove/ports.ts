@@ -10,9 +10,12 @@ export interface RunPorts {
   readonly instancePorts: readonly number[];
   readonly callerRoute: ForwardedRoute;
   readonly dependencyRoutes: readonly DependencyRoute[];
-  /** The variables of `--dependency` for the application. */
+  /** The variables of `--dependency` with the addresses of the forwarders, for the application. */
   readonly forwardedVariables: Environment;
-  /** The same for all other commands. */
+  /**
+   * The variables of `--dependency` with the real addresses, for `--between`, `--check` and
+   * `--caller`.
+   */
   readonly directVariables: Environment;
 }
 
@@ -33,8 +36,8 @@ export async function planRunPorts({
   const servicePort = fixedServicePort ?? firstPort;
 
   const dependencyRoutes = dependencies.map((dependency, index) => {
-    // A certificate for localhost stays valid. Otherwise, some clients take this name for a socket
-    // file.
+    // Keep `localhost` if the dependency uses it, so that its TLS certificate matches. Otherwise
+    // use 127.0.0.1, because some clients treat `localhost` as a Unix socket.
     const host = dependency.serviceAddress.host === 'localhost' ? 'localhost' : '127.0.0.1';
     return { ...dependency, network, listenAddress: { host, port: dependencyPorts[index] ?? 0 } };
   });

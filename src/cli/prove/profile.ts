@@ -4,8 +4,9 @@ import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 
 /**
- * A topic of the profile keeps its number of partitions, whatever the input needs, unless one of
- * `topicFlagValues`, the values of `--topic`, names it.
+ * Loads the profile, and drops the topics that were only derived from `--input` if the profile has
+ * them. Those keep the profile's number of partitions, unless `--topic` (`topicFlagValues`) names
+ * them.
  */
 export async function applyProfileForProof(
   baseSources: BrokerSources,

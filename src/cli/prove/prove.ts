@@ -81,7 +81,8 @@ export const PROVE_COMMAND = defineCommand({
     };
 
     const abortController = new AbortController();
-    // Node.js would end with exit code 1, which says that the application has failed.
+    // On a second signal or an uncaught exception, exit with the code for an unusable proof. The
+    // default, 1, would say that the application has failed.
     onShutdownSignals(
       () => abortController.abort(new Error('interrupted')),
       () => process.exit(PROVE_EXIT_CODES.unusable),

@@ -45,8 +45,8 @@ export function parseDecodedKeyAndValue(line: string): InputRecord['decoded'] {
 }
 
 /**
- * The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their
- * bytes here.
+ * Returns the parts that `consume` has decoded with `--key-format` or `--value-format`. Throws if
+ * such a part lacks its bytes, because `prove` cannot encode those formats.
  */
 export function findPartsDecodedByFormatFlag(line: string): readonly RecordPart[] {
   const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & {
@@ -88,8 +88,8 @@ export class SchemaMapping implements InputSchemas {
   readonly #schemaCopierByBroker = new WeakMap<Broker, SchemaCopier>();
 
   /**
-   * `source`: the registry to which the ids belong. `hasOtherRegistry`: the application does not
-   * use that of the run.
+   * `source`: the registry to which the ids of the input belong. `hasOtherRegistry`: the
+   * application uses its own registry, and not that of the run.
    */
   constructor(source: SchemaRegistry | undefined, hasOtherRegistry: boolean) {
     this.#sourceRegistry = source;
@@ -166,7 +166,8 @@ export class SchemaMapping implements InputSchemas {
           `--input ${record.topic} has a decoded ${part} without bytes. ${this.#formatAdvice(subject)}`,
         );
       }
-      // Binary numbers in keys look like ids.
+      // Add no note for a key without JSON, because a binary number in a key can look like a schema
+      // id.
       if (part === 'value' || json !== undefined) {
         this.notes.add(
           `${record.topic}: ${part}s keep the id of schema ${schemaReference.id}. ${this.#formatAdvice(subject)}`,
@@ -216,8 +217,8 @@ export class SchemaMapping implements InputSchemas {
     const resolveId = async (version: SchemaVersion) =>
       typeof schemaReference.id === 'number' ? version.id : registry.getGuid(version, signal);
     const subjectVersions = await getCachedVersions(target, subject);
-    // Subjects may be named after their records. Only the JSON shows whether a schema of such a
-    // subject fits.
+    // If the topic's subject has no versions, search all subjects, because they may be named after
+    // record types. That needs the record's JSON, to tell whether a schema fits.
     const shouldTryOtherSubjects = subjectVersions.length === 0 && json !== undefined;
     // `false`: without deleted subjects.
     const subjects = shouldTryOtherSubjects ? await registry.listSubjects(false, signal) : [];

@@ -41,7 +41,10 @@ const DEFAULT_SETTINGS_SOURCE = {
   values: new Map(Object.entries(KEEP_ALL_RECORDS_SETTINGS)),
 };
 
-/** Hidden, because `--check` may list the folder of the run. */
+/**
+ * The name begins with a dot, so that a `--check` command that lists the run's folder does not see
+ * the directory.
+ */
 const getInstanceDirectory = (folder: string, instance: InstanceNumber): string =>
   resolve(folder, `.instance-${instance}`);
 
@@ -49,7 +52,7 @@ interface MachineContext {
   readonly clock: Clock;
   readonly files: Files;
   readonly reportProgress: ProofSetup['reportProgress'];
-  /** Stops the proof for a reason. */
+  /** Aborting it stops the proof, with the reason as the error. */
   readonly abortController: AbortController;
 }
 

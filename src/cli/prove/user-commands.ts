@@ -98,7 +98,7 @@ export function prepareCallerCommand(
   for (const path of Object.values(paths)) files.writeFile(path, '');
 
   return {
-    // Python would keep the ids in a buffer, because they go to a file.
+    // Turn off Python's buffering, which would hold back the ids because they go to a file.
     launch: () =>
       runInBackground(command, { PYTHONUNBUFFERED: '1', ...environment }, paths, () => undefined),
     readAcceptedIds() {
@@ -108,7 +108,7 @@ export function prepareCallerCommand(
         );
       }
 
-      // An id from JSON may still have its quotes.
+      // Remove the quotes that an id may still have if it was taken from JSON.
       return stripVTControlCharacters(decodeTextFile(files.readFile(paths.output)))
         .split('\n')
         .map((line) => hidePasswords(line.trim().replace(/^"(.*)"$/, '$1')))

@@ -1,4 +1,7 @@
-/** `--testcontainers`: opens the socket, and lends the containers parts of the command line. */
+/**
+ * `--testcontainers`: opens the socket that Testcontainers connects to, and passes it the parser of
+ * `start` and the tools that containers run.
+ */
 import type { CommandLine } from '../../containers/command-line.ts';
 import {
   openTestcontainersSocket,

@@ -41,7 +41,10 @@ export function printWarnings(endedRun: EndedRun): string[] {
   return [...warnings, ...(containers?.failureCauses ?? [])];
 }
 
-/** Call it last. */
+/**
+ * Prints why containers have failed. Call it after all other output, so that a failed run ends with
+ * these causes.
+ */
 export function printContainerFailures({ containers }: EndedRun): void {
   for (const cause of containers?.failureCauses ?? []) {
     process.stderr.write(`blumfeld: ${escapeControlCharacters(cause)}\n`);
@@ -69,7 +72,8 @@ export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
   );
   const report = buildRunReport(directories, endedRun.options);
   const formatReport = reportFile === undefined ? formatScreenReport : formatFullReport;
-  // "No harm" would distract from the cause.
+  // If a container's failure has a known cause, skip an empty report, whose "no harm" would
+  // distract from that cause.
   const isEmpty = report.harms.length === 0 && reportFile === undefined;
   if (!isEmpty || !endedRun.containers?.hasKnownCause) {
     process.stderr.write(`${formatReport(report, exitCode)}\n`);

@@ -12,13 +12,17 @@ import type { RunOptions } from './options.ts';
 /** A running broker or cluster. */
 export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop' | 'containerBootstrapServers'>;
 
-/** Adds the variables to those of this process. Without the address, the others would mislead. */
+/**
+ * Returns `environment` with the broker's variables added. If no variable gets the address, the
+ * other variables are left out, too, because they would mislead.
+ */
 export function buildCommandEnvironment(
   broker: RunningKafka,
   { addressVariables, broker: { users } }: Pick<RunOptions, 'addressVariables' | 'broker'>,
   environment: Environment,
 ): Environment {
-  // The file has the address and the login of another cluster, which the tests must not reach.
+  // Remove BLUMFELD_COMMAND_CONFIG. Its file has the address and the login of another cluster,
+  // which the tests must not reach.
   const inheritedVariables = { ...environment, BLUMFELD_COMMAND_CONFIG: undefined };
 
   if (addressVariables.length === 0) return inheritedVariables;
@@ -32,7 +36,8 @@ export function buildFixtureVariables(
 ): Environment {
   // `undefined` removes an inherited variable that a flag has turned off.
   return {
-    // Build tools run tests in the directories of their modules.
+    // Make the profile's path absolute, because build tools run tests in the directories of their
+    // modules.
     BLUMFELD_LIKE: isProfilePath(like) ? resolve(like) : like,
     BLUMFELD_WORST_CASE: worstCase?.toString(),
     BLUMFELD_REPORT_DIR: runDirectory,

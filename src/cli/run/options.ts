@@ -91,7 +91,10 @@ export interface RunOptions {
   readonly addressVariables: readonly string[];
   /** With `--testcontainers`: the images that it serves besides the known ones. */
   readonly furtherImages: readonly string[] | undefined;
-  /** Whether their own initial rebalance delay wins over the profile and the worst case. */
+  /**
+   * Whether a container's own initial rebalance delay wins over those of the profile and of
+   * `--worst-case`.
+   */
   readonly keepsRebalanceDelayOfContainers?: boolean;
   readonly command: readonly string[];
 }
@@ -112,7 +115,8 @@ export function parseRunOptions(
     throw new Error(`--report takes its file after an equals sign; write --report=${programName}`);
   }
 
-  // Frameworks start no container if a variable names a broker.
+  // With --testcontainers, do not set KAFKA_BOOTSTRAP_SERVERS, because frameworks start no
+  // container if a variable names a broker.
   const addressVariables = [
     ...(values.testcontainers === undefined ? [BOOTSTRAP_SERVERS_VARIABLE] : []),
     ...values.env.flatMap((names) => names.split(',')),

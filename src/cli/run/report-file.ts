@@ -5,7 +5,8 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 
 /** Creates the directory each time, because a command such as `mvn clean` may delete it. */
 export function writeReportFile(path: string, text: string): void {
-  // Shells do not expand the tilde after an equals sign, and a directory named ~ is hard to delete.
+  // Refuse a leading tilde. Shells do not expand it after an equals sign, and a directory named ~
+  // is hard to delete.
   if (/^~[/\\]/.test(path)) {
     throw new Error(`the shell has not expanded --report=${path}; write $HOME instead of ~`);
   }

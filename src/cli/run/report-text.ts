@@ -73,7 +73,10 @@ export function formatJsonReport(
   return `${escapeJsonControlCharacters(JSON.stringify(report, undefined, 2))}\n`;
 }
 
-/** A run has passing tests too, so a possible harm says more than a minor one. */
+/**
+ * Lists minor harms, those on topics without records, even after harms that are only possible.
+ * Passing tests of the same run often cause minor harms, so they say less about the failure.
+ */
 const formatRunHarms = (harms: RunReport['harms'], maxRows: number): string =>
   formatHarms(harms.toSorted(compareMinorLast), maxRows);
 
@@ -86,7 +89,7 @@ function formatTitle(harms: RunReport['harms'], exitCode: number): string {
 const countRows = (lines: readonly string[]): number =>
   lines.reduce((sum, { length }) => sum + Math.ceil(length / SCREEN_COLUMNS), 0);
 
-/** With long names, a single harm may exceed the screen. */
+/** Truncates the lines if they exceed `maxRows`. With long names, even a single harm may do so. */
 function fitLines(lines: readonly string[], maxRows: number): readonly string[] {
   if (countRows(lines) <= maxRows) return lines;
 

@@ -17,14 +17,20 @@ import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.
 export interface RunReport extends HarmFindings {
   /** Empty without `--report`. */
   readonly review: Review;
-  /** The brokers of containers have no control interface. */
+  /**
+   * True with `--testcontainers`. The report then suggests no request to the control interface,
+   * which the brokers of containers lack.
+   */
   readonly hasContainers?: boolean;
 }
 
 const MAX_LISTED_BROKERS = 2;
-/** Each merge minimizes all ACLs again. */
+/** Reviews are merged in batches of this size, because each merge minimizes all ACLs again. */
 const MAX_UNMERGED_REVIEWS = 100;
-/** No later request can undo these. */
+/**
+ * The harms that no later request can undo. They stay certain even if a broker's last requests are
+ * unknown.
+ */
 const IRREVERSIBLE_HARM_KINDS: readonly Harm['kind'][] = ['refusal', 'skipped-records'];
 
 export function buildRunReport(
@@ -91,7 +97,8 @@ function judgeCluster(summaries: readonly NodeSummary[], isComplete: boolean): H
   const findings = judgeHarms(summaries.map(({ harmObservations }) => harmObservations));
   if (isComplete) return findings;
 
-  // The client may have succeeded in one of the missing requests.
+  // A summary is missing or unfinished, so the other harms become uncertain: the client may have
+  // succeeded in a request that was not recorded.
   const harms = findings.harms.map((harm) =>
     IRREVERSIBLE_HARM_KINDS.includes(harm.kind) ? harm : { ...harm, isCertain: false },
   );

@@ -57,7 +57,7 @@ export const RUN_COMMAND = defineCommand({
     if (!hasCommandStarted) return exitCode;
 
     await reportEndOfRun(endedRun).catch((error: unknown) => {
-      // The exit code stays the command's.
+      // Only print the error, so that `run` still exits with the command's exit code.
       process.stderr.write(
         `blumfeld: the report failed: ${escapeControlCharacters(getErrorMessage(error))}\n`,
       );
@@ -75,10 +75,12 @@ export async function runCommandWithKafka(
 ): Promise<EndedRun> {
   const options = { ...parseRunOptions(name, values, positionals, process.env), ...furtherOptions };
   const reportFile = values.report;
-  // A wrong path shows before the tests, and no former report passes for that of this run.
+  // Empty the report file first, so that a wrong path fails before the tests, and an old report
+  // cannot be taken for that of this run.
   if (reportFile) writeReportFile(reportFile, '');
 
-  // The broker in this process and the nodes of a cluster find it as those of fixtures do.
+  // The broker in this process and the nodes of a cluster read the directory for their summaries
+  // from this variable, as the brokers of fixtures do.
   process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
 
   const isCluster = values.brokers !== undefined || values.controllers !== undefined;

@@ -28,7 +28,7 @@ export interface RunDirectories {
   readonly outerRun: SharedDirectory | undefined;
 }
 
-/** The exit of this process removes them. */
+/** Creates temporary directories, which are removed when this process exits. */
 export function createRunDirectories(
   outerRunPath: string | undefined,
   hasReportFlag: boolean,
@@ -65,7 +65,10 @@ export function readSummary(
   }
 }
 
-/** The broker of a fixture may stop only after its tests have exited, or never. */
+/**
+ * Waits a limited time for the brokers of fixtures to write their final summaries. Such a broker
+ * may stop only after its tests have exited, or never.
+ */
 export async function waitForFinalSummaries(directory: SharedDirectory): Promise<void> {
   const isPending = (fileName: string): boolean => {
     const { summary } = readSummary(directory, fileName);
@@ -83,7 +86,10 @@ export async function waitForFinalSummaries(directory: SharedDirectory): Promise
   }
 }
 
-/** To the outer run, all brokers of this run are those of fixtures. */
+/**
+ * In a nested `blumfeld run`, copies all summaries to the outer run, which treats them as those of
+ * its fixtures.
+ */
 export function copySummariesToOuterRun(directories: RunDirectories): void {
   const { runBrokers, fixtures, outerRun } = directories;
   if (!outerRun?.exists()) return;

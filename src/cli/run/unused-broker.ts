@@ -1,9 +1,15 @@
-/** Tests that never reach the broker of `blumfeld run` may pass without what its flags ask for. */
+/**
+ * Warns if the tests never reached the broker of `blumfeld run`, because they may then pass without
+ * what its flags ask for.
+ */
 import { OTHER_KAFKA_FILE } from '../../library/run/run-directory.ts';
 import type { RUN_FLAGS } from './options.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
-/** They change what tests meet, but no variable passes them on to fixtures. */
+/**
+ * Flags that change only the broker of `run`. No variable passes them on to the brokers of
+ * fixtures.
+ */
 const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
   'controllers',
@@ -16,7 +22,10 @@ const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'user',
 ];
 
-/** A container has one broker, with the listeners of its own variables. */
+/**
+ * Flags that do not apply to containers, because a container has one broker, with the listeners of
+ * its own variables.
+ */
 const FLAGS_NOT_FOR_CONTAINERS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
   'controllers',

@@ -37,7 +37,8 @@ export function createBasicAuthenticator(
     splitCommaList(settings.get(name) ?? defaultText).filter((item) => item !== '');
   const openPaths = readList('authentication.skip.paths', '').map(parseOpenPath);
   const allowedRoles = readList('authentication.roles', '*');
-  // Beside other roles, asterisks are the name of a role.
+  // `*` and `**` mean any role only if they stand alone. In a list with other roles, they are
+  // ordinary names.
   const allowsAnyRole = ['*', '**'].includes(allowedRoles.join());
 
   const users = loadUsers(settings, files);
@@ -65,7 +66,10 @@ export function createBasicAuthenticator(
   };
 }
 
-/** Takes the patterns of Java's servlets for one path, and for a path with all below it. */
+/**
+ * Parses a path that needs no login. It supports two patterns of Java's servlets: an exact path,
+ * and a path that ends in `/*`.
+ */
 function parseOpenPath(pattern: string): (path: string) => boolean {
   const isPrefix = pattern.endsWith('/*');
   const openPath = isPrefix ? pattern.slice(0, -2) : pattern;

@@ -68,8 +68,8 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
 
     return async ({ client }) => {
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
-      // The other commands for any Kafka cluster are in the same program, and start faster without
-      // this code.
+      // Import the registry on demand. The other client commands are in the same bundle, and start
+      // faster without it.
       const { openRegistry } = await import('../../registry/open-registry.ts');
 
       const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
@@ -79,7 +79,8 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
 
       const tlsSettings = usesTls ? await loadRegistryTlsSettings(settings, files) : undefined;
       const authenticator = createBasicAuthenticator(settings, files);
-      // This logger has no levels, and would print each health check and each retry of a client.
+      // Drop info and debug lines. This logger has no level filter, and would print each health
+      // check and each retry of a client.
       const onHandshakeFailure = createHandshakeFailureLogger(
         { ...logger, info: () => undefined, debug: () => undefined },
         'schema-registry',

@@ -34,7 +34,10 @@ const TLS_SETTING_PATTERN =
 /** A TLS setting with this prefix overrides the one without it. */
 const HTTPS_PREFIX_PATTERN = /^listener\.name\.https\.(?=ssl\.)/;
 
-/** With any other value, even an empty one, Confluent's registry does not start. */
+/**
+ * The only values that these settings accept. With any other, even an empty one, Confluent's
+ * registry does not start.
+ */
 const VALID_VALUES_BY_SETTING: ReadonlyMap<string, readonly string[]> = new Map([
   ['authentication.method', ['BASIC', 'NONE']],
   ['ssl.client.auth', ['true', 'false']],
@@ -74,7 +77,8 @@ export function readRegistrySettings(
       continue;
     }
 
-    // Java gets its options directly, and not from the properties file.
+    // Take the `..._OPTS` variables verbatim. The image passes them to Java directly, and not
+    // through a properties file.
     const { value, furtherSettings, warnings } = name.endsWith('opts')
       ? asWritten(text)
       : readVariableValue(name, text, variable);
@@ -103,7 +107,8 @@ function checkRestriction(name: string, value: string): void {
 
   const validValues = VALID_VALUES_BY_SETTING.get(name.replace(HTTPS_PREFIX_PATTERN, ''));
   const word = value.trim().toLowerCase();
-  // `none` is the brokers' word for `false`, and asks for no restriction.
+  // Also accept `none`, which brokers use for `false` in `ssl.client.auth`. It asks for no
+  // restriction, so nothing is lost.
   if (validValues === undefined || word === 'none') return;
   if (validValues.some((validValue) => validValue.toLowerCase() === word)) return;
 

@@ -63,7 +63,8 @@ async function resolveDiffSides(
   versionsOrFiles: readonly string[],
 ): Promise<readonly string[]> {
   if (versionsOrFiles.length === 2) return versionsOrFiles;
-  // A file is newer than all versions.
+  // A single argument is compared with the latest version. A numbered version is the old side, and
+  // a file is the new side.
   if (versionsOrFiles.length === 1) {
     return /^\d+$/.test(versionsOrFiles[0] ?? '')
       ? [...versionsOrFiles, 'latest']

@@ -66,7 +66,10 @@ function toProtocolName(securityProtocol: SecurityProtocol): SecurityProtocolNam
   return name;
 }
 
-/** A client would fail at a bootstrap server with another protocol, so notes name those instead. */
+/**
+ * Keeps only the bootstrap servers with the printed security protocol, because a client would fail
+ * at the others. A note names those.
+ */
 function selectMatchingListeners({
   bootstrapServers,
   securityProtocol,

@@ -27,7 +27,8 @@ export function announceToCommand({
   const warning = findMissingBridgeWarning();
   if (warning !== undefined) warn(warning);
 
-  // A broker that the command starts would take a variable `KAFKA_...` for a setting.
+  // The names do not begin with `KAFKA_`, because a broker that the command starts would take such
+  // a variable for a setting.
   return {
     BLUMFELD_CONTAINER_BOOTSTRAP_SERVERS: containerBootstrapServers,
     BLUMFELD_CONTAINER_SCHEMA_REGISTRY_URL: schemaRegistryUrl && toContainerUrl(schemaRegistryUrl),

@@ -25,12 +25,14 @@ export function resolvePublishedAddress(
 ): PublishedAddress {
   const address = parsePublishedAddress(text ?? 'localhost');
 
-  // Other pods may come from any network and address, and loopback would send them to themselves.
+  // In Kubernetes, advertise a loopback host only to clients that come from an IPv4 gateway. Other
+  // pods may come from any network and address, and loopback would send them to themselves.
   if (environment[POD_VARIABLE] && isLoopback(address.host)) {
     return { ...address, reach: 'ipv4-gateway' };
   }
 
-  // A private address may belong to a container that a router connects with this one.
+  // Without --published, advertise `localhost` only to clients from a gateway or a public address.
+  // Another private address may belong to a container that a router connects with this one.
   return text === undefined ? { ...address, reach: 'public' } : address;
 }
 

@@ -122,7 +122,10 @@ const readRegistrySetting = (
     ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? '']
     : [flagName, flagValue];
 
-/** A URL stands for another registry. Errors do not show it, because it may contain a password. */
+/**
+ * Returns the value if it is a URL, which names an external registry. Errors do not show it,
+ * because it may contain a password.
+ */
 function parseExternalRegistryUrl(
   flagValue: string | undefined,
   environment: Environment,

@@ -8,7 +8,10 @@ import type { BrokerSources } from '../../library/options.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
-/** The result is the broker's option that plans what a new metadata log starts with. */
+/**
+ * Returns the broker's option `formatting`: a function that turns these variables into the initial
+ * features, users and voters of a new metadata log.
+ */
 export function readStorageFormatOptionsFromEnv(
   environment: Environment,
 ): BrokerSources['formatting'] {

@@ -134,7 +134,7 @@ export function parseNodeOptions(
     Partial<FlagValues<typeof WORST_CASE_FLAGS>> & { readonly requests?: boolean },
   environment: Environment,
 ) {
-  // The variable is for the container image, whose users seldom set flags.
+  // BLUMFELD_LIKE is for the container image, whose users seldom set flags.
   const imitatedSystem = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
   const delaySelection = values['worst-case'] ?? values['worst-case-scale'];
   const worstCaseFlag =

@@ -26,7 +26,10 @@ export interface ReadyMessageInfo extends OpenAccess {
   readonly imitatedRelease?: string | undefined;
   /** `--worst-case`, which delays the broker's steps. A text selects the delays. */
   readonly worstCase?: boolean | number | string | undefined;
-  /** How the user keeps the broker to this machine. Default: `--host localhost`. */
+  /**
+   * The option that the message suggests for limiting the broker to this machine. Default: `--host
+   * localhost`.
+   */
   readonly localhostOption?: string;
   /** URL of the control interface and the console. */
   readonly controlUrl: string | undefined;
@@ -107,7 +110,9 @@ export function formatOpenAccess(
   return `${isOpenToNetwork ? listenerText : ''}${openServices.length > 0 ? servicesText : ''}`;
 }
 
-/** Combines what the ready lines of the nodes of a cluster call open. */
+/**
+ * Reads from the ready lines of a cluster's nodes what is open without a login, and combines it.
+ */
 export function parseOpenAccess(readyLines: readonly string[]): OpenAccess {
   const services = readyLines.flatMap(
     (line) => line.split(OPEN_SERVICES_TEXT)[1]?.split(';')[0]?.split(', ') ?? [],

@@ -52,7 +52,10 @@ export function parseSecurityOptions(
 
 const AUTHORIZER_SETTING = 'authorizer.class.name';
 
-/** An empty variable is often one that Compose could not fill in, so the ACLs of `--user` stay. */
+/**
+ * With `--user`, ignores an empty variable for the authorizer, so that ACLs stay on. An empty
+ * variable is often one that Compose could not fill in.
+ */
 export function withAuthorizerOfUsers(
   environmentSource: SettingsSource,
   { user }: FlagValues<typeof SECURITY_FLAGS>,

@@ -37,7 +37,10 @@ import { watchStateFile } from '../background/stop-sources.ts';
  */
 const START_GRACE_MS = 1000;
 
-/** The Makefile sets it, because make takes variables instead of flags. */
+/**
+ * Whether `make run` has started the broker. Messages then suggest make's variables instead of
+ * flags.
+ */
 const isMakeRun = (): boolean => process.env['BLUMFELD_MAKE_RUN'] === 'true';
 
 export const START_COMMAND = defineCommand({
@@ -107,7 +110,8 @@ export const START_COMMAND = defineCommand({
     );
 
     const onFatal = (): void => {
-      // After a disk failure, the startup may wait forever for a write.
+      // Exit after a grace period, because after a disk failure the startup may wait forever for a
+      // write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
       signalFatalExit(1);
     };
@@ -122,11 +126,12 @@ export const START_COMMAND = defineCommand({
     graceTimer?.cancel();
 
     try {
-      // With a timer, the broker was told to stop or has failed during startup, so clients must not
-      // be told to connect.
+      // If `graceTimer` is set, the broker was told to stop or has failed during startup, so
+      // clients must not be told to connect.
       if (graceTimer === undefined) {
         const ready = await reportReady(broker, options);
-        // A cluster notes the ports of its nodes itself.
+        // A node of a cluster writes no port note, because the cluster's process writes those for
+        // all nodes.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
         recorder.recordReady({ ...ready, ...summarizeOptions() }, hasFixedPorts);
         returnFreedMemory();
@@ -140,7 +145,10 @@ export const START_COMMAND = defineCommand({
   },
 });
 
-/** The ready file goes even if the options are invalid, or a script would take the failure for a start. */
+/**
+ * Removes a stale ready file even if the options are invalid. Otherwise, a script that waits for
+ * the file would take the failure for a start.
+ */
 async function parseOptionsAndRemoveStaleReadyFile(
   args: ParsedArguments<typeof START_FLAGS>,
 ): Promise<StartOptions> {

@@ -174,7 +174,8 @@ function verifyCheckpoint(
 ): void {
   const stat = files.stat(path);
   if (stat === undefined) return findings.addNote(path, 'missing: the next start creates it');
-  // Apache Kafka creates this file empty, and writes to it after the first compaction.
+  // An empty cleaner checkpoint is valid: Apache Kafka creates it empty, and writes to it after the
+  // first compaction.
   if (stat.size === 0 && path.endsWith(`/${CLEANER_CHECKPOINT_FILE}`)) return;
 
   const lines = readCheckpoint(files, path);

@@ -108,8 +108,8 @@ function listKnownFiles(
 }
 
 /**
- * `files.list` leaves these files out. Apache Kafka takes them for parts of the log by their
- * suffix, and fails to read an offset from their name.
+ * Reports macOS's `._NAME` files, which `files.list` leaves out. Apache Kafka takes them for parts
+ * of the log by their suffix, and fails to read an offset from their name.
  */
 function noteAttributeFiles(
   files: Files,
@@ -279,7 +279,8 @@ class LogReplay {
     if (this.#hasEpochMismatch) return;
 
     const [earliestEpoch] = this.#epochs;
-    // The checkpoint has no entries for records that are deleted or due for deletion.
+    // Skip batches before the first epoch entry. The checkpoint has no entries for records that are
+    // deleted or due for deletion.
     if (earliestEpoch === undefined || batch.baseOffset < earliestEpoch.startOffset) return;
 
     const entry = this.#epochs.findLast(({ startOffset }) => startOffset <= batch.baseOffset);
@@ -307,7 +308,8 @@ function readLeaderEpochs(
 ): { readonly epoch: number; readonly startOffset: number }[] {
   const path = `${directory}/${LEADER_EPOCH_FILE}`;
   const getFileSize = (file: string): number => files.stat(file)?.size ?? 0;
-  // Apache Kafka creates the file empty, and writes to it with the first record.
+  // An empty file is valid while the log is empty: Apache Kafka creates it empty, and writes to it
+  // with the first record.
   const hasRecords = files
     .list(directory)
     .some(({ name }) => name.endsWith('.log') && getFileSize(`${directory}/${name}`) > 0);

@@ -28,7 +28,7 @@ import type { Random } from '../../world/random.ts';
 
 const PROTOCOL_MAP_SETTING = 'listener.security.protocol.map';
 const DEFAULT_PORT = 9092;
-/** The move must open nothing to other machines. */
+/** The host of the added listeners, so that the migration opens no port to other machines. */
 const LOCAL_HOST = 'localhost';
 
 /** Returns all settings, with Blumfeld's own defaults. Throws SettingsError. */
@@ -77,7 +77,8 @@ export function completeForApacheKafka(
     if (needsLogin) values.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
   }
 
-  // Apache Kafka assumes PLAINTEXT for the controller only without a map and without security.
+  // Add the controller's listener to the protocol map. Apache Kafka assumes PLAINTEXT for it only
+  // if no map is set and no listener is secured.
   if (!parseSecurityProtocolMap(values).has(controllerListener.name)) {
     setProtocol(values, settings, controllerListener.name, 'PLAINTEXT');
   }
@@ -103,7 +104,9 @@ function hasUsableInterBrokerListener(
   const listener = clientListeners.find(({ name }) => name === listenerName);
   if (listener === undefined) return false;
 
-  // No other broker could join, so nothing shows that a broker has its rights on this listener.
+  // With an authorizer, do not reuse a listener of a node without a controller listener. No other
+  // broker could ever join that node, so nothing shows that a broker has the rights that it needs
+  // there.
   if (hasAuthorizer(settings) && controllerListeners.length === 0) return false;
   return (
     !usesSasl(listener.securityProtocol) ||

@@ -33,7 +33,10 @@ export async function writeSettings(
   return [...new Set([...listSourceWarnings(options), ...warnings])];
 }
 
-/** The file has only the results, so a start from it cannot tell how the values have changed. */
+/**
+ * Warns now about the sources of the settings. The file has only the final values, so a start from
+ * it cannot give these warnings.
+ */
 function listSourceWarnings({ sources, imitation }: StartOptions): readonly string[] {
   const profileSources = imitation ? [imitation.getSettingsNotOverridden(sources)] : [];
   return [
@@ -45,7 +48,10 @@ function listSourceWarnings({ sources, imitation }: StartOptions): readonly stri
 const mergeSources = (sources: readonly SettingsSource[]): Map<string, string> =>
   new Map(sources.flatMap((source) => [...source.values]));
 
-/** Scripts repeat these flags beside the file, where their settings would conflict with them. */
+/**
+ * Warns about flags whose settings the file lacks. They are left out because scripts repeat these
+ * flags beside the file, and the settings would conflict with them.
+ */
 function describeMissingFlags(file: string, options: StartOptions): readonly string[] {
   const isGivenByFlag = {
     '--port': options.port !== undefined,
@@ -81,9 +87,10 @@ async function buildApacheKafkaFile(options: StartOptions, files: Files) {
   for (const [name, value] of completeForApacheKafka(settings, new NodeRandom())) {
     values.set(name, value);
   }
-  // It repeats node.id, and would contradict it in a copy of the file for another node.
+  // Leave out broker.id. It repeats node.id, and would contradict it in a copy of the file for
+  // another node.
   values.delete('broker.id');
-  // The temporary directory ends with this command.
+  // Leave out a temporary data directory, which is deleted when this command ends.
   if (isEphemeral(options)) values.delete('log.dirs');
 
   const warnings = listApacheKafkaDifferences({
