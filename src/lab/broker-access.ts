@@ -28,7 +28,7 @@ export interface BrokerAccess extends MetricsSource {
   readonly files: Files;
   /** The configs, quotas, ACLs and users that existed after startup, without topic configs. */
   readonly startupAdminRecords: readonly MetadataRecordDraft[];
-  /** The end of the metadata from which `startupAdminRecords` was taken. */
+  /** The end offset of the metadata log when `startupAdminRecords` was taken. */
   readonly startupMetadataOffset: number;
   /**
    * Creates `internalTopics` and the topics that the broker was started with. The metadata log
@@ -37,7 +37,10 @@ export interface BrokerAccess extends MetricsSource {
   createTopics(internalTopics: readonly InternalTopic[]): Promise<void>;
   /** Writes the schemas of the broker's profile. Undefined if there are none. */
   readonly writeProfileSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
-  /** With a profile: the topics of `createTopics` that exist with their counts and configs. */
+  /**
+   * Set only with a profile. Lists the topics of `createTopics` that exist and still have their
+   * counts and configs.
+   */
   readonly listUnchangedTopics?: (() => readonly string[]) | undefined;
   /** Stops this broker, and starts it again after `pauseMs`. */
   restart(options: { readonly pauseMs?: number | undefined }): Promise<void>;
@@ -50,8 +53,8 @@ export interface BrokerAccess extends MetricsSource {
 
 export interface RunningBroker extends MonitoredBroker {
   /**
-   * The returned function removes the layer. `isOutermost`: the layer sees the same responses as
-   * clients.
+   * Adds a layer that intercepts requests, and returns a function that removes it. With
+   * `isOutermost`, the layer sees the same responses as clients.
    */
   intercept(layer: InterceptionLayer, isOutermost?: boolean): () => void;
   listConnections(): Iterable<ClientConnection>;
@@ -75,7 +78,7 @@ export interface ClientConnection extends MutableConnection {
   readonly clientId: string;
   /** The API of the latest request; undefined before the first. */
   readonly api: ApiName | undefined;
-  /** By the monotonic clock. */
+  /** When the connection was opened, by the monotonic clock. */
   readonly openedAtMs: number;
   /** The remaining time for which a quota mutes the connection. */
   readonly remainingThrottleMs: number;

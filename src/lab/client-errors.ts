@@ -29,7 +29,7 @@ import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts'
 const MAX_ENTRIES = 200;
 const MAX_ERRORS_PER_RESPONSE = 20;
 const MAX_TEXT_LENGTH = 300;
-/** After such a pause, the count of an error begins again. */
+/** If an error has not occurred for this long, its count begins again. */
 const COUNT_RESET_AFTER_MS = 60_000;
 
 /** Healthy clients get these errors in normal operation. */
@@ -69,7 +69,10 @@ interface ErrorDetails extends ErrorLocation {
   readonly api?: ApiName | undefined;
   readonly errorCode?: number;
   readonly closeReason?: ConnectionCloseReason;
-  /** The broker's message, or its reason if the response has no place for it. */
+  /**
+   * The error message of the response, or the broker's internal reason if the response has no field
+   * for a message.
+   */
   readonly reason?: string | undefined;
   /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
   readonly isResponseSuppressed?: boolean;
@@ -120,12 +123,14 @@ const toStructArray = (value: unknown): readonly Struct[] =>
 export class ClientErrors {
   /** Runs at each reset, restore and clear, while the errors are still known. */
   onBeforeClear: (() => void) | undefined;
-  /** Must not move the reader of the header. */
+  /**
+   * Called for each response with an error. The callback must not move the reader `header.body`.
+   */
   onErrorResponse:
     | ((header: ParsedRequestHeader, peer: Peer, response: Struct) => void)
     | undefined;
   readonly #clock: Clock;
-  /** By kind of subject, the latest last. */
+  /** The errors for each result of `getResourceKind`, with the latest error last. */
   readonly #errorsByResourceKind = new Map<string, Map<string, ClientError>>();
   readonly #closedConnections = new Map<string, ClosedConnection>();
   readonly #denials = new Map<string, TimedDenial>();
@@ -350,8 +355,9 @@ export function extractResponseErrors(response: Struct, request: Struct): readon
 }
 
 /**
- * Goes by the names of fields, because the generated table of fields is too large to load for the
- * errors of healthy clients. Ends when `onError` returns false.
+ * Calls `onError` for each error in a response, until it returns false. Errors are found by the
+ * names of fields, because the generated table of fields is too large to load for the errors of
+ * healthy clients.
  */
 function visitErrors(
   struct: Struct,

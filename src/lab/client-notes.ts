@@ -17,7 +17,7 @@ interface ConnectionActivity {
    * differ.
    */
   listOffsetsTimestamp?: number | undefined;
-  /** The group members whose heartbeats have arrived here. */
+  /** The ids of the group members that have sent heartbeats on this connection. */
   memberIds?: Set<string> | undefined;
   /** The latest topic that the client requested and that did not exist. */
   missingTopic?: string | undefined;

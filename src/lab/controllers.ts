@@ -26,7 +26,10 @@ const ELECTION_TIMEOUT_MS = 30_000;
 export const isMajorityRunning = (controllers: readonly Pick<Controller, 'isRunning'>[]): boolean =>
   2 * controllers.filter(({ isRunning }) => isRunning).length > controllers.length;
 
-/** A leader needs a moment to notice that it has lost its majority, or that it has a successor. */
+/**
+ * Marks as active only the controller with the highest epoch, and none if no majority runs. A
+ * leader needs a moment to notice that it has lost its majority, or that it has a successor.
+ */
 export function toControllerStates(
   reports: readonly ControllerReport[],
 ): readonly ControllerState[] {

@@ -11,7 +11,10 @@ import type { Chunk } from '../world/files.ts';
 
 export type Struct = Readonly<Record<string, unknown>>;
 
-/** A broker that imitates an older release has its own codecs, for both sides. */
+/**
+ * Prefers the codec of the served API if it can also read responses: a broker that imitates an
+ * older release has its own codecs for requests and responses.
+ */
 const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
   'readResponse' in api ? (api as Api) : APIS[name];
 
@@ -57,8 +60,8 @@ export function decodeResponseBytes(header: ParsedRequestHeader, frame: Buffer):
 }
 
 /**
- * It follows the size, the correlation id, and in flexible headers the tagged fields, which are
- * always empty.
+ * The body of a response follows the size, the correlation id, and in flexible headers the tagged
+ * fields, which are always empty.
  */
 export const getResponseBodyPosition = (
   { key, flexibleFrom }: { readonly key: number; readonly flexibleFrom: number },

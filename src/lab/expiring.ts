@@ -49,8 +49,9 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
 }
 
 /**
- * Retention by time deletes whole segments, so that some of the expired records remain until all
- * records of their segment have expired.
+ * Returns the first offset that the retention limits keep at `atMs`. The broker's retention by time
+ * deletes whole segments, so some expired records remain until all records of their segment have
+ * expired.
  */
 async function computeStartOffsetAfterRetention(
   { log }: Partition,

@@ -46,7 +46,10 @@ export async function explain(
   return withObservedHarm(explanation, question, runningBroker);
 }
 
-/** For a report, which lists the harm as it was when the test failed. */
+/**
+ * Like `explain`, but without the harm that was observed in clients. A failure report uses this
+ * function, because it lists the harm itself, as it was when the test failed.
+ */
 export async function diagnoseWithoutHarm(
   question: Question,
   runningBroker: RunningBroker,
@@ -76,8 +79,8 @@ export async function diagnoseWithoutHarm(
 }
 
 /**
- * The answer of a broker that is not the coordinator: only the errors that it has sent to clients,
- * and what it has seen of them.
+ * The explanation from a broker that is not the coordinator. It has only the errors that this
+ * broker has sent to clients, and the harm that it has observed in them.
  */
 export async function explainErrorsSentToClients(
   question: Question,
@@ -117,7 +120,8 @@ function createBrokerDiagnostics(
         minDurationMs,
       );
       const throttleCausesAfter = findThrottlingCauses(group, runningBroker);
-      // A throttled member sends nothing, like a dead one.
+      // Reports throttling instead of the observed causes, because a throttled member sends nothing
+      // and so looks dead.
       return throttleCausesAfter.length > 0
         ? { ...observation, causes: throttleCausesAfter }
         : observation;
@@ -164,8 +168,8 @@ export const isCoordinatedByOtherBroker = (question: Question, services: BrokerS
   ![services.nodeId, NO_LEADER].includes(findCoordinatorId(question, services));
 
 /**
- * Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the
- * others unnecessary.
+ * Merges the explanations of several brokers. If one broker is certain of a cause, the guesses and
+ * doubts of the others are left out.
  */
 export function mergeExplanations(explanations: readonly BrokerExplanation[]): Explanation {
   const explanation = mergeCauses(explanations);

@@ -37,12 +37,16 @@ export interface ReportOptions {
    */
   readonly sinceMs?: number | undefined;
   /**
-   * No explanation of a group or topic begins after this time. One may take seconds. Default: 2000.
+   * The time limit for explaining groups and topics. No explanation begins after it, but one that
+   * has begun may take seconds. Default: 2000.
    */
   readonly explainMs?: number | undefined;
 }
 
-/** How the nodes of a cluster introduce themselves. The version follows. */
+/**
+ * The start of the client software with which the nodes of a cluster connect. Their version
+ * follows.
+ */
 const NODE_SOFTWARE_PREFIX = 'blumfeld ';
 
 /** Clients receive these errors also if everything works. */
@@ -52,7 +56,10 @@ const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
   'MEMBER_ID_REQUIRED',
 ]);
 
-/** `laboratories`: those of the running brokers. `clusterFaults`: the faults of their cluster. */
+/**
+ * `laboratories` belong to the running brokers. `clusterFaults` are the faults of their whole
+ * cluster.
+ */
 export async function buildBrokersReport(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
   options: ReportOptions = {},
@@ -75,8 +82,8 @@ export async function buildBrokersReport(
 }
 
 /**
- * Another Kafka knows neither faults nor the errors of clients. `interruptedClientsWarning`: what
- * the latest reset did to clients.
+ * The report for a Kafka cluster other than Blumfeld, which has no injected faults and no recorded
+ * client errors. `interruptedClientsWarning` says what the latest reset did to clients.
  */
 export async function buildExternalClusterReport(
   externalCluster: Pick<Explainer, 'explain'> & {
@@ -99,8 +106,9 @@ export async function buildExternalClusterReport(
 }
 
 /**
- * A leader shows a committed transaction as open until its coordinator on any broker has written
- * the markers.
+ * Waits for the transaction markers of all brokers before anything is explained. A leader shows a
+ * committed transaction as open until the coordinator, which may be any broker, has written the
+ * markers.
  */
 async function settleLaboratories(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
@@ -126,7 +134,7 @@ async function collectReportParts(
   const { explainMs } = options;
   const sinceMs = resolveSinceMs(options, laboratory);
 
-  // Clients go on during the explanation, which takes seconds.
+  // Collects the harms first, because clients go on during the explanation, which takes seconds.
   const harmParts = collectHarmParts(laboratory, sinceMs);
   const recorder = await laboratory.requests();
   const recordedRequests = recorder.list();
@@ -173,11 +181,17 @@ async function collectReportParts(
   ];
 }
 
-/** A virtual clock may be behind the clock of the test. */
+/**
+ * Ignores a start time that lies in the broker's future, because a virtual clock may be behind the
+ * clock of the test.
+ */
 const resolveSinceMs = ({ sinceMs = 0 }: ReportOptions, { services }: Laboratory): number =>
   sinceMs > services.clock.now() ? 0 : sinceMs;
 
-/** A risk may show only in the requests to several brokers. */
+/**
+ * Looks for risks in the requests of all brokers together, because a risk may show only in the
+ * requests to several brokers.
+ */
 async function collectRisks(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
   options: ReportOptions,
@@ -193,7 +207,10 @@ async function collectRisks(
   return { risks: await decodeInSlices(task, allLaboratories[0] as Laboratory) };
 }
 
-/** A recorded request is decoded when it is read, and there may be thousands. */
+/**
+ * Runs `task` in time slices so that it does not block the broker: a recorded request is decoded
+ * when it is read, and there may be thousands.
+ */
 const decodeInSlices = <T>(task: StepwiseTask<T>, { machineClock }: Laboratory): T | Promise<T> =>
   runInTimeSlices(task, new ClockTimeSlicer(machineClock));
 
@@ -204,7 +221,8 @@ function collectHarmParts({ running }: Laboratory, sinceMs: number): Partial<Rep
 
   return {
     observations: [observer.collectTest(sinceMs)],
-    // They get their final rating when the parts of all brokers are merged.
+    // The races are rated without harms here. `mergeReportParts` rates them again with the harms of
+    // all brokers.
     races: races.map(({ timeMs, delay, clientId, cause, remedy }) => ({
       timeMs,
       delay,
@@ -226,7 +244,8 @@ async function summarizeRecordedRequests(
   const isDuringTest = ({ timeMs }: { readonly timeMs: number }): boolean => timeMs >= sinceMs;
   const requests = recordedRequests.filter(isDuringTest);
 
-  // The requests also know the faults that the test has removed.
+  // Also takes faults from the requests' annotations, which include the faults that the test has
+  // removed.
   const injectedFaults = new Set([
     ...clusterFaults,
     ...laboratory.faults.list(),
@@ -265,7 +284,7 @@ const formatLastErrors = (failedRequests: readonly RecordedRequest[]): ReportPar
     text: `${clientId}: ${[api, ...topics].join(' ')}: ${error}`,
   }));
 
-/** Uses the names of the functions that inject it. */
+/** Describes a fault with the names of the functions that inject it, such as `delay` and `once`. */
 function formatFault({ api, scope, isAfter, effect, frequency }: Fault): string {
   const scopeFilters = Object.entries(scope).flatMap(([name, value]) =>
     value === undefined ? [] : `${name} ${value}`,

@@ -209,7 +209,8 @@ export class Faults {
     );
 
     const { dispatcherPromise } = layerState;
-    // Registered first, so that `dispatcher` is set before the requests that wait for it continue.
+    // This callback is registered before those of the waiting requests, so that `dispatcher` is set
+    // when they continue.
     void dispatcherPromise.then((dispatcher) => {
       layerState.dispatcher = dispatcher;
     });

@@ -5,7 +5,8 @@ import type { Struct } from './decoding.ts';
 const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
 
 /**
- * Followers and transaction coordinators can send their requests to the same listeners as clients.
+ * Whether a follower or a transaction coordinator sent the request. The fields decide, because
+ * brokers can use the same listeners as clients.
  */
 export function isInterBrokerRequest(
   { servedApi, apiVersion }: ParsedRequestHeader,

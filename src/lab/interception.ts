@@ -25,7 +25,7 @@ export class Interception implements Interceptor {
     readonly layer: InterceptionLayer;
     readonly isOutermost: boolean;
   }>();
-  /** Applies a change of the layers. */
+  /** Chains the layers again after one was added or removed. `wrapDispatch` sets it. */
   #rebuildDispatchChain = (): void => undefined;
   /** The members whose clients have closed their connection, the latest last. */
   readonly #disconnectedMemberIds = new Set<string>();
@@ -35,8 +35,8 @@ export class Interception implements Interceptor {
   }
 
   /**
-   * The latest layer sees a request first, but `isOutermost` layers stay in front. The returned
-   * function removes it.
+   * Adds a layer, and returns a function that removes it. The layer that was added last sees a
+   * request first, but `isOutermost` layers stay in front of all others.
    */
   add(layer: InterceptionLayer, isOutermost = false): () => void {
     const entry = { layer, isOutermost };

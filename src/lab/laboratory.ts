@@ -88,7 +88,7 @@ export class Laboratory {
     return this.#broker.getRunningBroker();
   }
 
-  /** For reading. */
+  /** The services of the running broker, for reading its state. */
   get services(): BrokerServices {
     return this.running.services;
   }
@@ -307,7 +307,7 @@ export class Laboratory {
   readonly pause = (ms: number): Promise<void> =>
     new Promise((resolve) => void this.#broker.machineClock.after(ms, resolve));
 
-  /** This member and the next three exist only for users of earlier releases. */
+  /** `decoder`, `messages`, `tail` and `waitFor` exist only for users of earlier releases. */
   get decoder(): Promise<RecordDecoder> {
     return getRecordDecoder(this.inspectionSource);
   }
@@ -329,8 +329,8 @@ export class Laboratory {
   }
 
   /**
-   * Works as if the sessions of the members had expired. `member`: a member id, group instance id
-   * or client id; default: all.
+   * Removes members from a group as if their sessions had expired. `member` is a member id, a group
+   * instance id or a client id. Default: all members.
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
     const { expelMembers } = await import('./members.ts');

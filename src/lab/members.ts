@@ -14,9 +14,9 @@ import type { RunningBroker } from './broker-access.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 /**
- * The members then find out with their next request that the group has removed them, as after an
- * expired session. `memberSelector` is a member id, a group instance id or a client id; without it,
- * all members are expelled. Returns their member ids.
+ * Removes members from a group, and returns their member ids. The members find out with their next
+ * request, as after an expired session. `memberSelector` is a member id, a group instance id or a
+ * client id; without it, all members are expelled.
  */
 export async function expelMembers(
   runningBroker: RunningBroker,
@@ -44,7 +44,10 @@ export async function expelMembers(
   return members.map(({ memberId }) => memberId);
 }
 
-/** No member leaves. A rebalance that is under way continues. Returns the number of members. */
+/**
+ * Starts a rebalance without removing a member, and returns the number of members. A rebalance that
+ * is under way continues.
+ */
 export async function triggerRebalance(
   runningBroker: RunningBroker,
   groupId: string,

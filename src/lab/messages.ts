@@ -195,8 +195,9 @@ async function decodeMessages(
 }
 
 /**
- * `waitForPendingWrites` waits for the records that clients have completed, which are not new.
- * Those that arrive meanwhile are new.
+ * Yields a topic's new messages. `waitForPendingWrites` waits until the writes that clients have
+ * already completed are readable, so that they do not count as new. Records that arrive during that
+ * wait do count as new.
  */
 export async function* tailTopic(
   source: InspectionSource,

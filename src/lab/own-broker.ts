@@ -34,7 +34,7 @@ import { createNotFoundError } from '../client/protocol-errors.ts';
 
 export interface LocalBroker {
   readonly services: BrokerServices;
-  /** Those for clients. */
+  /** The addresses of the listeners for clients. */
   readonly listeners?: readonly Address[];
   /** Processes the broker's own requests, without ACLs. */
   getInternalDispatch(): Dispatch;
@@ -79,8 +79,8 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
 }
 
 /**
- * The broker answers most of its own requests without a turn of the event loop. With this client,
- * other clients are served between them.
+ * Like `createInProcessClient`, but yields to the event loop between requests so that other clients
+ * are served. The broker answers most of its own requests without a turn of the event loop.
  */
 export function createYieldingClient(localBroker: LocalBroker): Kafka {
   const { services, listeners = [], remoteBrokers } = localBroker;
@@ -249,7 +249,10 @@ export function createRequestSender(
   };
 }
 
-/** Fetch responses contain file ranges for large amounts of records. */
+/**
+ * Returns the bytes of a response chunk. For large amounts of records, a chunk of a Fetch response
+ * is a range of a file, which has to be read.
+ */
 export async function readChunkBytes(chunk: Chunk): Promise<Buffer> {
   if (Buffer.isBuffer(chunk)) return chunk;
   const { file, giveBack: releaseFile } = chunk.hold();

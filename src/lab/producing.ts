@@ -1,4 +1,7 @@
-/** Writes a record for a test. JavaScript has no compiler that reports content of a wrong type. */
+/**
+ * Writes a record for a test, and checks the types of its arguments, which no compiler does for
+ * JavaScript callers.
+ */
 import { produce, type ProducedRecordMetadata } from '../admin/producing.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -9,9 +12,9 @@ export type RecordContent = string | Uint8Array | null;
 
 export interface ProduceOptions {
   readonly key?: RecordContent | undefined;
-  /** A list repeats its header. */
+  /** A list of values writes the header once for each value. */
   readonly headers?: Readonly<Record<string, RecordContent | readonly RecordContent[]>> | undefined;
-  /** Default: the key selects it as in Java's client. Without a key, partition 0. */
+  /** Default: the key selects the partition as in the Java client. Without a key, partition 0. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. Default: now, by the broker's clock. */
   readonly timestamp?: number | undefined;
@@ -51,7 +54,7 @@ export function produceTestRecord(
 function toBytes(fieldName: string, content: unknown): Buffer | null {
   if (content === null) return null;
   if (typeof content === 'string') return Buffer.from(content);
-  // `instanceof` would refuse the arrays of a runner's sandbox.
+  // Avoids `instanceof`, which is false for arrays that were created in a test runner's sandbox.
   if (ArrayBuffer.isView(content)) {
     return Buffer.from(content.buffer, content.byteOffset, content.byteLength);
   }

@@ -43,7 +43,10 @@ export interface NodeWithPendingWork {
 }
 
 export const PENDING_WORK_TIMEOUT_MS = 5000;
-/** For work that has outlasted an earlier wait. The console stays usable during an outage. */
+/**
+ * The shorter timeout for work that has already outlasted an earlier wait. It keeps the console
+ * usable during an outage.
+ */
 const OVERDUE_WORK_TIMEOUT_MS = 200;
 const POLL_INTERVAL_MS = 1;
 const MAX_LISTED_WORK_ITEMS = 3;
@@ -62,7 +65,8 @@ export async function waitForPendingWorkOnAllNodes(
   nodes: readonly NodeWithPendingWork[],
   topic?: string,
 ): Promise<string | undefined> {
-  // Brokers learn that a change is committed when its client does, so the controller need not run.
+  // Takes the offset from the brokers, so that the controller need not run. A broker learns that a
+  // change is committed no later than its client does.
   const metadataOffsets = await Promise.all(nodes.map(async (node) => node.metadataOffset()));
   const metadataOffset = Math.max(0, ...metadataOffsets);
 
@@ -124,7 +128,8 @@ export class PendingWorkWaiter implements NodeWithPendingWork {
     const unfinishedWork: string[] = [];
     const stuckWork = new Set<string>();
 
-    // Each step may reveal work of the next one.
+    // The checks run in this order, because work that one check waits for may start work for the
+    // next.
     const checkFactories = [
       createMetadataCheck,
       createLeaderCheck,
@@ -144,7 +149,8 @@ export class PendingWorkWaiter implements NodeWithPendingWork {
   }
 
   async #pollUntilDone(check: PendingWorkCheck, startMs: number): Promise<readonly string[]> {
-    // A coordinator responds only when its log is replicated.
+    // A check that times out is reported as a silent coordinator, which responds only when its log
+    // is replicated.
     const timeoutResult = [`a coordinator on broker ${this.id} does not respond`];
 
     const getRemainingMs = (pendingWork: readonly string[]): number => {
@@ -169,14 +175,17 @@ export class PendingWorkWaiter implements NodeWithPendingWork {
   }
 }
 
-/** `stuckWork` gets the work for which no wait helps. */
+/** Creates a check. The check adds to `stuckWork` the work that waiting cannot finish. */
 type CheckFactory = (
   services: BrokerServices,
   scope: PendingWorkScope,
   stuckWork: Set<string>,
 ) => PendingWorkCheck;
 
-/** Each test may leave a topic behind, so a wait for one topic does not visit the others. */
+/**
+ * Lists `topic` and the internal topics, or all topics without `topic`. A wait for one topic skips
+ * the others, because each test may leave a topic behind.
+ */
 function listTopicsInScope({ image }: BrokerServices, topic: string | undefined) {
   if (topic === undefined) return [...image.topicsById.values()];
 
@@ -291,7 +300,8 @@ const createReplicationCheck: CheckFactory = (services, scope, stuckWork) => {
 
   return () => {
     targetOffsets = targetOffsets.filter(isBehind);
-    // The high watermark stands still while the ISR is below its minimum.
+    // Does not wait for a partition whose ISR is below its minimum, because its high watermark
+    // cannot advance.
     const canAdvance = ({ isr, effectiveMinIsr }: Partition): boolean =>
       isr.length >= effectiveMinIsr;
 

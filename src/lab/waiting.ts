@@ -51,7 +51,8 @@ export async function waitFor<C extends Condition>(
   signal?.addEventListener('abort', endWait);
 
   const check = async (isLastCheck: boolean): Promise<CheckResult> => {
-    // A function of the test may stop a broker, and must not run twice at the same time.
+    // A function is not passed to `tryReadInspectionSource`, which gives up when a broker stops.
+    // The function may stop a broker itself, and must not run twice at the same time.
     if (typeof condition === 'function') return checkUntilAborted(watcher, source.clock, signal);
     const result = await tryReadInspectionSource(source, async () => watcher.check(isLastCheck));
     return result instanceof Refusal ? { actualState: result.message } : result;

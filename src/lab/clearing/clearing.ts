@@ -1,6 +1,6 @@
 /**
- * The steps of one broker when its cluster is cleared: records are deleted up to the end, and
- * groups move there.
+ * One broker's part of `clear()`: deletes the records of each partition up to its end offset, and
+ * moves the groups' committed offsets to that offset.
  */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
@@ -25,7 +25,10 @@ export interface PartitionEndOffset extends TopicPartition {
 const REPLICATION_TIMEOUT_MS = 30_000;
 const MAX_PARTITIONS_PER_STEP = 100;
 
-/** The stores of Kafka Streams stay in the application, so their changelogs have to stay, too. */
+/**
+ * `clear()` keeps the schemas and the changelogs of Kafka Streams. The state stores stay in the
+ * application, so their changelogs have to stay, too.
+ */
 const isExemptFromClearing = (topic: string, config: LogConfig): boolean =>
   topic === SCHEMAS_TOPIC ||
   (topic.endsWith('-changelog') && config.cleanupPolicy.includes('compact'));
@@ -51,7 +54,8 @@ export async function collectEndOffsets(
     }
   }
 
-  // Requests that a fault has held append their records in this turn.
+  // Waits for the end of this turn of the event loop, in which the requests that a fault has held
+  // append their records.
   await waitForEndOfTurn(clock);
   const leaderPartitions = Array.from(partitions.listCreated()).filter(
     (partition) => partition.isLeader,
@@ -84,7 +88,7 @@ export async function collectEndOffsets(
   return (await Promise.all(endOffsetPromises)).flat().concat(deferredEndOffsets);
 }
 
-/** `endOffsets`: those of all brokers. */
+/** `endOffsets` holds the results of `collectEndOffsets` from all brokers. */
 export async function clearRecordsUpToOffsets(
   broker: BrokerAccess,
   endOffsets: readonly PartitionEndOffset[],
@@ -113,8 +117,8 @@ export async function clearRecordsUpToOffsets(
 }
 
 /**
- * Unlike DeleteRecords, this also applies to compacted topics, as if their cleanup policy had
- * included delete for a moment.
+ * Deletes a partition's records below `offset`. Unlike the DeleteRecords API, this function also
+ * applies to compacted topics, as if their cleanup policy had included delete for a moment.
  */
 async function deleteRecords(
   broker: BrokerAccess,
@@ -129,7 +133,8 @@ async function deleteRecords(
     return;
   }
 
-  // A leader that was elected after `collectEndOffsets` may have a lower high watermark.
+  // Waits until `offset` is committed, because a leader that was elected after `collectEndOffsets`
+  // may have a lower high watermark.
   const topicExists = await waitForReplication(broker, partition, (done) =>
     partition.onCommitted(offset, done),
   );

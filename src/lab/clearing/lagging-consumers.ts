@@ -46,6 +46,7 @@ const toMemberKey = (groupId: string, memberId: string): string =>
   JSON.stringify([groupId, memberId]);
 
 /**
+ * How long after its first ListOffsets request a client still counts as resetting its offset.
  * kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after
  * this time has stopped.
  */
@@ -65,7 +66,10 @@ export function moveConsumersToClearedOffsets(
   consumers.onCleared(endOffsets);
 }
 
-/** `groups`: all that have members, each with the partitions in which it is about to be moved. */
+/**
+ * `groups` lists all groups that have members, each with the partitions in which its offsets are
+ * about to be advanced.
+ */
 export function trackLaggingMembers(
   { services }: RunningBroker,
   groups: readonly GroupWithLag[],
@@ -101,7 +105,8 @@ class LaggingConsumers {
    */
   #laggingPartitionsByMember: ReadonlyMap<string, Set<string>> = new Map();
   /**
-   * Clients that were connected. A client has several connections, and may open some of them later.
+   * The ids of the clients that were connected at the last `clear()`. Ids are kept instead of
+   * connections, because a client may open some of its connections later.
    */
   #clientIds: ReadonlySet<string> = new Set();
 
@@ -128,7 +133,8 @@ class LaggingConsumers {
       const partitionKeys = laggingPartitions.map(toPartitionKey);
       for (const { memberId } of group.members) {
         const memberKey = toMemberKey(group.groupId, memberId);
-        // A member may not have fetched since its group was last moved.
+        // Keeps the partitions from an earlier `clear()`, because the member may not have fetched
+        // since.
         const earlierKeys = this.#laggingPartitionsByMember.get(memberKey) ?? [];
         partitionsByMember.set(memberKey, new Set([...earlierKeys, ...partitionKeys]));
       }
@@ -237,7 +243,8 @@ class LaggingConsumers {
           toPartitionKey({ topic: name, partition: requestedPartition.partitionIndex }),
           client,
         );
-        // The log now starts where it ended when it was cleared.
+        // Asks for the earliest offset instead of the latest, because the log starts at the offset
+        // where it ended when it was cleared.
         return wasOutOfRange && Number(requestedPartition.timestamp) === LATEST_TIMESTAMP
           ? { ...requestedPartition, timestamp: EARLIEST_TIMESTAMP }
           : requestedPartition;
@@ -261,7 +268,8 @@ class LaggingConsumers {
         const clearedOffset = this.getClearedOffset(topicName, commit.partitionIndex);
 
         if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) {
-          // Only one negative offset is raised: the cleared offset may be out of range by now, too.
+          // Forgets the partition, so that only the member's first negative commit is raised. By
+          // the time of a later one, the cleared offset may be out of range, too.
           const key = toPartitionKey({ topic: topicName, partition: commit.partitionIndex });
           const wasBehind = laggingPartitions?.delete(key) === true && clearedOffset > 0;
           if (commit.committedOffset >= 0 || !wasBehind) return commit;

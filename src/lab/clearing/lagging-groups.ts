@@ -27,17 +27,20 @@ interface LaggingGroup {
 }
 
 /**
- * The coordinator fails a write that is not committed in time, so a write must not wait behind
- * those of all other groups.
+ * Limits the offsets that are written at once. The coordinator fails a write that is not committed
+ * in time, so a write must not wait behind those of all other groups.
  */
 const MAX_PENDING_OFFSETS = 1000;
-/** Lower, since several partitions of `__consumer_offsets` write at once. */
+/**
+ * Lower than `MAX_PENDING_OFFSETS`, because several partitions of `__consumer_offsets` write at
+ * once.
+ */
 const MAX_OFFSETS_PER_STEP = 250;
 
 const isEmpty = ({ state }: ListedGroup): boolean => state === 'Empty';
 const isShareGroup = ({ type }: ListedGroup): boolean => type === 'share';
 
-/** `endsByPartition`: by `toPartitionKey`. */
+/** The keys of `endsByPartition` come from `toPartitionKey`. */
 export async function advanceAllGroups(
   runningBroker: RunningBroker,
   endsByPartition: ReadonlyMap<string, PartitionOffset>,
@@ -48,7 +51,8 @@ export async function advanceAllGroups(
   const activeGroups = groups.filter((group) => !isEmpty(group));
   await advanceEachGroup(runningBroker, kafka, activeGroups, endsByPartition);
 
-  // Each test may leave a group behind, so these groups get no requests of their own.
+  // Empty groups are advanced in bulk, without requests for each group, because each test may leave
+  // one behind.
   const emptyGroups = groups.filter(isEmpty);
   const groupsWithCommits = emptyGroups.filter((group) => !isShareGroup(group));
   await advanceEmptyGroups(runningBroker, groupsWithCommits, endsByPartition);
@@ -77,7 +81,8 @@ async function advanceEmptyShareGroup(
       (partition) => endsByPartition.get(toPartitionKey({ topic, partition })) ?? [],
     );
   });
-  // Without a start offset, share.auto.offset.reset decides where the next member starts.
+  // Skips partitions without a start offset: there, share.auto.offset.reset decides where the next
+  // member starts.
   const offsetUpdates = ends.map((end) =>
     advanceStartOffset(runningBroker, groupId, end, { mustExist: true }),
   );
@@ -189,8 +194,8 @@ async function advanceGroupOffsets(
 }
 
 /**
- * Writes what the leader of the partition would write with the next acknowledgement, so that the
- * lag is right at once.
+ * Advances a share group's start offset in a partition. The partition's leader would write the same
+ * state with the next acknowledgement; writing it here makes the lag right at once.
  */
 async function advanceStartOffset(
   { services }: RunningBroker,

@@ -60,11 +60,11 @@ import { getConnectionActivity } from '../client-notes.ts';
 interface QuestionSubject extends Question {
   /** The topics that the group reads. */
   readonly topics: readonly string[];
-  /** Those of them that are in its latest subscription or topology. */
+  /** The part of `topics` that is in the group's latest subscription or topology. */
   readonly subscribedTopics: readonly string[];
-  /** The client ids of its members. */
+  /** The client ids of the group's members. */
   readonly clientIds: readonly string[];
-  /** Its earlier members, if it has none now. */
+  /** The group's earlier members, if it has no members at present. */
   readonly formerMembers: readonly MembershipPeriod[];
 }
 
@@ -136,14 +136,17 @@ const TOPIC_ADMIN_APIS: ApiSet = new Set([
   'alterConfigs',
 ]);
 
-/** Whether a client is known to belong to the question, or only may. Undefined if it does not. */
+/**
+ * Whether a client or an error is known to concern the question, or only may. Undefined if it does
+ * not concern the question.
+ */
 type Relevance = 'known' | 'possible' | undefined;
 
 const UNCERTAIN_CLIENT_MESSAGE = 'The broker cannot tell whether this is the client in question';
 
 /**
- * Blumfeld's commands ask for things that need not exist, and try steps that may be refused. They
- * print the errors that matter themselves.
+ * Whether an error of Blumfeld's own commands can be ignored. The commands ask for things that need
+ * not exist, and try steps that may be refused. They print the errors that matter themselves.
  */
 const isHandledByOwnCommand = (error: ClientError): boolean =>
   isBlumfeldClient(error.clientId, error.software) &&
@@ -153,8 +156,9 @@ const isHandledByOwnCommand = (error: ClientError): boolean =>
     (READ_APIS.has(error.api) && [SCHEMAS_TOPIC, ...INTERNAL_TOPICS].includes(error.topic ?? '')));
 
 /**
- * Errors of the clients in question come before failures of clients that may be others, unless the
- * clients have recovered.
+ * Returns the causes that the errors of clients suggest, the likeliest first. Errors of clients
+ * that are known to concern the question come before those of clients that only may, unless the
+ * known clients have recovered.
  */
 export async function findClientErrorCauses(
   question: Question,
@@ -191,7 +195,8 @@ export async function findClientErrorCauses(
   const isRelevantClient = (client: ClientDescription): boolean =>
     !isBlumfeldClient(client.clientId, client.software) &&
     rateClientRelevance(client) !== undefined;
-  // A client that got an error has a better reason to request only metadata.
+  // Suspects an unreachable advertised address only if no current error was found. An error is the
+  // better explanation for a client that requests only metadata.
   const unreachableAddressCauses =
     currentCauses.length > 0
       ? []
@@ -232,7 +237,8 @@ async function resolveSubject(
       ? -1
       : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
 
-  // Members also get errors from brokers that do not coordinate their group.
+  // Asks the coordinator for the group even if it is another broker, because members also get
+  // errors from brokers that do not coordinate their group.
   const coordinatorClient: Kafka = {
     ...kafka,
     sendToCoordinator: (_groupId, name, request) =>
@@ -293,12 +299,18 @@ async function findDepartedMembers(
   return history === undefined ? [] : listMembersDepartedSince(history, fromMs);
 }
 
-/** The errors of clients matter most when the coordinator does not answer. */
+/**
+ * Ignores a refused lookup of the group, so that the errors of clients are still reported. They
+ * matter most when the coordinator does not answer.
+ */
 function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof Refusal)) throw error;
 }
 
-/** Whether a member that has gone got the error, while it joined or later. */
+/**
+ * Whether the client that got the error is a former member of the group, and got it while it was
+ * joining or was a member.
+ */
 function wasMember(
   error: ClientError,
   { formerMembers, topics }: QuestionSubject,
@@ -322,8 +334,8 @@ const toClientKey = ({ clientId, host, requester }: ClientDescription): string =
   JSON.stringify([clientId, host, requester?.principal.name]);
 
 /**
- * Most requests name no group, and applications may share a client id, so all connections with that
- * id are compared.
+ * Returns a function that rates whether a client concerns the question. Most requests name no
+ * group, and applications may share a client id, so all connections with that id are compared.
  */
 function createClientRelevanceRater(
   subject: QuestionSubject,
@@ -342,7 +354,8 @@ function createClientRelevanceRater(
   ];
   const { group, topic, transactionalId } = subject;
 
-  // The rater is called for each connection, so it searches no list of them.
+  // Builds lookup tables, because the rater is called for each connection and must not search all
+  // connections each time.
   const memberClientIds = new Set(subject.clientIds);
   const groupByConnectionId = new Map(
     connectedClients.map((client) => [client.connectionId, client.lastRequestedGroup]),
@@ -388,7 +401,8 @@ function rateErrorRelevance(
   clientRelevance: Relevance,
   runningBroker: RunningBroker,
 ): Relevance {
-  // A client id does not identify a client that has named nothing yet.
+  // A refused client that has named no group or topic is at most 'possible', because its client id
+  // alone does not identify it.
   if (error.closeReason !== undefined || error.api === 'saslHandshake') {
     const hasNamedResource = (error.lastRequestedGroup ?? error.lastRequestedTopic) !== undefined;
     return hasNamedResource ? clientRelevance : downgradeToPossible(clientRelevance);
@@ -485,7 +499,8 @@ function rateRelevanceToTopic(
     return isMisspelt ? 'possible' : undefined;
   }
 
-  // A client that cannot start never gets to write or to read.
+  // An error without a topic counts only if it keeps a client from starting, because that client
+  // never gets to write or read the topic.
   const isStarting = api === 'initProducerId' || api === 'findCoordinator' || WRITE_APIS.has(api);
   if (!isStarting) return undefined;
   return groupId === undefined || clientRelevance === 'known' ? clientRelevance : undefined;
@@ -500,7 +515,10 @@ function inferClientRole(
   return (lastRequestedGroup ?? group) === undefined ? undefined : 'consumer';
 }
 
-/** Producers do not get past a damaged batch, although Kafka calls that error retriable. */
+/**
+ * Whether a retry can overcome the error. CORRUPT_MESSAGE is excluded although Kafka calls it
+ * retriable, because producers do not get past a damaged batch.
+ */
 const isTransientError = ({
   errorCode = ErrorCode.NONE,
   isResponseSuppressed,
@@ -530,14 +548,15 @@ function classifyErrorRecency(
     return isPersistent ? classifyByAge(ONGOING_ERROR_WINDOW_MS) : undefined;
   }
 
-  // `reset.ts` explains what a reset does to the clients that stay connected.
+  // Ignores recoverable errors on connections that have outlived a reset, because `reset.ts`
+  // explains those.
   if (RECOVERABLE_ERRORS.has(errorCode)) {
     const hasOutlivedReset = getLastReset(runningBroker)?.connectionIds.has(connectionId) === true;
     return hasOutlivedReset ? undefined : classifyByAge(RECOVERABLE_ERROR_WINDOW_MS);
   }
 
-  // Another application may have the same client id, so a client that seems to have returned makes
-  // the error only less likely.
+  // If the client seems to have reconnected, the error counts as 'past' instead of being dropped,
+  // because the new connection may belong to another application with the same client id.
   const mayHaveReconnected =
     error.api !== 'produce' &&
     !isStillRefused(error, runningBroker) &&
@@ -545,7 +564,10 @@ function classifyErrorRecency(
   return mayHaveReconnected ? 'past' : classifyByAge(FATAL_ERROR_WINDOW_MS);
 }
 
-/** A fenced client is replaced by one that looks the same. */
+/**
+ * After these errors, a new connection is no sign of recovery: the client that fences another one
+ * looks the same as the fenced one.
+ */
 const FENCING_ERRORS: ReadonlySet<number | undefined> = new Set([
   ErrorCode.FENCED_INSTANCE_ID,
   ErrorCode.PRODUCER_FENCED,
@@ -578,7 +600,8 @@ function buildErrorCause(
       : getRefusedConnectionAdvice(error.closeReason, error);
   const diagnosis = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
 
-  // A member that has given up gets no more errors, although their reason remains.
+  // An error for a subscribed topic counts as present at any age while its reason remains, because
+  // a member that has given up gets no more errors.
   const isLasting =
     diagnosis.wouldFailAgain === true &&
     relevance === 'known' &&
@@ -601,7 +624,8 @@ function buildErrorCause(
     evidence: evidence.filter((sentence) => sentence !== undefined).join('. '),
     remedy,
     ...(action && { action }),
-    // A member that has dropped out does not explain the commits of a client that never was one.
+    // `error` lets another cause, such as an evicted member, account for this error. It is omitted
+    // for the commits of a client that never was a member, which no eviction explains.
     ...(error.closeReason === undefined && !isNonMemberCommitError(error) && { error: errorName }),
   };
 }

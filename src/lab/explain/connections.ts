@@ -58,7 +58,9 @@ export function getRefusedConnectionAdvice(
   };
 }
 
-/** Whether the client has connected again since the error, and has got further. */
+/**
+ * Whether the client has connected again since the error, and has got past its bootstrap requests.
+ */
 export function hasReconnected(
   { clientId, host, lastSeenMs }: ClientError,
   { listConnections }: RunningBroker,
@@ -73,8 +75,8 @@ export function hasReconnected(
 }
 
 /**
- * Finds clients that were given an address that they do not know, and have sent nothing but
- * requests for metadata.
+ * Finds clients that have sent only requests for metadata, and were given an advertised address at
+ * which no connection has arrived.
  */
 export function findUnreachableAddressCauses(
   { services, listConnections, clientErrors }: RunningBroker,
@@ -137,7 +139,10 @@ const toLocalAddress = ({ localHost, localPort }: LocalAddress): LocalAddress =>
   localPort,
 });
 
-/** In a container, the advertised localhost is not the address at which connections arrive. */
+/**
+ * Whether a connection has arrived at an advertised endpoint. `localhost` matches only loopback
+ * addresses, because in a container, connections arrive at another address.
+ */
 function matchesLocalAddress(
   { host, port }: Endpoint,
   { localHost, localPort }: LocalAddress,

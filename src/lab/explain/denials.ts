@@ -29,7 +29,7 @@ const ALLOW_IF_NO_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 
 type DenialExplanation = Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>;
 
-/** The lines of the report, the latest first. */
+/** Returns the denials since `sinceMs` as lines for a failure report, the latest first. */
 export function explainDenialsSince(
   sinceMs: number,
   { clientErrors, services }: RunningBroker,
@@ -55,7 +55,8 @@ export function buildDenialReport(
   services: BrokerServices,
 ): DenialReport | undefined {
   const { apiName, operation, resourceType } = denial;
-  // The registry also asks this for subjects that it only leaves out of a list.
+  // Ignores a denied DESCRIBE of the schema registry, which also checks that right for subjects
+  // that it only leaves out of a list.
   if (apiName === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
 
   const coordinatorOperation = resourceType === ResourceType.GROUP ? READ : WRITE;
@@ -68,8 +69,9 @@ export function buildDenialReport(
 }
 
 /**
- * `nextOperation`: the operation that the client will need after DESCRIBE, and that includes it.
- * A report has no `connectionFlags`, because its commands are meant for production.
+ * `nextOperation` is the operation that the client will need after DESCRIBE, and that includes
+ * DESCRIBE. A report passes no `connectionFlags`, because its kafka-acls commands are meant for
+ * production.
  */
 export function explainDenial(
   denial: AuthorizationDenial,
@@ -115,8 +117,8 @@ export function explainDenial(
       operationName,
       connectionFlags,
     );
-  // The first request for a topic does not show what the client will do with it. With Describe
-  // alone, its next request would be refused.
+  // Suggests WRITE and READ, because the first request for a topic does not show what the client
+  // will do with it. With DESCRIBE alone, the client's next request would be refused.
   if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic') {
     return {
       cause,
@@ -155,7 +157,7 @@ function formatDenyAcl(
   return `An ACL denies ${principal} ${deniedOperation} on ${pattern} ${resourceName}${hostSuffix}`;
 }
 
-/** The reasons why a client that works with another cluster is refused here. */
+/** Yields the reasons why this broker may refuse a client that works with another cluster. */
 function* generateDenialHints(
   { requester, operation, resourceType, name, apiName }: AuthorizationDenial,
   { image, settings }: BrokerServices,

@@ -35,7 +35,11 @@ export function withObservedHarm(
     : { ...explanation, observations: { ...observations, question } };
 }
 
-/** A certain harm comes first. A possible one is a guess, if no cause is certain. */
+/**
+ * Adds the most important harm that concerns the question to an explanation. A certain harm is put
+ * before the other causes. A possible harm is appended as a guess, and only if the explanation has
+ * a `doubt`, that is, no certain reason.
+ */
 export function addHarmCause(
   explanation: Explanation,
   question: Question,
@@ -51,7 +55,8 @@ export function addHarmCause(
 
   const certainCauses = causes.filter(({ basis }) => basis !== 'guess');
   if (harm.isCertain) {
-    // With a doubt, the causes are only symptoms, which the harm explains.
+    // Drops the causes that the harm explains: those with the same error, and all of them if the
+    // explanation has a `doubt`, because then they are only symptoms.
     const otherCauses = certainCauses.filter(
       ({ error }) => doubt === undefined && (error === undefined || error !== harm.error),
     );
@@ -63,7 +68,7 @@ export function addHarmCause(
   }
   if (doubt === undefined) return explanation;
 
-  // The other guesses about a topic fit many topics that work.
+  // For a topic, drops the other guesses, because they also fit many topics that work.
   const otherCauses = question.topic === undefined ? causes : certainCauses;
   return buildExplanation(
     [...otherCauses, toCause(harm, 'guess')],
@@ -72,7 +77,10 @@ export function addHarmCause(
   );
 }
 
-/** The diagnosis knows more about errors that no delay has caused, and about today's members. */
+/**
+ * Whether a harm tells more than the explanation does. The explanation already knows more about
+ * errors that no delay of `--worst-case` has caused, and about the group's current members.
+ */
 function addsToExplanation(harm: Harm, explanation: Explanation): boolean {
   if (harm.kind === 'never-started' && hasNoCauseBeyondSummary(explanation)) return false;
   if (harm.delays.length > 0) return true;

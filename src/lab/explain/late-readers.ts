@@ -17,9 +17,10 @@ import { type CandidateCause, formatNameList } from '../../inspect/explain/cause
 import { CONSUMER_START_AT_LOG_END_ADVICE } from '../../inspect/explain/lag.ts';
 
 /**
- * A consumer began at the end if it asked for the latest offset of a partition, and all fetches ask
- * for the offset after its last record. Without the first condition, it may have continued after a
- * committed offset, or its first fetches may no longer be recorded.
+ * Reports a consumer that began at the end: it asked for the latest offset of a partition, and all
+ * its fetches ask for the offset after the last record. The fetches alone would not prove it: the
+ * consumer may have continued after a committed offset, or its first fetches may have left the
+ * recording.
  */
 export async function explainConsumersStartedAtEnd(
   topic: string,

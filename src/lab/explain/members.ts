@@ -51,15 +51,16 @@ const MAX_POLLS = 4;
 export const getMemberHost = ({ clientHost }: GroupMemberDescription): string =>
   clientHost.replace('/', '');
 
-/** A host contains no space. */
+/** The key is unambiguous, because a host contains no space. */
 const toClientKey = (clientId: string, host: string): string => `${host} ${clientId}`;
 
 const toMemberClientKey = (member: GroupMemberDescription): string =>
   toClientKey(member.clientId, getMemberHost(member));
 
 /**
- * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions
- * that several consumers read if these consumers cannot be distinguished.
+ * Watches the members' fetches and heartbeats for a second, or longer if some partitions are not
+ * fetched. Omits the position in a partition that several consumers read, if these consumers cannot
+ * be distinguished.
  */
 export async function sampleGroupMemberActivity(
   { members, type }: GroupDescription,
@@ -106,7 +107,8 @@ export async function sampleGroupMemberActivity(
     if (header.servedApi.name === 'fetch' && isMember(header.clientId, connection.remoteHost)) {
       const request = decodeRequestBody(header);
       fetchingConnectionIds.add(connection.id);
-      // A request behind a waiting fetch starts late, when the consumer may have a new connection.
+      // Ignores a fetch on a connection that the client has closed. A request that is queued behind
+      // a waiting fetch starts late, when the consumer may already have a new connection.
       const { isClosedByClient } = connection as ClientConnection;
       if (!isClosedByClient && !isInterBrokerRequest(header, request)) {
         trackFetch(header.clientId, connection.id, request);
@@ -115,7 +117,8 @@ export async function sampleGroupMemberActivity(
     return next(header, connection, isDuringShutdown);
   });
 
-  // At the end of a partition, consumers wait, or repeat their fetch, until a record arrives.
+  // Only a fetch below the last stable offset can return records. At the end of a partition,
+  // consumers wait, or repeat their fetch, until a record arrives.
   const hasRecordsAt = (key: string, fetchOffset: number): boolean =>
     fetchOffset < (stableOffsets.get(key) ?? 0);
   const areAllPartitionsRequested = (): boolean => {
@@ -148,8 +151,9 @@ export async function sampleGroupMemberActivity(
     else trackPosition(key, position);
   }
 
-  // Some consumers close their connection to cancel a fetch, and continue with another one, whose
-  // fetch may arrive first. Only a connection that stays open belongs to a second consumer.
+  // Waits for former connections to close. Some consumers close their connection to cancel a fetch,
+  // and continue on another one, whose fetch may arrive first. Only a connection that stays open
+  // belongs to a second consumer.
   if (listPartitionsWithOpenFormerConnection().length > 0) await sleep(POLL_INTERVAL_MS);
   for (const key of listPartitionsWithOpenFormerConnection()) ambiguousPartitions.add(key);
 
@@ -189,7 +193,8 @@ export async function sampleGroupMemberActivity(
   const fetchingConnections = listOffsetsConnections.filter(({ id }) =>
     positionConnectionIds.has(id),
   );
-  // Some clients fetch on one connection, and ask for offsets on another.
+  // Prefers the ListOffsets requests of the fetching connections. Falls back to all connections of
+  // the members, because some clients ask for offsets on a separate one.
   const lookupConnections =
     fetchingConnections.length > 0 ? fetchingConnections : listOffsetsConnections;
   const offsetResetStrategy = inferOffsetResetStrategy(
@@ -206,7 +211,10 @@ export async function sampleGroupMemberActivity(
     causes: explainDisconnectedMembers(disconnectedMembers),
   };
 
-  /** The interceptor sees only new requests, and a consumer may wait longer than the observation. */
+  /**
+   * Lists the positions of fetches that were already waiting when the observation began. The
+   * interceptor sees only new requests, and a fetch may wait longer than the observation.
+   */
   function listWaitingPositions(): readonly WaitingPosition[] {
     return [...listConnections()].flatMap((connection) => {
       const { id: connectionId, clientId, remoteHost, isFetching, isClosedByClient } = connection;
@@ -227,7 +235,9 @@ export async function sampleGroupMemberActivity(
     const toKey = (topic: string, topicId: string, partition: number): string =>
       toPartitionKey({ topic: topic || (topicNamesById.get(topicId) ?? ''), partition });
 
-    // If a request changes any offset, the last response may have had no room for the others.
+    // The session's unchanged partitions count as fetched again only if the request changes
+    // nothing. If it changes any offset, the last response may have had no room for the other
+    // partitions.
     const repeatsLastRequest =
       sessionEpoch > INITIAL_SESSION_EPOCH && topics.length + forgottenTopicsData.length === 0;
     const sessionPartitions = services.fetchSessions.partitionsOf(sessionId);
@@ -268,7 +278,8 @@ export async function sampleGroupMemberActivity(
   }
 
   function listPartitionsWithOpenFormerConnection(): readonly string[] {
-    // The broker keeps a connection that its client has closed until the queued requests are done.
+    // Leaves out connections that the client has closed, which the broker still lists until their
+    // queued requests are done.
     const openIds = new Set(
       [...listConnections()]
         .filter(({ isClosedByClient }) => !isClosedByClient)

@@ -63,7 +63,10 @@ const RESET_ALTERNATIVES_TEXT = 'clear() instead of a reset, or create the clien
 
 const RESET_ADVICE = `Apache Kafka has no reset, and not every client recovers from one. Use ${RESET_ALTERNATIVES_TEXT}.`;
 
-/** New clients get these errors, too, and the next test often gives them the same client ids. */
+/**
+ * These errors count as effects of a reset only on connections that outlived it. New clients get
+ * them, too, and the next test often gives its clients the same ids.
+ */
 const STARTUP_ERRORS = new Set([
   'LEADER_NOT_AVAILABLE',
   'NOT_COORDINATOR',
@@ -135,15 +138,16 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
     for (const member of formerMembers) {
       const isConnected = member.connectionIds.some((id) => connectionIds.has(id));
       const hasRejoined = memberClientIds.has(member.clientId);
-      // A client that has ended may have failed because of the reset, unless the test has replaced
-      // it.
+      // Keeps a member that has disconnected, because it may have failed because of the reset. If
+      // the group has members again, the test has replaced it.
       if (isConnected || memberClientIds.size === 0) {
         members.push({ ...member, isConnected, hasRejoined, group });
       }
     }
   }
 
-  // A client may open further connections after the reset.
+  // Finds the connections by client id, because a client that outlived the reset may open further
+  // connections after it.
   const survivingClientIds = new Set(connections.map(({ clientId }) => clientId));
   const survivingClientConnections = [...runningBroker.listConnections()].filter(({ clientId }) =>
     survivingClientIds.has(clientId),
@@ -183,7 +187,10 @@ function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
   return [{ client, topics, cause }];
 }
 
-/** A topic that was created again automatically may lack partitions that the client still uses. */
+/**
+ * Reports the used topics that the reset has deleted. A topic that was created again automatically
+ * counts too if it has fewer partitions, because the client still uses the missing ones.
+ */
 function findLostTopics(
   client: Client,
   usedTopics: readonly string[],
@@ -210,8 +217,8 @@ function findLostTopics(
 }
 
 /**
- * The name of a topic that a reset has deleted is not misspelt. Returns undefined for any other
- * topic.
+ * Explains a missing topic by the reset that deleted it, so that its name is not taken for
+ * misspelt. Returns undefined if the latest reset did not delete the topic.
  */
 export function explainTopicDeletedByReset(
   topic: string,
@@ -228,8 +235,8 @@ export function explainTopicDeletedByReset(
 }
 
 /**
- * Replaces the causes that are effects of the reset. The others are mistakes, also of clients that
- * outlived it.
+ * Replaces the causes that are effects of the reset with causes that name the reset. Other causes
+ * stay, because they are real mistakes even in a client that outlived the reset.
  */
 export async function attributeCausesToBrokerReset(
   { group: groupId, topic }: Question,
@@ -243,7 +250,8 @@ export async function attributeCausesToBrokerReset(
   if (topic !== undefined) {
     const isAboutTopic = ({ cause }: Cause): boolean =>
       [SYMPTOM_MESSAGES.missingTopic(topic), SYMPTOM_MESSAGES.emptyTopic(topic)].includes(cause);
-    // An application that has lost its input or its state writes nothing to its other topics.
+    // An empty topic is also explained by the loss of any group, because an application that has
+    // lost its input or its state writes nothing to its output topics.
     const isEmpty = causes.some(({ cause }) => cause === SYMPTOM_MESSAGES.emptyTopic(topic));
     const relevantLosses = losses.filter(
       ({ topics, client }) => topics.includes(topic) || (isEmpty && client.groupId !== undefined),
@@ -256,7 +264,8 @@ export async function attributeCausesToBrokerReset(
 
   if (groupId === undefined) return causes;
   const groupLosses = losses.filter(({ client }) => client.groupId === groupId);
-  // The other causes of such a group, such as a lack of progress, follow from the loss.
+  // Returns only the losses, because the group's other causes, such as a lack of progress, follow
+  // from them.
   if (groupLosses.length > 0) return groupLosses.map(({ cause }) => cause);
 
   const members = impact.members.filter((member) => member.groupId === groupId);
@@ -321,8 +330,9 @@ export function findPreResetMemberClientIds(
 }
 
 /**
- * The text first names the clients that outlived the reset, then those that a clear has overtaken.
- * It may be empty.
+ * Explains what the latest reset or clear did to clients. The text first names the clients that
+ * outlived the reset, then those whose fetches were out of range because of `clear()`. The text may
+ * be empty.
  */
 export async function explainReset(
   runningBroker: RunningBroker,
@@ -382,7 +392,7 @@ async function describeResetEffects(
 
   const { reset, members, losses } = impact;
   const membershipsByClientId = groupBy(reset.members, ({ clientId }) => clientId);
-  // Many connections may have the same client id, and so the same memberships.
+  // The set lists each client id's memberships once, although many connections may have that id.
   const clientLists = new Set<readonly Client[]>(
     reset.clients.map((client) => membershipsByClientId.get(client.clientId) ?? [client]),
   );
@@ -416,8 +426,8 @@ async function describeResetEffects(
 }
 
 /**
- * Merges the explanations of several brokers. The coordinator of a group knows the most, and has
- * the longest text.
+ * Merges the explanations of several brokers by taking the longest text. That is the text of the
+ * group's coordinator, which knows the most.
  */
 export function mergeResetExplanations(
   explanations: readonly ResetExplanation[],
@@ -432,7 +442,11 @@ export function mergeResetExplanations(
   };
 }
 
-/** A client has recovered when the same request has succeeded. Later errors have other reasons. */
+/**
+ * Returns the requests that failed while their clients recovered from the reset. A client has
+ * recovered once a request of the same API for the same topics has succeeded. Later errors have
+ * other reasons.
+ */
 function findRecoveryRequests(
   requests: readonly RecordedRequest[],
   { timeMs: resetMs, connectionIds, deletedTopics }: LastReset,
@@ -450,7 +464,8 @@ function findRecoveryRequests(
 
     if (recoveredKeys.has(key) || !RECOVERY_ERRORS.has(error)) return false;
     if (STARTUP_ERRORS.has(error) && !connectionIds.has(connectionId)) return false;
-    // Metadata requests fail only for topics that do not exist, which may never have existed.
+    // A failed Metadata request counts only for a topic that the reset has deleted. Any other
+    // missing topic may never have existed.
     return api !== 'Metadata' || topics.some((topic) => deletedTopics.has(topic));
   });
 }

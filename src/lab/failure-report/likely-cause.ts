@@ -19,7 +19,7 @@ import { CAUSE_RANKS, type ReportParts } from './text.ts';
 
 export interface Explainer {
   readonly kafka: Kafka;
-  /** Real time. */
+  /** The machine's real time, for timeouts. */
   readonly clock: Clock;
   explain(question: Question): Promise<Explanation>;
   /** Whether another part of the report has this cause. */
@@ -29,7 +29,10 @@ export interface Explainer {
 }
 
 export const DEFAULT_EXPLAIN_TIMEOUT_MS = 2000;
-/** The time for the last explanation, which may wait for a broker that does not respond. */
+/**
+ * The time beyond `explainMs` for the last explanation, which may wait for a broker that does not
+ * respond.
+ */
 const GRACE_MS = 15_000;
 const MAX_TOPICS = 20;
 
@@ -73,7 +76,7 @@ async function searchBestCause(
       const { group, topic } = question;
       const explanation = await explainer.explain(question);
       const [firstCause] = explanation.causes;
-      // Guesses about a topic fit many topics that work.
+      // Skips guesses about a topic, because they also fit many topics that work.
       if (firstCause === undefined || (firstCause.basis === 'guess' && topic !== undefined)) {
         continue;
       }
@@ -86,11 +89,13 @@ async function searchBestCause(
         bestCauses = [{ rank, text: `${subject}: ${formatCause(firstCause)}` }];
       }
 
-      // A further group would take seconds.
+      // Stops at a cause with a certain reason, and after the first group with any cause, because
+      // explaining a further group would take seconds.
       if (rank < CAUSE_RANKS.unexplainedSymptom || topic === undefined) return bestCauses;
     }
 
-    // Lower ranks are better. The worst is that of a symptom in a topic that the test did not use.
+    // Skips the later rounds unless the best cause is only a symptom in a topic that the test did
+    // not use. Lower ranks are better.
     if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.symptomInUnusedTopic)) break;
   }
   return bestCauses;
@@ -105,7 +110,8 @@ function rankCause({ basis }: Cause, explanation: Explanation, isTopicUsed: bool
 }
 
 /**
- * Groups without members come last, because most tests have closed their consumers when they fail.
+ * Returns the questions in rounds: groups with members, topics, and empty groups with lag. Empty
+ * groups come last, because most tests have closed their consumers when they fail.
  */
 async function buildQuestionRounds(
   explainer: Explainer,

@@ -7,7 +7,7 @@ export interface RaceRating {
   readonly evidence: string;
 }
 
-/** `harms`: the certain ones first. */
+/** `harms` must list the certain harms first, because the first match decides. */
 export function rateRace(
   { delay, clientId }: { readonly delay: string; readonly clientId: string },
   harms: readonly Harm[],

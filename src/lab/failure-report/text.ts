@@ -28,7 +28,10 @@ export interface ReportParts {
   readonly reset: string;
   readonly faults: readonly { readonly text: string; readonly hits: number }[];
   readonly harms: readonly Harm[];
-  /** Kept as long as those of other brokers are missing. */
+  /**
+   * Present only while the observations of other brokers are missing, so that a later merge can
+   * judge the harms again.
+   */
   readonly observations?: readonly HarmObservations[] | undefined;
   readonly races: readonly ReportedRace[];
   readonly errors: readonly { readonly timeMs: number; readonly text: string }[];
@@ -47,8 +50,8 @@ export interface TestFailureReport extends ReportParts {
 }
 
 /**
- * The lowest rank of each kind of cause. An `unexplainedSymptom` has no certain reason.
- * `symptomInUnusedTopic`: no request has named its topic.
+ * The lowest rank of each kind of cause; a lower rank is more likely. An `unexplainedSymptom` has
+ * no certain reason. A `symptomInUnusedTopic` is in a topic that no request of the test has named.
  */
 export const CAUSE_RANKS = {
   told: 0,
@@ -71,7 +74,8 @@ export function mergeReportParts(
     partialReports.flatMap((partialReport) => partialReport.faults ?? []),
     ({ text }) => text,
   );
-  // The coordinator of a group knows the most.
+  // Takes the longest text about the reset. It comes from the group's coordinator, which knows the
+  // most.
   const resetTexts = partialReports.map(({ reset = '' }) => reset);
   const [longestResetText = ''] = resetTexts.sort((a, b) => b.length - a.length);
 
@@ -111,7 +115,10 @@ export function mergeReportParts(
   return { text: formatReport(visibleParts), ...visibleParts };
 }
 
-/** From this rank on, the other parts explain the failure better than a cause does. */
+/**
+ * Returns the rank from which causes are hidden, because the other parts of the report explain the
+ * failure better.
+ */
 function computeRankLimit({
   reset,
   faults,
@@ -120,7 +127,8 @@ function computeRankLimit({
   errors,
   denials,
 }: ReportParts): number {
-  // Another broker may yet show that a client went on.
+  // Harms count only when all brokers' observations are merged, because another broker may yet show
+  // that a client went on.
   const finalHarms = observations === undefined ? harms.filter(isWorthPrinting) : [];
   const explainsSymptoms = (harm: Harm): boolean =>
     harm.kind === 'skipped-records' || (isCausedByTiming(harm) && harm.kind !== 'delayed-response');
@@ -134,7 +142,10 @@ function computeRankLimit({
   return hasOtherFinding ? CAUSE_RANKS.symptomInUnusedTopic : Infinity;
 }
 
-/** The last errors and the likely cause cover the other possible harms. */
+/**
+ * Whether the report lists a harm. Other possible harms are left out, because the sections on the
+ * last errors and the likely cause cover them.
+ */
 const isWorthPrinting = (harm: Harm): boolean => harm.isCertain || hasKnownOrigin(harm);
 
 function formatReport({
@@ -166,10 +177,11 @@ function formatReport({
     formatList('This report may be incomplete:', gaps),
   ];
 
-  // Nearly every test has a risk, which alone is no reason for a report.
+  // Risks alone make no report, because nearly every test has one.
   if (paragraphs.every((paragraph) => paragraph === '')) return '';
 
-  // The report ends with the likely cause and the gaps, and risks above a cause would hide it.
+  // Lists risks only if there is no likely cause, which they would distract from. They go before
+  // the last two paragraphs, the cause and the gaps.
   const risksText = formatList(
     'Risks for production:',
     truncateLines(MAX_RISKS, causes.length === 0 ? risks : []).map(escapeControlCharacters),
@@ -178,7 +190,10 @@ function formatReport({
   return escapeMultilineText(allParagraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
 }
 
-/** A count is no shorter than one repetition. */
+/**
+ * Replaces the repetitions of a line with their count. A single repetition stays, because a count
+ * would be no shorter.
+ */
 function collapseRepetitions(lines: readonly string[]): readonly string[] {
   return lines.flatMap((line, index) => {
     if (line === lines[index - 1]) return [];

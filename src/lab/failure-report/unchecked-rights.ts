@@ -1,6 +1,6 @@
 /**
- * The sentence with which the start and the report on a failed test say that the ACLs of a
- * profile's cluster do not apply.
+ * The warning that the ACLs of a profile's cluster do not apply. It is printed when the broker
+ * starts, and in the report on a failed test.
  */
 import { UNCHECKED_RIGHTS_NOTE } from '../../profile/login-rights.ts';
 import type { Profile } from '../../profile/profile.ts';

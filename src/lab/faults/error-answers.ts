@@ -107,7 +107,7 @@ export async function respondWithFakeSuccess(
   return encodeResponseFrame(api, messageContext.version, header.correlationId, response as never);
 }
 
-/** Adds the offset that the records would have got. */
+/** Adds to a pretended Produce response the offsets that the records would have got. */
 function withOffsets(
   response: Struct,
   { topic, topicId, partition }: MessageResource,
@@ -141,7 +141,10 @@ interface PartialError {
   readonly messageContext: MessageContext;
 }
 
-/** Returns undefined if the whole request fails, or if the response has only one error code. */
+/**
+ * Returns the resources that get the error one by one. Returns undefined if the whole request
+ * fails, or if the response has only one error code.
+ */
 function selectResourcesToFail(
   { header, request, matchedResources }: InterceptedCall,
   { scope }: Fault,

@@ -1,6 +1,6 @@
 /**
- * Finds out whether the sender of a request can get an error at all. A fault spares other clients:
- * they do not expect the error, and a test would blame them for it.
+ * Finds out whether the sender of a request can get an error at all. A fault spares the clients
+ * that cannot: they do not expect the error, and a test would blame them for it.
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -11,7 +11,8 @@ import { ACKS_ALL } from '../../wire/special-values.ts';
 type RequestPredicate = (request: Struct, apiName: ApiName) => boolean;
 
 /**
- * True if a field with this name has such a value, or if the request has no field with this name.
+ * Returns a predicate that is true if `predicate` accepts the value of any field named `field`, or
+ * if the request has no such field.
  */
 function createFieldPredicate<T>(
   field: string,
@@ -39,7 +40,10 @@ const hasShareSession = createFieldPredicate('shareSessionEpoch', (epoch: number
 const hasGroupInstanceId = createFieldPredicate('groupInstanceId', isNonEmpty);
 const hasInstanceId = createFieldPredicate('instanceId', isNonEmpty);
 
-/** Producers without idempotence have no producer id. */
+/**
+ * Whether the request comes from a producer with a producer id. Producers without idempotence have
+ * none.
+ */
 const hasProducerId: RequestPredicate = (request, apiName) => {
   if (apiName === 'initProducerId') return isTransactional(request, apiName);
 

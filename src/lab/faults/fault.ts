@@ -96,8 +96,8 @@ export interface Fault extends FaultPlan {
   /** Lets the requests that the fault delays or holds continue. */
   release(): void;
   /**
-   * Closes the connections of these requests. The broker has processed only requests of a fault
-   * with `after()`.
+   * Closes the connections of the requests that the fault delays or holds. The broker has processed
+   * them only if the fault was set with `after()`.
    */
   drop(): void;
   /**
@@ -105,7 +105,7 @@ export interface Fault extends FaultPlan {
    * for a hit.
    */
   onHit(listener: (hit: FaultHit) => void): () => void;
-  /** Requests that the fault holds continue. */
+  /** Removes the fault. Requests that it holds continue. */
   remove(): void;
 }
 
@@ -148,13 +148,13 @@ export interface FaultPoint {
   silence(): FaultFrequency;
 }
 
-/** A request that waits. */
+/** A request that a fault delays or holds. */
 export interface HeldRequest {
   release(): void;
   drop(): void;
 }
 
-/** Numbers the requests to all brokers of a cluster. */
+/** Numbers the requests that match a fault across all brokers of a cluster. */
 export interface SharedCallCounter {
   /** Returns false if another broker has taken this number. */
   tryClaim(callNumber: number): boolean;

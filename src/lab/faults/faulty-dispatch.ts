@@ -29,7 +29,9 @@ import {
 
 export interface FaultSource {
   readonly faults: ReadonlySet<ActiveFault>;
-  /** Removes the layer if this was the last hit of the last fault. */
+  /**
+   * Called after each hit. Removes the interception layer if no fault can hit a further request.
+   */
   onHit(): void;
 }
 
@@ -77,7 +79,8 @@ export class FaultyDispatch {
     if (fault.isOver || !matchesClientAndVersion(fault, header)) return forward(header);
 
     const request = decodeRequestBody(header);
-    // A fault is meant for clients. It breaks replication only if its scope asks for a client id.
+    // Requests of other brokers pass, because a fault is meant for clients. It breaks replication
+    // only if its scope names a client id.
     if (fault.scope.clientId === undefined && isInterBrokerRequest(header, request)) {
       return forward(header);
     }
@@ -187,7 +190,7 @@ export class FaultyDispatch {
 
     connection.withholdResponse?.(header.correlationId);
     if (isAfter) return Promise.resolve(forward()).then(drop);
-    // Only this request is lost.
+    // Lets the connection's next Produce request start, so that only this request is lost.
     connection.startNextProduce?.();
     return drop();
   }
@@ -202,8 +205,9 @@ export class FaultyDispatch {
 
     const start = async (): Promise<ResponseChunks> => {
       keepOpen?.();
-      // The request arrived before a reset or restore could hold it. Followers have to go on
-      // meanwhile.
+      // A released request waits for a reset or restore in progress, which could not hold it back
+      // because it had arrived earlier. Requests of other brokers do not wait, because followers
+      // have to go on meanwhile.
       const pendingReset = getPendingTopicReplacement(this.#services);
       return pendingReset === undefined || isInterBrokerRequest(header, decodeRequestBody(header))
         ? forward()

@@ -4,12 +4,12 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
 
-/** A broker may send these before it has named its software. */
+/** A broker may send requests of these APIs before it has named its client software. */
 const HANDSHAKE_API_PATTERN = /^(?:apiVersions|saslHandshake|saslAuthenticate)$/;
 
 /**
- * Test functions and the schema registry also send requests to other brokers, with the node's id as
- * their client id.
+ * Whether the client id is the node id of another broker. Test functions and the schema registry
+ * also use their node's id when they send requests to other brokers.
  */
 export function isClientIdOfOtherBroker(
   clientId: string,
@@ -20,8 +20,8 @@ export function isClientIdOfOtherBroker(
 }
 
 /**
- * A client may have a node's id as its client id, too. A broker names its software before it sends
- * a request that a client could send as well.
+ * The client id alone does not decide, because a client may have a node's id, too. A broker also
+ * names `blumfeld` as its software before it sends any request that a client could send.
  */
 export function isRequestOfOtherBroker(
   header: ParsedRequestHeader,

@@ -181,8 +181,8 @@ const createEmptyLists = (fieldDescriptors: readonly Place[]): Struct =>
   );
 
 /**
- * The fields that identify the entry of this part; undefined if the part lacks one of them, or if
- * there are none.
+ * Returns the fields that identify the resource's entry in a response. Undefined if the resource
+ * lacks a value for one of them, or if there are none.
  */
 function buildIdentityFields(
   fieldDescriptors: readonly Place[],

@@ -7,11 +7,14 @@ import type { Files } from '../../world/files.ts';
 import type { SharedCallCounter } from './fault.ts';
 
 /**
- * The folder in the directory of the cluster. Each number that a broker takes is a folder in it.
+ * A folder in the cluster's directory. A broker claims the number of a request by creating a folder
+ * with that number below it.
  */
 export const FAULT_COUNTERS_FOLDER = '.faults';
 
-/** `dataDir`: the directory of one broker, next to those of the others. */
+/**
+ * `dataDir` is the directory of one broker. The directories of all brokers have the same parent.
+ */
 export function createSharedCallCounter(
   files: Files,
   dataDir: string,

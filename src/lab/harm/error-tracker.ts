@@ -21,7 +21,10 @@ export type RetriedErrors = ReadonlyMap<string, LastError>;
 const createErrorSet = (...resourceNames: ErrorName[]): ReadonlySet<string> =>
   new Set(resourceNames);
 
-/** Steps of the protocol, and ways to say that nothing is left to do. */
+/**
+ * These errors are ignored: they are normal steps of the protocol, or say that nothing is left to
+ * do.
+ */
 const ROUTINE_ERRORS = createErrorSet(
   'MEMBER_ID_REQUIRED',
   'TOPIC_ALREADY_EXISTS',
@@ -32,7 +35,10 @@ const ROUTINE_ERRORS = createErrorSet(
   'SHARE_SESSION_NOT_FOUND',
 );
 
-/** Programs ask whether something exists, and delete what may not exist. */
+/**
+ * These errors are common in correct programs, which ask whether something exists, and delete what
+ * may not exist.
+ */
 const NOT_FOUND_ERRORS = createErrorSet(
   'UNKNOWN_TOPIC_OR_PARTITION',
   'UNKNOWN_TOPIC_ID',
@@ -51,7 +57,10 @@ const RECOVERABLE_ERRORS = createErrorSet(
   'OFFSET_OUT_OF_RANGE',
 );
 
-/** `write-tracker.ts` follows refused records. Applications do not see the errors of the others. */
+/**
+ * The errors of these APIs are not tracked here. `write-tracker.ts` follows the records that
+ * Produce refuses. Applications do not see the errors of the other APIs.
+ */
 const IGNORED_APIS: ReadonlySet<ApiName> = new Set([
   'produce',
   'apiVersions',
@@ -60,14 +69,20 @@ const IGNORED_APIS: ReadonlySet<ApiName> = new Set([
   'pushTelemetry',
 ]);
 
-/** After an error of one of these, a member goes on with another one. */
+/**
+ * These APIs share one key for retries, because after an error in one of them, a member goes on
+ * with another.
+ */
 const MEMBERSHIP_API_PATTERN = /^(?:joinGroup|syncGroup|leaveGroup|heartbeat|.*GroupHeartbeat)$/;
 
-/** Clients also send these when their application has not asked for anything. */
+/** Clients send requests of these APIs even when their application has not asked for anything. */
 const BACKGROUND_API_PATTERN =
   /^(?:findCoordinator|joinGroup|fetch|shareFetch|offsetForLeaderEpoch|heartbeat|.*GroupHeartbeat)$/;
 
-/** For each API, in topics, partitions and groups of requests. */
+/**
+ * Limits the decoding of requests for each API, counted in the topics, partitions and groups that
+ * they name.
+ */
 const BUDGET_RESOURCES = 1000;
 const BUDGET_RESOURCES_PER_SECOND = 50;
 
@@ -75,7 +90,10 @@ export class ErrorTracker {
   readonly #context: TrackerContext;
   readonly #errorByKey = new Map<string, LastError>();
   readonly #attemptAtMsByKey = new Map<string, number>();
-  /** The latest request that was not decoded, by API and client id. It may have been a retry. */
+  /**
+   * For each API: its decoding budget, and the time of each client's latest request that was not
+   * decoded. Such a request may have been a retry.
+   */
   readonly #stateByApi = new Map<
     ApiName,
     { budget: WorkBudget; undecodedAtMsByClient: Map<string, number> }
@@ -103,7 +121,10 @@ export class ErrorTracker {
     }
   }
 
-  /** Call it when the request arrives: a client that waits for a response has not given up. */
+  /**
+   * Forgets and returns the errors that a request retries. Call it when the request arrives,
+   * because a client that waits for a response has not given up.
+   */
   recordAttempt(request: ObservedRequest): RetriedErrors | undefined {
     const { isInCluster, services } = this.#context;
     if (!isInCluster && this.#errorByKey.size === 0) return undefined;
@@ -133,8 +154,9 @@ export class ErrorTracker {
   }
 
   /**
-   * A client that uses a topic or a coordinator has found it. A list of all topics shows nothing,
-   * since clients fetch that in the background.
+   * Lists the keys of the errors that a request retries. These include failed Metadata and
+   * FindCoordinator requests, because a client that uses a topic or a coordinator has found it. A
+   * request for all topics retries nothing, since clients send it in the background.
    */
   #listAttemptKeys(
     { clientId, api }: ObservedRequest,
@@ -146,7 +168,8 @@ export class ErrorTracker {
     if ((groupId ?? transactionalId) !== undefined) {
       keys.push(buildResourceKey(clientId, 'findCoordinator', resource));
     }
-    // At the time of the error, the broker may have known the topic only by its id.
+    // Adds a key with the topic id, because at the time of the error, the broker may have known the
+    // topic only by its id.
     if (api === 'fetch' || api === 'metadata') {
       keys.push(buildResourceKey(clientId, api, { topicId, partition }));
     }
@@ -154,7 +177,10 @@ export class ErrorTracker {
     return keys;
   }
 
-  /** A reset causes errors on the connections that are older than it. */
+  /**
+   * Records the errors in the response to `request`. Transient errors are skipped if
+   * `wasConnectedBeforeReset`, because a reset causes them on older connections.
+   */
   recordErrors(
     request: ObservedRequest,
     retriedErrors: RetriedErrors | undefined,

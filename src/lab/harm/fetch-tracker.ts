@@ -28,7 +28,7 @@ import type { RecentBatch, WriteTracker } from './write-tracker.ts';
 
 interface FetchTimes {
   readonly monotonicMs: number;
-  /** The time of the response, unless further requests may have gone unobserved. */
+  /** When the response was sent. Unset if sampling may have hidden further requests. */
   idleSinceAtMs?: number;
 }
 
@@ -40,9 +40,12 @@ interface LastFetch {
 interface ConnectionState {
   readonly fetchingConnection: FetchingConnection;
   readonly lastFetchByPartition: Map<string, LastFetch>;
-  /** For the partitions in which the connection began at the end. */
+  /** The batches that the connection skipped in each partition in which it began at the end. */
   readonly skippedByPartition: Map<string, { batches: readonly StoredBatch[] }>;
-  /** In a session, a request also reads the partitions that it does not name. */
+  /**
+   * The latest fetch in a fetch session. Such a request also reads the partitions that it does not
+   * name.
+   */
   lastSessionFetch?: FetchTimes;
 }
 
@@ -55,7 +58,7 @@ interface PendingLookup extends EndOffsetLookup {
 
 const MAX_PARTITIONS_PER_CONNECTION = 1000;
 const MAX_LOOKUP_KEYS = 2000;
-/** Several consumers may have the same client id. */
+/** Several lookups are kept for each key, because several consumers may have the same client id. */
 const MAX_LOOKUPS_PER_KEY = 8;
 /** A consumer retries a lookup, or fetches from its result, within this time. */
 const LOOKUP_VALIDITY_MS = 10_000;
@@ -67,7 +70,10 @@ export class FetchTracker {
   readonly #fetchingConnections = new Set<FetchingConnection>();
   readonly #firstFetches: FirstFetch[] = [];
   readonly #repeatedFetches: RepeatedFetch[] = [];
-  /** These two are by partition and client id, because some clients fetch on another connection. */
+  /**
+   * `#lookups` and `#failedLookups` are keyed by partition and client id, because some clients look
+   * up an offset on one connection and fetch on another.
+   */
   readonly #lookups = new Map<string, PendingLookup[]>();
   readonly #failedLookups = new Map<
     string,
@@ -91,7 +97,7 @@ export class FetchTracker {
     );
   }
 
-  /** Call it with the response. */
+  /** Records the lookups of end offsets. Call it when `request` has its response. */
   recordListOffsets(request: ObservedRequest): void {
     const endPartitionNames = listEndLookupPartitions(request.body);
     if (endPartitionNames.size === 0) return;
@@ -120,7 +126,8 @@ export class FetchTracker {
       failedLookup !== undefined && monotonicMs - failedLookup.monotonicMs < LOOKUP_VALIDITY_MS;
     const beganAtMs = isRetry ? failedLookup.beganAtMs : request.monotonicMs;
 
-    // A refused client has waited until this retry.
+    // Extends the waits of a failed lookup until this retry, because the client has waited that
+    // long.
     const waits = isRetry
       ? failedLookup.waits.map((wait) => ({ ...wait, endAtMs: monotonicMs }))
       : [];
@@ -162,7 +169,10 @@ export class FetchTracker {
     setAndEvictOldest(this.#lookups, key, lookups, MAX_LOOKUP_KEYS);
   }
 
-  /** Call it when the request arrives. */
+  /**
+   * Records the fetch positions. Call it when the request arrives, and the returned function with
+   * the response.
+   */
   observeFetch(request: ObservedRequest): ResponseListener {
     const { clientId, connection, monotonicMs } = request;
     const state = getOrAdd(
@@ -227,7 +237,11 @@ export class FetchTracker {
     if (endLookup !== undefined) state.skippedByPartition.set(position.partitionName, endLookup);
   }
 
-  /** Keeps the lookup, which may be that of a new consumer with the same client id. */
+  /**
+   * Records that a connection which already read the partition jumps to the result of an end
+   * lookup. The lookup is not removed, because it may belong to a new consumer with the same client
+   * id.
+   */
   #recordRepeatedFetch(
     request: ObservedRequest,
     position: FetchPosition,
@@ -258,7 +272,10 @@ export class FetchTracker {
     return { clientId, connectionId: connection.id, topic, partitionName, timeMs, monotonicMs };
   }
 
-  /** A consumer from the earliest offset would not get deleted or aborted records either. */
+  /**
+   * Returns the batches that a consumer skipped by starting at the end. Leaves out deleted and
+   * aborted records, which a consumer from the earliest offset would not get either.
+   */
   #selectReadableBatches(
     request: ObservedRequest,
     { topic, partition: index }: FetchPosition,

@@ -32,7 +32,10 @@ const NO_FINDINGS: HarmFindings = { harms: [], gaps: [] };
 const OVERFLOW_GAP =
   'there were too many clients, partitions or errors to check all of them for harm';
 
-/** After these, a consumer may fetch from new partitions. */
+/**
+ * After a request of these APIs, a consumer may fetch from new partitions, so sampling starts
+ * afresh.
+ */
 const CONSUMER_START_APIS: ReadonlySet<string> = new Set([
   'syncGroup',
   'offsetFetch',
@@ -50,7 +53,7 @@ interface ObservedConnection {
 const isSampledApi = (api: string): api is SampledApi =>
   api === 'produce' || api === 'fetch' || api === 'offsetCommit';
 
-/** The loggers are the service that a node keeps when it restarts. */
+/** Keyed by a node's `loggers`, because that service stays the same when the node restarts. */
 const observerByLoggers = new WeakMap<object, HarmObserver>();
 
 /** Returns the one observer of this node. Call it again after each restart. */
@@ -107,7 +110,8 @@ export class HarmObserver implements TrackerContext {
   }
 
   readMonotonicMs(): number {
-    // A virtual clock stands still between requests.
+    // Each reading is later than the one before, so that events keep their order when a virtual
+    // clock stands still.
     this.#latestAtMs = Math.max(this.#latestAtMs + 0.0001, this.#clock.monotonic());
     return this.#latestAtMs;
   }
@@ -128,7 +132,8 @@ export class HarmObserver implements TrackerContext {
     }
 
     intercept((next, hasInnerLayers) => {
-      // Faults and delays leave their notes only on requests that are examined.
+      // Requests are sampled only without faults and `--worst-case`, because these can annotate
+      // only the requests that are examined.
       const maySkip = !hasInnerLayers && worstCase === undefined;
       return (header, connection, isDuringShutdown) => {
         const isSkipped =
@@ -155,7 +160,8 @@ export class HarmObserver implements TrackerContext {
   }
 
   #trySkip({ servedApi: { name } }: ParsedRequestHeader, connection: MutableConnection): boolean {
-    // It may be the retry of a commit that another broker has refused.
+    // In a cluster, no OffsetCommit is skipped, because it may be the retry of a commit that
+    // another broker has refused.
     if (name === 'offsetCommit' && this.isInCluster) return false;
 
     return (
@@ -214,7 +220,8 @@ export class HarmObserver implements TrackerContext {
       if (CONSUMER_START_APIS.has(request.api)) this.#samplingEpoch++;
 
       deleteRequestAnnotations(connection, header.correlationId);
-      // The client of a closed connection gets nothing, and the request's memory may be reused.
+      // Ignores the response on a closed connection: the client does not get it, and the request's
+      // memory may have been reused.
       if (onResponse !== undefined && !connection.closed) ignoreInvalidBytes(onResponse);
       return responseChunks;
     };
@@ -301,7 +308,7 @@ export class HarmObserver implements TrackerContext {
     };
   }
 
-  /** The test ends now, although its clients may go on. */
+  /** Records that a test has failed and ends at this moment, although its clients may go on. */
   recordFailedTest(startTimeMs: number): void {
     const { failedTests } = this.#period;
     if (failedTests.length >= MAX_FAILED_TESTS_PER_PERIOD) return;
@@ -310,7 +317,7 @@ export class HarmObserver implements TrackerContext {
     failedTests.push({ startTimeMs, endTimeMs, endAtMs: this.readMonotonicMs() });
   }
 
-  /** Everything since the start, as if the run ended now. */
+  /** Returns all observations since the broker started, as if the run ended at this moment. */
   collectRun(): HarmObservations {
     const periods = [...this.#archive.map(({ period }) => period), this.#collectForRun()];
     const { harms, gaps } = this.#earlierFindings;
@@ -318,7 +325,8 @@ export class HarmObserver implements TrackerContext {
   }
 
   /**
-   * Everything since the latest reset or clear, without the refusals, which a report has anyway.
+   * Returns the observations since the latest reset or clear. Refusals are left out, because a
+   * failure report lists them anyway.
    */
   collectTest(sinceMs: number): HarmObservations {
     const periods = this.#archive
@@ -363,7 +371,10 @@ function isClientRequest(
   return !isRequestOfOtherBroker(header, connection, services);
 }
 
-/** The broker answers invalid bytes in its own way, which an observer must not change. */
+/**
+ * Ignores a request that cannot be decoded. The broker has its own reaction to invalid bytes, which
+ * the observer must not change.
+ */
 function ignoreInvalidBytes<T>(observe: () => T): T | undefined {
   try {
     return observe();

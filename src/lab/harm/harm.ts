@@ -12,7 +12,10 @@ export const HARM_KINDS = [
   'delayed-response',
 ] as const;
 
-/** Its texts are sentences without a full stop, about one of the equal harms. */
+/**
+ * One harm, or `count` equal ones. The texts describe one of them, as sentences without a full
+ * stop.
+ */
 export interface Harm {
   readonly kind: (typeof HARM_KINDS)[number];
   /** False if the broker cannot see whether the application was affected. */
@@ -30,17 +33,17 @@ export interface Harm {
   readonly cause: string;
   readonly evidence: string;
   readonly remedy: string;
-  /** The delays of the worst case that led to it. */
+  /** The delays of `--worst-case` that led to the harm. */
   readonly delays: readonly string[];
-  /** The flag that leaves these delays out. */
+  /** The command-line flag that turns `delays` off. */
   readonly exclusion?: string | undefined;
-  /** The broker's setting that led to it, as `name=value`. */
+  /** The broker setting that led to the harm, as `name=value`. */
   readonly setting?: string | undefined;
-  /** A test's own fault has caused it. */
+  /** Whether a fault that the test injected has caused the harm. */
   readonly isInjected?: boolean | undefined;
-  /** The report on a failed test has covered its time. */
+  /** Whether the harm happened during a test that was reported as failed. */
   readonly isInFailedTest?: boolean | undefined;
-  /** Its topics had no records, so the client has missed none. */
+  /** Whether the harm's topics had no records, so that the client has missed none. */
   readonly hasOnlyEmptyTopics?: boolean | undefined;
 }
 
@@ -90,13 +93,19 @@ export const isConsumerStartHarm = ({ kind }: Harm): boolean =>
 export const isCausedByTiming = (harm: Harm): boolean =>
   harm.delays.length > 0 || (harm.setting !== undefined && isConsumerStartHarm(harm));
 
-/** Many passing tests start a consumer, and close it at once. */
+/**
+ * A harm on empty topics is minor outside a failed test, because many passing tests start a
+ * consumer and close it at once.
+ */
 export const isMinorHarm = ({ isCertain, hasOnlyEmptyTopics, isInFailedTest }: Harm): boolean =>
   isCertain && hasOnlyEmptyTopics === true && isInFailedTest !== true;
 
 export const LONGER_TIMEOUT_REMEDY = 'If the test has timed out, give it a longer timeout';
 
-/** If all tests have passed, none of them has waited in vain for such a consumer. */
+/**
+ * Whether a harm can only explain a test that timed out. If all tests have passed, none of them has
+ * waited in vain for the harmed client.
+ */
 export const explainsOnlyTimeouts = ({ kind, remedy }: Harm): boolean =>
   kind === 'never-started' || remedy === LONGER_TIMEOUT_REMEDY;
 
@@ -106,7 +115,10 @@ export const compareMinorLast = (a: Harm, b: Harm): number =>
 const compareFailedTestsFirst = (a: Harm, b: Harm): number =>
   Number(b.isInFailedTest === true) - Number(a.isInFailedTest === true);
 
-/** Tests invent new names for their topics, groups and clients, so names make no difference. */
+/**
+ * Harms with the same key are counted together. The key has no names, because tests invent new
+ * names for their topics, groups and clients.
+ */
 const buildEqualityKey = ({
   kind,
   isCertain,

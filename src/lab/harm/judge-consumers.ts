@@ -15,7 +15,10 @@ import type {
 } from './observations.ts';
 import { MAX_RECENT_BATCHES } from './write-tracker.ts';
 
-/** An application may have started its consumer so long before the first request. */
+/**
+ * How long before its first request an application may have started its consumer. Records that were
+ * written in this time count as possibly skipped.
+ */
 const UNSEEN_START_MS = 1500;
 
 const EARLIEST_REMEDY =
@@ -40,7 +43,7 @@ interface SkippedPartition extends ConsumerStart {
   readonly batches: EndOffsetLookup['batches'];
 }
 
-/** `concurrentPeriods`: those of all brokers that overlap `period`, and itself. */
+/** `concurrentPeriods` holds `period` itself and the overlapping periods of all brokers. */
 export function findSkippedRecords(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -65,7 +68,8 @@ export function findSkippedRecords(
     return [...matchFetchesToMembers(fetches, clientMembers)].flatMap(([fetch, candidates]) => {
       const { endLookup, partitionName } = fetch;
       if (endLookup === undefined) return [];
-      // A member that continues at its committed offset has only asked for its lag.
+      // A member with a committed offset has skipped nothing: it continues at that offset, and has
+      // asked for the end only to compute its lag.
       if (candidates.some(({ partitions }) => partitions[partitionName]?.hasCommit === true)) {
         return [];
       }
@@ -90,8 +94,9 @@ export function findSkippedRecords(
 }
 
 /**
- * Without a reset between its two fetches, the consumer has read the records, and asked for its
- * lag.
+ * Finds records that a consumer skipped because a rebalance without a committed offset moved it to
+ * the end. Without such an offset reset between its two fetches, the consumer has read the records,
+ * and asked for the end only to compute its lag.
  */
 function findSkipAfterRebalance(
   fetch: RepeatedFetch,
@@ -115,7 +120,8 @@ function findSkipAfterRebalance(
       );
       if (reset === undefined) return [];
 
-      // Until the assignment, another member may have read the records.
+      // If the partition had another owner, only records after the assignment count as skipped,
+      // because that member may have read the earlier ones.
       const { groupId } = member;
       const hadOtherOwner = owners.some((owner) => owner !== member && owner.groupId === groupId);
       const stoppedAtMs = Math.max(member.beganAtMs, Math.min(reset.joinedAtMs, idleSinceAtMs));
@@ -132,8 +138,9 @@ function findSkipAfterRebalance(
 }
 
 /**
- * A fetch names no group, and consumers may have the same client id. So each of the `fetches` of
- * one partition gets all members that it may come from, until as many fetches as members have come.
+ * Yields each first fetch of one partition with all members that it may come from. A fetch names no
+ * group, and consumers may have the same client id. Once there have been as many fetches as
+ * candidates, these members are no candidates for later fetches.
  */
 function* matchFetchesToMembers(
   fetches: readonly FirstFetch[],
@@ -172,7 +179,8 @@ function findMemberStart(
     (otherMember) => otherMember !== member && otherMember.groupId === groupId,
   );
 
-  // Until the assignment, the records were another member's to read.
+  // If the partition had another owner, the member's start is its assignment, because the earlier
+  // records were that owner's to read.
   const hadOtherOwner = otherMembers.some(
     ({ partitions, leftAtMs, disconnectedAtMs }) =>
       (partitions[partitionName]?.assignedAtMs ?? Infinity) < assignedAtMs &&
@@ -196,14 +204,18 @@ function findMemberStart(
         lookup.lastAtMs > member.beganAtMs - MAX_LOOKUP_PAUSE_MS,
     )
     .sort((a, b) => a.beganAtMs - b.beganAtMs);
-  // An earlier lookup that has succeeded may be that of an admin client.
+  // Takes the first FindCoordinator lookup that had to wait, or else the last one. An earlier
+  // lookup that succeeded may be that of an admin client.
   const lookup = lookups.find((candidate) => candidate.waits.length > 0) ?? lookups.at(-1);
 
   const lookupWaits = (lookup?.waits ?? []).map((wait) => ({ ...wait, endAtMs: member.beganAtMs }));
   return { beganAtMs: (lookup ?? member).beganAtMs, groupId, waits: [...lookupWaits, ...waits] };
 }
 
-/** Of several possible `memberStarts`, the latest one counts, so that no harm is invented. */
+/**
+ * Returns the batches that were written after the consumer began, and that it skipped. Of several
+ * possible `memberStarts`, the latest one counts, so that no harm is invented.
+ */
 function findSkippedBatches(
   fetch: FirstFetch,
   endLookup: EndOffsetLookup,
@@ -303,8 +315,8 @@ export function findUnstartedConsumers(
         ),
     );
 
-  // A refused member may have gone on at another coordinator. One without partitions has nothing to
-  // fetch.
+  // Leaves out members that were refused, except by a delay, because they may have gone on at
+  // another coordinator. Also leaves out members without partitions, which have nothing to fetch.
   const unstartedMembers = period.members
     .map((member) => rewindToTestEnd(member, period))
     .filter(({ isRejoin, isOutcomeUnknown }) => !isRejoin && isOutcomeUnknown !== true)
@@ -313,7 +325,8 @@ export function findUnstartedConsumers(
 
   const endLookups = concurrentPeriods.flatMap(({ unusedEndLookups }) => unusedEndLookups);
 
-  // A delay is noted only for the first of the members that wait together.
+  // Shares the waits among a group's members, because a delay is recorded only for the first of the
+  // members that wait together.
   return [...groupBy(unstartedMembers, ({ groupId }) => groupId).values()].flatMap((members) => {
     const sharedWaits = members
       .flatMap(({ waits }) => waits)
@@ -324,7 +337,7 @@ export function findUnstartedConsumers(
     );
 
     return members.map((member) => {
-      // A shorter wait with the same cause would add nothing.
+      // Takes only the longest wait for each cause among those in progress when the member began.
       const joinedWaits = [...waitsByCause.values()].flatMap(
         (waits) =>
           waits.find(
@@ -338,7 +351,8 @@ export function findUnstartedConsumers(
       const endLookup = endLookups.find((lookup) => isBeyondNewRecord(lookup, member));
       if (endLookup === undefined) return harm;
 
-      // More time would not help a consumer that starts there.
+      // Replaces the remedy, because a longer timeout would not help a consumer that starts beyond
+      // the record.
       return {
         ...harm,
         evidence: `${harm.evidence}. It had got the end of ${endLookup.partitionName}, beyond a record that was written after it began`,
@@ -360,7 +374,10 @@ function isBeyondNewRecord(lookup: UnusedEndLookup, member: MemberAtTestEnd): bo
   );
 }
 
-/** The consumer of a test that has timed out goes on, and may start too late. */
+/**
+ * Returns the member's state at the end of its failed test. The consumer of a test that has timed
+ * out keeps running, and what it does later does not count.
+ */
 export function rewindToTestEnd(member: MemberStart, period: ObservedPeriod): MemberAtTestEnd {
   const failedTest = period.failedTests?.find(
     ({ startTimeMs, endAtMs }) => startTimeMs <= member.timeMs && member.beganAtMs < endAtMs,
@@ -411,13 +428,18 @@ export const formatConsumer = (clientId: string, groupId: string | undefined): s
 
 export const measureWait = ({ startAtMs, endAtMs }: ClientWait): number => endAtMs - startAtMs;
 
-/** A wait of less than a tenth of the longest one has not used up the time of a test. */
+/**
+ * Drops the waits that are shorter than a tenth of the longest one, because they have not used up
+ * the time of a test.
+ */
 export function selectLongWaits(waits: readonly ClientWait[]): readonly ClientWait[] {
   const longestMs = Math.max(0, ...waits.map(measureWait));
   return waits.filter((wait) => measureWait(wait) >= longestMs / 10);
 }
 
-/** The longest wait first. */
+/**
+ * Returns the delays and the setting that caused the waits, the cause of the longest wait first.
+ */
 export function listWaitCauses(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
   const sortedWaits = waits.toSorted((a, b) => measureWait(b) - measureWait(a));
   return {

@@ -10,7 +10,7 @@ import { canStillBeStored } from './write-tracker.ts';
 
 const OUT_OF_ORDER = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
 
-/** `concurrentPeriods`: those of all brokers that overlap `period`, and itself. */
+/** `concurrentPeriods` holds `period` itself and the overlapping periods of all brokers. */
 export function findLostWrites(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -41,7 +41,8 @@ export function findLostWrites(
 function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: boolean): Harm {
   const { clientId, partitionName, error, lastError, isUnacknowledged } = write;
   const isOvertaken = lastError === OUT_OF_ORDER && error !== OUT_OF_ORDER;
-  // A producer that has got past a delay has failed for another reason.
+  // If a retry got another error, the producer has got past the first one, so the last error is the
+  // cause and no delay is blamed. An overtaken batch keeps its first error.
   const cause =
     isOvertaken || error === lastError
       ? write
@@ -117,7 +118,8 @@ export function findAbandonedRequests(
       attemptsByKey.get(key)?.some(([, attemptAtMs]) => attemptAtMs > monotonicMs),
     );
 
-  // One request may have failed for many partitions.
+  // Groups the errors by request and topic, so that a request that failed for many partitions is
+  // one harm.
   const errorsByRequest = groupBy(
     period.lastErrors.filter((lastError) => !wasRetried(lastError)),
     ({ monotonicMs, topic, error }) => `${monotonicMs} ${topic} ${error}`,
@@ -132,7 +134,8 @@ export function findAbandonedRequests(
   return [...errorsByRequest.values()].flatMap(([lastError]) => {
     if (lastError === undefined) return [];
 
-    // Clients refresh the metadata of a deleted topic in the background.
+    // A topic that has existed gets no hint about its creation, because clients also refresh the
+    // metadata of a deleted topic in the background.
     const hasExisted = lastError.hasTopic === true || formerTopics.has(lastError.topic ?? '');
     if (hasExisted) return describeLastError(lastError);
     if (lastError.isCreationForbidden) return describeForbiddenCreation(lastError);
@@ -142,7 +145,10 @@ export function findAbandonedRequests(
   });
 }
 
-/** The first write creates a topic, so the mistake may be the producer's. */
+/**
+ * Adds a hint that no record has arrived for a missing topic. The first write would have created
+ * the topic, so the mistake may be the producer's.
+ */
 function describeUnwrittenTopic(lastError: LastError, writtenTopics: readonly string[]): Harm {
   const harm = describeLastError(lastError);
   if (lastError.topic === undefined || harm.delays.length > 0) return harm;
@@ -157,7 +163,8 @@ function describeUnwrittenTopic(lastError: LastError, writtenTopics: readonly st
 
 const describeForbiddenCreation = (lastError: LastError): Harm => ({
   ...describeLastError(lastError),
-  // The reset may have deleted a topic that the client no longer needs.
+  // The harm is uncertain for a client that outlived a reset, which may have deleted a topic that
+  // the client does not need any more.
   isCertain: !lastError.wasConnectedBeforeReset,
   setting: 'auto.create.topics.enable=false',
   evidence: 'The topic does not exist, and the client expected the broker to create it',

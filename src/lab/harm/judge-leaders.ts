@@ -1,4 +1,7 @@
-/** In a cluster, partitions arrive separately without any delay, so no single broker sees it. */
+/**
+ * Finds consumers that read one topic from several leaders. In a cluster, the partitions' records
+ * arrive separately even without a delay, and no single broker can see that.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { SEPARATE_PARTITIONS_ADVICE } from '../worst-case/cluster-advice.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
@@ -26,7 +29,8 @@ export function findReadsFromSeveralLeaders(
   const missingReadsByReader = groupBy(listMissingReads(period, concurrentPeriods), buildReaderKey);
 
   return [...fetchesByReader.values()].flatMap(([fetch, ...otherFetches]) => {
-    // Only one of the leaders reports it.
+    // Only the leader of the reader's first fetch in the list reports the harm, so that it counts
+    // once.
     if (fetch?.leaderPeriod !== period) return [];
 
     const otherFetch = otherFetches.find(
@@ -37,7 +41,8 @@ export function findReadsFromSeveralLeaders(
       return describeRead(fetch, ` and ${otherFetch.partitionName} from different brokers`);
     }
 
-    // The first leader's records can end a poll before the consumer has asked the other leaders.
+    // Also reports an assigned partition that was never fetched: the first leader's records can end
+    // a poll before the consumer has asked the other leaders.
     const missingRead = missingReadsByReader.get(buildReaderKey(fetch))?.[0];
     if (missingRead === undefined) return [];
 
@@ -45,7 +50,10 @@ export function findReadsFromSeveralLeaders(
   });
 }
 
-/** Lists the assigned partitions without a fetch, of topics that also have records elsewhere. */
+/**
+ * Lists the assigned partitions that were never fetched, for topics that also have records on other
+ * leaders.
+ */
 function listMissingReads(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -61,7 +69,8 @@ function listMissingReads(
     concurrentPeriods.flatMap(({ firstFetches }) => firstFetches.map(buildReadKey)),
   );
 
-  // A member may have fetched a partition of an earlier assignment before this period.
+  // Takes only partitions that were assigned in this period. A member may have fetched the others
+  // before the period began.
   const assignedReads = concurrentPeriods
     .flatMap(({ members }) => members)
     .flatMap(({ clientId, partitions }) =>

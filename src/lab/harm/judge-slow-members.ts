@@ -1,4 +1,7 @@
-/** Concludes what may have used up the time of a test, whose deadline the broker does not know. */
+/**
+ * Finds frequent rebalances and late starts, which may have used up the time of a test. They are
+ * only possible harms, because the broker does not know the test's deadline.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatNameList } from '../../inspect/explain/cause.ts';
 import { createHarm, formatClient, type Harm, LONGER_TIMEOUT_REMEDY } from './harm.ts';
@@ -12,7 +15,7 @@ import {
 import { hasFrequentRebalances } from './member-tracker.ts';
 import type { ObservedPeriod } from './observations.ts';
 
-/** A wait has not mattered to a member that stays so many times longer. */
+/** A wait is ignored if the member then stays in its group this many times as long as it waited. */
 const MAX_READING_TIME_PER_WAIT = 3;
 
 export function findFrequentRebalances({ members }: ObservedPeriod): readonly Harm[] {

@@ -39,7 +39,8 @@ export function judgeHarms(
   const isWorstCase = observations.some(({ worstCase }) => worstCase !== undefined);
 
   const judgePeriod = (period: ObservedPeriod): readonly Harm[] => {
-    // Another broker no longer knows whether the clients went on.
+    // Judges no period for which a broker has dropped its observations, because the clients may
+    // have gone on at that broker. Only the harms that the period recorded itself remain.
     if (period.startAtMs < completeFromAtMs) return period.harms;
 
     const concurrentPeriods = allPeriods.filter(
@@ -68,7 +69,10 @@ export function judgeHarms(
   );
 }
 
-/** Adds what tells the harms of failed tests from those of passing ones. */
+/**
+ * Returns a function that adds `hasOnlyEmptyTopics` and `isInFailedTest` to a harm. Both help to
+ * tell the harms of failed tests from those of passing ones.
+ */
 function createHarmRater(
   { emptyTopics, failedTests = [] }: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -93,7 +97,10 @@ function createHarmRater(
   };
 }
 
-/** Before this time, a client may have gone on at a broker that does not know it. */
+/**
+ * Returns the time from which all brokers were observed. Before it, a client may have gone on at a
+ * broker that has no record of that.
+ */
 function findCommonStartAtMs(observations: readonly HarmObservations[]): number {
   if (!coversAllBrokers(observations)) return Infinity;
 
@@ -122,7 +129,10 @@ const markUncertain = (harm: Harm): Harm => ({
   evidence: `${harm.evidence}. Another broker may have seen more`,
 });
 
-/** A refusal, or a consumer that never started, says more than that its client gave up. */
+/**
+ * Removes harms that repeat a more specific one. For example, a refusal, or a consumer that never
+ * started, says more than that the same client gave up.
+ */
 function removeRepetitions(harms: readonly Harm[]): readonly Harm[] {
   const refusalErrors = new Set(
     harms.flatMap(({ kind, error }) => (kind === 'refusal' ? error : [])),
@@ -134,14 +144,15 @@ function removeRepetitions(harms: readonly Harm[]): readonly Harm[] {
     (delays.length === 0 && refusalErrors.has(error)) ||
     (!isCertain && groups.some((group) => unstartedGroups.has(group)));
 
-  // So does a certain harm say more than the delayed response that led to it.
+  // A delayed response is dropped if it led to a certain harm, which says more.
   const listDelayKeys = ({ clientIds, topics, delays }: Harm): readonly string[] =>
     topics.flatMap((topic) => delays.map((delay) => `${delay} ${topic} ${clientIds.join()}`));
   const harmfulDelayKeys = new Set(
     harms.filter(({ isCertain }) => isCertain).flatMap(listDelayKeys),
   );
 
-  // A lost write quotes the refusal of a limit. That of an ACL stays, since it has its own remedy.
+  // A refusal by a limit is dropped if a lost write already quotes it. A refusal by an ACL stays,
+  // since it has its own remedy.
   const getRefusalKey = ({ clientIds, topics, error, remedy }: Harm): string =>
     JSON.stringify([clientIds, topics, error, remedy]);
   const quotedRefusalKeys = new Set(

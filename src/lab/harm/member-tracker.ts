@@ -24,14 +24,17 @@ type Assignment = readonly { readonly topic: string; readonly partitions: readon
 interface PendingRequest {
   readonly monotonicMs: number;
   readonly annotations: RequestAnnotations;
-  /** The setting that makes it wait. */
+  /** The broker setting that makes the request wait, as `name=value`. */
   readonly setting: string | undefined;
 }
 
 interface Rebalance {
   readonly joinedAtMs: number;
   readonly assignedAtMs: number;
-  /** The assigned partitions for whose committed offsets the member has not asked since. */
+  /**
+   * The assigned partitions whose committed offsets the member has not fetched since this
+   * rebalance.
+   */
   readonly uncheckedPartitions: Set<string>;
 }
 
@@ -43,7 +46,7 @@ const FREQUENT_REBALANCE_WINDOW_MS = 30_000;
 const MAX_NAMES = 100;
 const MAX_PARTITIONS_PER_MEMBER = 1000;
 
-/** With these, a join goes on. */
+/** With these error codes, a member's attempt to join has not failed. */
 const JOIN_PROGRESS_CODES: ReadonlySet<number> = new Set([
   ErrorCode.NONE,
   ErrorCode.MEMBER_ID_REQUIRED,
@@ -83,7 +86,10 @@ export class MemberTracker {
     return undefined;
   }
 
-  /** The members that were joining begin again, possibly without their member ids. */
+  /**
+   * Marks the members that were still joining as failed, because after a restart of the broker they
+   * begin again, possibly without their member ids.
+   */
   recordRestart(): void {
     for (const member of [...this.#membersByGroup.values()].flat()) {
       member.hasFailed ||= member.assignedTopics === undefined && member.leftAtMs === undefined;
@@ -260,7 +266,10 @@ export class MemberTracker {
     return this.#memberById.get(truncateToLimitMemory(memberId));
   }
 
-  /** A client that was refused comes back without a member id, and often on a new connection. */
+  /**
+   * Returns a new member for a join without a member id, or the same client's member whose join has
+   * not succeeded. A refused client comes back without a member id, and often on a new connection.
+   */
   #beginMember(
     request: ObservedRequest,
     fullGroupId: string,

@@ -13,7 +13,7 @@ export interface ClientWait {
   readonly startAtMs: number;
   readonly endAtMs: number;
   readonly worstCaseDelayName?: string | undefined;
-  /** As `name=value`. */
+  /** The broker setting that caused the wait, as `name=value`. */
   readonly setting?: string | undefined;
 }
 
@@ -26,7 +26,7 @@ export interface CoordinatorLookup {
   readonly waits: ClientWait[];
 }
 
-/** After a rebalance, a member has found no committed offset for these partitions. */
+/** The partitions for which a member has found no committed offset after a rebalance. */
 export interface OffsetReset {
   readonly joinedAtMs: number;
   readonly assignedAtMs: number;
@@ -45,17 +45,23 @@ export interface MemberStart {
   readonly isRejoin: boolean;
   readonly hasOtherMembers: boolean;
   readonly waits: ClientWait[];
-  /** Whether an error or a fault has ended its latest attempt to join. */
+  /** Whether an error or a fault has ended the member's latest attempt to join. */
   hasFailed: boolean;
   isRefusedByDelay?: boolean;
-  /** Undefined until its first assignment. */
+  /** Undefined until the member's first assignment. */
   assignedTopics?: readonly string[];
-  /** By name, each partition that it has ever had. */
+  /** Each partition that the member has ever been assigned, by partition name. */
   readonly partitions: Record<string, { readonly assignedAtMs: number; hasCommit?: boolean }>;
-  /** The ends of its latest rebalances, or of the first ones that followed each other closely. */
+  /**
+   * When the member's latest rebalances ended. The list stops changing once it shows frequent
+   * rebalances.
+   */
   rebalancesAtMs: readonly number[];
   readonly offsetResets: OffsetReset[];
-  /** Whether the broker has stopped following it in the middle of a test. */
+  /**
+   * Whether the broker stopped tracking the member in the middle of a test, because there were too
+   * many observations.
+   */
   readonly isOutcomeUnknown?: boolean;
   leftAtMs?: number | undefined;
   disconnectedAtMs?: number | undefined;
@@ -76,7 +82,7 @@ export interface StoredBatch {
 
 /** A client has asked for the end of a partition. */
 export interface EndOffsetLookup {
-  /** Its first attempt. */
+  /** When the client first asked. Failed attempts count, too. */
   readonly beganAtMs: number;
   readonly monotonicMs: number;
   readonly offset: number;
@@ -105,12 +111,17 @@ export interface FirstFetch {
   readonly endLookup?: EndOffsetLookup | undefined;
 }
 
-/** A connection has moved on to the end that its client has asked for, by reading or by a reset. */
+/**
+ * A fetch with which a connection has moved on to the end offset that its client has asked for,
+ * either by reading or by an offset reset.
+ */
 export interface RepeatedFetch extends FirstFetch {
-  /** Has only the batches from the previous fetch offset on. */
+  /** The lookup's `batches` are only those from the previous fetch offset on. */
   readonly endLookup: EndOffsetLookup;
   readonly previousAtMs: number;
-  /** The connection has got no records of the partition since. Undefined if that is not known. */
+  /**
+   * Since when the connection has got no records of the partition. Undefined if that is not known.
+   */
   readonly idleSinceAtMs: number | undefined;
 }
 
@@ -124,7 +135,7 @@ export interface FailedTest {
 /** Why a request has failed. */
 export interface FailureOrigin {
   readonly worstCaseDelayName?: string | undefined;
-  /** The sentence about the request that has met the delay. */
+  /** The sentence that describes how the request ran into the delay of `--worst-case`. */
   readonly raceCause?: string | undefined;
   readonly raceRemedy?: string | undefined;
   readonly isInjected: boolean;
@@ -139,22 +150,25 @@ export interface UnstoredWrite extends FailureOrigin {
   readonly timeMs: number;
   readonly monotonicMs: number;
   readonly recordCount: number;
-  /** Those of its records that no later batch has had. Undefined if they were not read. */
+  /**
+   * The hashes of the batch's records that no later batch has contained. Undefined if the records
+   * were not decoded.
+   */
   recordHashes: readonly number[] | undefined;
-  /** With acks=0, a producer never sends a batch again. */
+  /** Whether the request had acks=0, with which a producer never sends a batch again. */
   readonly isUnacknowledged: boolean;
-  /** Whether a fault holds it back, and may still let it through. */
+  /** Whether a fault holds the batch back, and may still let it through. */
   readonly isHeld: boolean;
-  /** Undefined if it was dropped, or is still held. */
+  /** The first error. Undefined if a fault has dropped the batch, or still holds it. */
   readonly error: string | undefined;
   readonly lastError: string | undefined;
   readonly reason: string | undefined;
 }
 
-/** What a topic has stored, so that a retry can be recognised. */
+/** The hashes of the records that a topic has stored, by which a retry is recognised. */
 export interface StoredRecords {
   readonly topic: string;
-  /** The latest write whose records were not read. */
+  /** The time of the latest write whose records have no hashes in `batches`. */
   unhashedWriteAtMs: number;
   readonly batches: { readonly monotonicMs: number; readonly recordHashes: readonly number[] }[];
 }
@@ -162,24 +176,27 @@ export interface StoredRecords {
 /** An error after which the client has not asked this broker again. */
 export interface LastError extends FailureOrigin, HarmSubject {
   readonly clientId: string;
-  /** The keys of `attempts` that show a retry. */
+  /** The keys under which a retry would appear in `ObservedPeriod.attempts`. */
   readonly retryKeys: readonly string[];
   readonly monotonicMs: number;
   readonly count: number;
   readonly api: string;
-  /** Such as `asked for the offsets of orders-0`. */
+  /** What the client did, such as `asked for the offsets of orders-0`. */
   readonly action: string;
   readonly error: string;
   readonly reason: string | undefined;
   /** Whether correct programs end with this error, too. */
   readonly mayBeHarmless: boolean;
-  /** Whether the request has made the broker create the topic that it has missed. */
+  /** Whether the request has made the broker create the missing topic. */
   readonly createsTopic: boolean;
-  /** Whether the client has asked for that, and the broker's setting forbids it. */
+  /**
+   * Whether the client has asked the broker to create the topic, and auto.create.topics.enable
+   * forbids it.
+   */
   readonly isCreationForbidden: boolean;
-  /** Whether its connection is older than the latest reset. */
+  /** Whether the client's connection is older than the latest reset. */
   readonly wasConnectedBeforeReset: boolean;
-  /** Whether the broker has its topic by now. */
+  /** Whether the topic exists at the end of the period. */
   readonly hasTopic?: boolean;
 }
 
@@ -206,7 +223,7 @@ export interface ObservedPeriod {
   readonly lastErrors: readonly LastError[];
   /** The latest request of each client on each resource. */
   readonly attempts: readonly (readonly [key: string, monotonicMs: number])[];
-  /** These need no observations of other brokers. */
+  /** The harms that this broker can conclude without the observations of other brokers. */
   readonly harms: readonly Harm[];
 }
 
@@ -215,9 +232,9 @@ export interface HarmObservations {
   readonly brokerIds: readonly number[];
   /** The value of `--worst-case`. */
   readonly worstCase: string | undefined;
-  /** Earlier harms are not reported. By the broker's clock. */
+  /** Harms before this time, by the broker's clock, are not reported. */
   readonly sinceMs: number;
-  /** A node of a cluster gets a new observer at each start. */
+  /** When the observer began. A node of a cluster gets a new observer at each start. */
   readonly startedAtMs: number;
   /** The broker has dropped its observations from before this time. */
   readonly completeFromAtMs: number;

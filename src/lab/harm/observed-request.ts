@@ -1,4 +1,4 @@
-/** What the trackers of the harm observer get. */
+/** The request and the context that the harm observer passes to its trackers. */
 import type { BrokerServices } from '../../api/context.ts';
 import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
 import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
@@ -10,7 +10,7 @@ import type { RequestAnnotations } from '../requests/request-notes.ts';
 import type { ClientWait, FailureOrigin } from './observations.ts';
 
 export interface TrackerContext {
-  /** A restart replaces them. */
+  /** The broker's current services. A restart replaces them. */
   readonly services: BrokerServices;
   readonly isInCluster: boolean;
   /** Whether another broker may delay the markers of transactions. */
@@ -22,7 +22,10 @@ export interface TrackerContext {
 /** Runs before the client gets the response. */
 export type ResponseListener = () => void;
 
-/** Decodes only on demand. Its memory is valid until the client has the response. */
+/**
+ * A request and its response, decoded only on demand. The request's memory is valid only until the
+ * client has the response.
+ */
 export class ObservedRequest {
   readonly api: ApiName;
   readonly clientId: string;
@@ -54,7 +57,10 @@ export class ObservedRequest {
     this.#bodyPosition = header.body.position;
   }
 
-  /** With a new reader, because the broker has moved the first one. */
+  /**
+   * Returns the header with a new reader for the body, because the broker has moved the original
+   * reader.
+   */
   get header(): ParsedRequestHeader {
     const { buffer, end } = this.#header.body;
     return { ...this.#header, body: new Reader(buffer, this.#bodyPosition, end) };
@@ -69,7 +75,10 @@ export class ObservedRequest {
     return this.body as unknown as ApiTypes[N]['request'];
   }
 
-  /** Not for responses with records, which may be ranges of files. */
+  /**
+   * Do not call this for a response with records, whose chunks may be ranges of files instead of
+   * buffers.
+   */
   decodeResponse<N extends ApiName>(): ApiTypes[N]['response'] {
     const bytes = Buffer.concat((this.responseChunks ?? []) as readonly Buffer[]);
     return decodeResponseBytes(this.#header, bytes) as unknown as ApiTypes[N]['response'];
@@ -80,7 +89,10 @@ export class ObservedRequest {
     return extractResponseErrors(this.failedResponse as Struct, this.body);
   }
 
-  /** `error`: undefined for a request that got no error. */
+  /**
+   * Finds the fault or the delay that caused `error`. Pass undefined for a request that got no
+   * error.
+   */
   findFailureOrigin(error: string | undefined): FailureOrigin {
     const { race, faults, errorSource } = this.annotations;
     const isInjected = error === undefined ? faults !== undefined : errorSource === 'fault';

@@ -20,7 +20,10 @@ import { canStillBeStored, WriteTracker } from './write-tracker.ts';
 
 /** No client waits longer before a retry. */
 const MAX_BACKOFF_MS = 30_000;
-/** The start of a consumer shows whether these have done harm. */
+/**
+ * A response that these delays hold back is not reported by itself, because the start of the
+ * consumer shows whether they have done harm.
+ */
 const MEMBER_DELAYS: ReadonlySet<string> = new Set(['rebalance', 'offsets']);
 
 export class PeriodTracker {
@@ -33,7 +36,10 @@ export class PeriodTracker {
   readonly #context: TrackerContext;
   readonly #startAtMs: number;
 
-  /** `previousTracker` is set if the same consumers go on. */
+  /**
+   * `previousTracker` is set if the period begins without a reset, so that its consumers are not
+   * taken for new ones.
+   */
   constructor(context: TrackerContext, previousTracker?: PeriodTracker) {
     this.#context = context;
     this.#startAtMs = context.readMonotonicMs();
@@ -76,7 +82,9 @@ export class PeriodTracker {
     };
   }
 
-  /** A fault or a delay has hit the request, which may never get a response. */
+  /**
+   * Records a request at once when a fault or a delay hits it, because it may never get a response.
+   */
   recordHeldRequest(request: ObservedRequest): void {
     const mayBeDropped = request.api === 'produce' && request.annotations.faults !== undefined;
     if (mayBeDropped) this.writes.recordUnstoredBatches(request);
@@ -87,7 +95,8 @@ export class PeriodTracker {
     const { api, clientId, header } = request;
     const { race } = request.annotations;
     if (race === undefined || race.error !== undefined || MEMBER_DELAYS.has(race.delay)) return;
-    // Clients repeat these by themselves.
+    // A stale Fetch or ApiVersions response does no harm, because clients repeat these requests by
+    // themselves.
     if (race.isStale === true && (api === 'fetch' || api === 'apiVersions')) return;
     if (request.isDelayRecorded) return;
     request.isDelayRecorded = true;
@@ -117,7 +126,11 @@ export class PeriodTracker {
     );
   }
 
-  /** Only the coordinator knows whether the transaction has ended. */
+  /**
+   * Records a possible harm if a read_committed client gets an end offset before an open
+   * transaction. The harm is not certain, because only the coordinator knows whether the
+   * transaction has ended and only its markers are late.
+   */
   #recordMissingMarkers(request: ObservedRequest): void {
     const { services, hasLateRemoteMarkers } = this.#context;
     if (!hasLateRemoteMarkers || request.body['isolationLevel'] !== READ_COMMITTED) return;
@@ -174,7 +187,10 @@ export class PeriodTracker {
     setAndEvictOldest(this.#harmByKey, key, { ...harm, count });
   }
 
-  /** False if only another broker knows. */
+  /**
+   * Whether the topic is known to have no records. False if this broker cannot read one of its
+   * partitions.
+   */
   #isTopicEmpty(topic: string): boolean {
     const { image, partitions } = this.#context.services;
     return [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])].every((index) => {
@@ -186,7 +202,7 @@ export class PeriodTracker {
     });
   }
 
-  /** A copy, which later requests do not change. */
+  /** Returns a copy of the observations, which later requests do not change. */
   collect(): ObservedPeriod {
     const memberObservations = this.members.collect();
     const errorObservations = this.#errors.collect();
@@ -210,7 +226,10 @@ export class PeriodTracker {
     return JSON.parse(JSON.stringify(period)) as ObservedPeriod;
   }
 
-  /** For a period that ends within a test: leaves out what clients may still put right. */
+  /**
+   * Like `collect`, for a period that ends within a test. Leaves out recent errors and unstored
+   * writes, which clients may still retry.
+   */
   collectSettled(): ObservedPeriod {
     const period = this.collect();
     const settledAtMs = period.endAtMs - MAX_BACKOFF_MS;

@@ -39,7 +39,8 @@ function listAclRefusals({ clientErrors, services }: RunningBroker): readonly Ha
     const report = buildDenialReport(denial, services);
     if (report === undefined) return [];
 
-    // The authorizer does not know the client id.
+    // Finds the client's error that belongs to the denial, because the authorizer does not know the
+    // client id.
     const error = ERROR_BY_RESOURCE_TYPE.get(denial.resourceType);
     const clientError = recentErrors.find(
       ({ errorCode = 0, requester, topic, groupId, transactionalId }) =>

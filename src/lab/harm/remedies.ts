@@ -11,7 +11,10 @@ const findLateGroup = (harms: readonly Harm[]): string | undefined =>
     .filter((harm) => harm.isCertain && isConsumerStartHarm(harm))
     .flatMap(({ groups }) => groups)[0];
 
-/** The broker does not know the language of a fixture. Empty if no group was late. */
+/**
+ * Shows the call that waits for a late group in each language, because the broker does not know the
+ * language of the fixture. Empty if no group was late.
+ */
 export function formatReadyCalls(harms: readonly Harm[]): readonly string[] {
   const groupId = findLateGroup(harms);
   if (groupId === undefined) return [];
@@ -25,7 +28,10 @@ export function formatReadyCalls(harms: readonly Harm[]): readonly string[] {
   ].map(escapeControlCharacters);
 }
 
-/** For the command of `blumfeld run`, which may have no fixture. Empty if no group was late. */
+/**
+ * Shows the HTTP request that waits for a late group, because the command of `blumfeld run` may
+ * have no fixture. Empty if no group was late.
+ */
 export const formatReadyRequest = (harms: readonly Harm[]): readonly string[] =>
   findLateGroup(harms) === undefined
     ? []

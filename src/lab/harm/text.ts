@@ -7,13 +7,17 @@ import { type Harm, isConsumerStartHarm, isMinorHarm } from './harm.ts';
 const COLUMNS = 120;
 const MAX_OTHER_NAMES = 3;
 
-/** `harms`: the most important first. A long line counts as several rows. */
+/**
+ * Formats as much as fits into `maxRows`, where a long line counts as several rows. `harms` must
+ * list the most important first.
+ */
 export function formatHarms(harms: readonly Harm[], maxRows: number): string {
   if (maxRows === Infinity) {
     return formatLines(harms, harms.length, harms.length, Infinity).join('\n');
   }
 
-  // A headline for each harm says more than the details of a few.
+  // Drops details before it drops harms, because a headline for each harm says more than the
+  // details of a few.
   const minDetailedCount = Math.min(harms.length, 2);
   for (
     let detailedCount = Math.min(harms.length, maxRows);
@@ -72,7 +76,8 @@ function formatTime(timeMs: number): string {
 }
 
 function formatHeadline({ kind, timeMs, delays, cause, count }: Harm): string {
-  // The other cases may have other numbers of records.
+  // Harms with a number of records say "similar case" instead of "times", because the other cases
+  // may have other numbers.
   const countText =
     kind === 'skipped-records' || kind === 'lost-write'
       ? `and ${formatCountWithNoun(count - 1, 'similar case')}`
@@ -97,7 +102,7 @@ function formatDetails(harm: Harm, maxOtherNames: number): readonly string[] {
         `${pluralize(names.length, noun)} ${formatTruncatedList(names, maxOtherNames)}`,
     );
 
-  // The remedy of a refusal may be a command, to which a full stop would stick.
+  // The remedy of a refusal gets no full stop, because it may be a command that the user copies.
   return [
     `${evidence}.`,
     otherNames.length === 0
@@ -108,7 +113,10 @@ function formatDetails(harm: Harm, maxOtherNames: number): readonly string[] {
   ].filter((line) => line !== '');
 }
 
-/** Names the setting, and the way around the delays. Empty if there is neither. */
+/**
+ * Names the broker setting that led to the harm, and the flag that turns its delays off. Empty if
+ * there is neither.
+ */
 export function formatOrigin(harm: Harm): string {
   const { setting, delays, exclusion } = harm;
   const settingPrefix = isConsumerStartHarm(harm) ? 'The group waited for' : 'The broker has';

@@ -1,6 +1,9 @@
 /** Selects the requests of one API and connection that the observer examines. */
 
-/** A consumer has begun to fetch from its new partitions after so many requests. */
+/**
+ * The first requests are all examined, because a consumer may need this many to fetch from all its
+ * new partitions.
+ */
 const START_REQUEST_COUNT = 16;
 const MAX_SKIPPED_REQUESTS = 511;
 /** Samples become rarer only while they follow each other within this time. */
@@ -17,7 +20,10 @@ export class TrafficSampler {
     return this.#skipInterval > 0;
   }
 
-  /** A new `epoch` means that a client may be starting or retrying. */
+  /**
+   * Whether the next request may be skipped. The first request of a new `epoch` never is, because a
+   * client may be starting or retrying.
+   */
   trySkip(epoch: number): boolean {
     return epoch === this.#samplingEpoch && this.#remainingSkipCount-- > 0;
   }

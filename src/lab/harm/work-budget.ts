@@ -1,4 +1,7 @@
-/** A token bucket. It pays for examining all requests of a usual test, but not those of a load. */
+/**
+ * A token bucket that limits the cost of observing. It suffices for all requests of a usual test,
+ * but not for those of a load test.
+ */
 export class WorkBudget {
   readonly #capacity: number;
   readonly #refillPerMs: number;

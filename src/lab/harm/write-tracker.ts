@@ -29,7 +29,7 @@ const MAX_UNSTORED_WRITES_PER_TOPIC = 100;
 const RECORD_COST_BYTES = 2000;
 const BUDGET_BYTES = 8_000_000;
 const BUDGET_BYTES_PER_SECOND = 200_000;
-/** So many hashes take the memory of one other observation. */
+/** This many hashes count as one observation, because they take about as much memory. */
 const HASHES_PER_OBSERVATION = 20;
 const MAX_HASHED_BATCHES_PER_TOPIC = 100;
 
@@ -82,7 +82,8 @@ export class WriteTracker {
       });
     }
 
-    // In a cluster, another broker may have refused these records.
+    // In a cluster, every stored batch is hashed, because it may be the retry of records that
+    // another broker has refused.
     if (this.#context.isInCluster || this.#unstoredWrites.has(partition.topic)) {
       this.#compareWithUnstoredWrites(partition.topic, batch, monotonicMs);
     }
@@ -142,7 +143,10 @@ export class WriteTracker {
     if (writes.size === 0) this.#unstoredWrites.delete(topic);
   }
 
-  /** For a Produce request that has failed, or that a fault may keep from the log. */
+  /**
+   * Records the batches of a Produce request that has failed, or that a fault may keep from the
+   * log.
+   */
   recordUnstoredBatches(request: ObservedRequest): void {
     const { image, partitions, clock } = this.#context.services;
     const { acks, transactionalId, topicData } = request.decodeRequest<'produce'>();
@@ -150,7 +154,7 @@ export class WriteTracker {
 
     for (const { name, topicId, partitionData } of topicData) {
       const topic = truncateToLimitMemory(name || (image.topicsById.get(topicId)?.name ?? ''));
-      // Without the name of the topic, a retry would not be recognised.
+      // Skips an unknown topic id, because a retry is recognised only by the topic's name.
       if (topic === '') continue;
 
       for (const { index, records } of partitionData) {
@@ -190,7 +194,10 @@ export class WriteTracker {
     }
   }
 
-  /** A retry that fails again is the same write, and its first error is the cause. */
+  /**
+   * Adds an unstored write. A retry that fails again is merged with the earlier write, whose first
+   * error remains the cause.
+   */
   #addWrite(crc: number, write: UnstoredWrite): void {
     const { topic, recordHashes, lastError, reason, timeMs } = write;
     const writes = [...(this.#unstoredWrites.get(topic) ?? [])];
@@ -248,7 +255,10 @@ export class WriteTracker {
 const countObservations = ({ recordCount }: UnstoredWrite): number =>
   1 + Math.min(recordCount, MAX_HASHED_BATCH_RECORDS) / HASHES_PER_OBSERVATION;
 
-/** After a refusal with acks=0, equal records are another write. */
+/**
+ * Whether a retry may still store the write. After a refusal with acks=0 there is no retry, so
+ * equal records are a new write.
+ */
 export const canStillBeStored = ({ isUnacknowledged, error }: UnstoredWrite): boolean =>
   !isUnacknowledged || error === undefined;
 

@@ -80,8 +80,8 @@ export interface TailRecordsOptions {
   /** True: a batch has a part for each leader. Default: one part. */
   readonly shouldGroupByLeader?: boolean;
   /**
-   * True if each broker of a cluster is followed by itself: the records that other leaders have
-   * taken are left to them.
+   * True if each broker of a cluster has its own tail. The tail then skips the records that other
+   * leaders have appended.
    */
   readonly isTailedPerBroker?: boolean;
   readonly signal?: AbortSignal | undefined;
@@ -175,7 +175,7 @@ export async function* tailRecords(
 
 interface ReadPosition {
   readonly offset: number;
-  /** The latest epoch whose log is known to have the records that were read. */
+  /** The latest leader epoch whose log is known to contain the records that were read. */
   readonly leaderEpoch: number;
   /** The caller's `from`. A truncation does not move the position below it. */
   readonly minOffset: number;
@@ -186,15 +186,20 @@ interface Cursor {
   /** The topic at the start, until it is replaced. */
   readonly initialTopic: ReadableTopic | undefined;
   /**
-   * The highest so far, because a source forgets a reset while the brokers that know of it are
-   * unavailable.
+   * The highest reset number so far. A source may report a lower one while the brokers that know of
+   * the reset are unavailable.
    */
   readonly resetNumber: number;
-  /** The next record by partition, in the order in which they are read. */
+  /**
+   * The position of the next record in each partition. The partitions are read in the map's order.
+   */
   readonly positionsByPartition: Map<number, ReadPosition>;
 }
 
-/** Returns a copy, so that a read that fails loses no records. */
+/**
+ * Adapts the cursor to the current topic. Returns a copy, so that the old cursor stays valid and no
+ * records are lost if the next read fails.
+ */
 async function refreshCursor(
   topic: ReadableTopic,
   previousCursor: Cursor,
@@ -216,8 +221,8 @@ async function refreshCursor(
       ? resolveInitialPosition(partition, cursor, options)
       : validatePosition(previousPosition, partition, partition.leaderEpoch));
 
-    // The records of another leader's epochs come from the tail of that broker. Reading them here
-    // would yield them twice.
+    // With `isTailedPerBroker`, skips to the start of this leader's epoch. The records of another
+    // leader's epochs come from the tail of that broker, and would be yielded twice.
     const mayFollowOtherLeader =
       previousPosition === undefined || partition.leaderEpoch > previousPosition.leaderEpoch + 1;
     const leadershipStartOffset =
@@ -233,7 +238,7 @@ async function refreshCursor(
   return cursor;
 }
 
-/** For a partition that is new, or had no leader at the start. */
+/** Returns the first position in a partition that is new, or had no leader when the tail began. */
 async function resolveInitialPosition(
   partition: ReadablePartition,
   { topic, initialTopic }: Cursor,
@@ -322,7 +327,8 @@ async function readNextBatch(
 
     const records = readRecords(partition, { from: offset, to: endOffset }, isolation, timeSlicer);
     for await (const locatedRecord of readWhileLeader(partition, records)) {
-      // The log may be ahead of the metadata.
+      // A batch with a newer leader epoch shows that the log is ahead of the metadata and may have
+      // been truncated, so the position is validated first.
       const { partitionLeaderEpoch } = locatedRecord.batch;
       if (isFromEarlierEpoch(position, partitionLeaderEpoch)) {
         return validatePosition({ ...position, offset }, partition, partitionLeaderEpoch);
@@ -367,7 +373,10 @@ async function readNextBatch(
   };
 }
 
-/** A reset may delete the partition while it is being read. */
+/**
+ * Ends without an error if the partition has lost its leadership, because a reset may delete it
+ * while it is being read.
+ */
 async function* readWhileLeader(
   partition: ReadablePartition,
   records: AsyncIterable<RecordEntry>,

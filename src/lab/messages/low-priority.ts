@@ -11,7 +11,10 @@ import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 const BUSY_SLICE_MS = 2;
 const EVENT_LOOP_SHARE = 0.02;
 const PAUSE_MS = BUSY_SLICE_MS / EVENT_LOOP_SHARE;
-/** Idle consumers send a few requests a second, which is less than this number in a pause. */
+/**
+ * Clients count as busy from this many requests during one pause. Idle consumers send only a few
+ * requests a second, and stay below it.
+ */
 const BUSY_REQUEST_THRESHOLD = 3;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Writes ACLs for people to copy. Names are quoted in comments, too, since an interactive zsh has
- * no comments.
+ * Writes ACLs as shell commands for people to copy. Names are quoted even in `#` comments, because
+ * an interactive zsh does not treat those as comments.
  */
 import {
   escapeControlCharacters,
@@ -40,7 +40,8 @@ export function formatAclCommand(acl: ProfileAcl): string {
   const patternFlag = patternType === 'PREFIXED' ? ' --resource-pattern-type prefixed' : '';
   const command = `${buildAllowAclCommand(principal, label, resourceName, operation, [])}${patternFlag}`;
 
-  // kafka-acls trims names, and would take an escape for a part of the name.
+  // A name with outer spaces or control characters cannot be passed: kafka-acls trims names, and
+  // would take an escape sequence for a part of the name.
   const canPassNamesAsArguments = [principal, resourceName].every(
     (name) => escapeControlCharacters(name).trim() === name,
   );

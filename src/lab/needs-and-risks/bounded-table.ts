@@ -1,11 +1,17 @@
-/** The notes of a review. Clients can invent names, which must not fill the memory. */
+/**
+ * A table of limited size for the notes of a review, so that names that clients invent cannot fill
+ * the memory.
+ */
 
 const MAX_ROWS = 5000;
 const MAX_KEY_LENGTH = 1500;
 
 type RowKey = readonly (string | number | null)[];
 
-/** Keeps the first rows. The key has to contain every text of the row that a client chooses. */
+/**
+ * Keeps the first rows, and drops later ones. Only the key's length is checked, so the key has to
+ * contain every text of the row that a client chooses.
+ */
 export class BoundedTable<Row> {
   hasDroppedRows = false;
   readonly #rowsByKey = new Map<string, Row>();

@@ -20,7 +20,7 @@ export interface RefusedVersion {
   readonly maxVersion: number;
 }
 
-/** Plain JSON. */
+/** The notes on the requests of clients, as plain JSON. */
 export interface ClientRequestNotes {
   /** Kafka's names of all APIs that clients have used. */
   readonly apis: readonly string[];
@@ -42,7 +42,8 @@ export class ClientRequestTracker {
     this.#apis.add(api.name);
     if (version >= minVersion && version <= maxVersion) return true;
 
-    // Clients begin with their newest version of ApiVersions, and then take an older one.
+    // A refused version of ApiVersions is not recorded, because clients begin with their newest
+    // version and then take an older one.
     if (api.key === API_VERSIONS_KEY) return false;
 
     const client = toClientIdPattern(clientId);
@@ -68,7 +69,7 @@ export class ClientRequestTracker {
     { apiVersion, clientId }: ParsedRequestHeader,
     { topics }: Request<'metadata'>,
   ): void {
-    // Version 0 has no null list.
+    // A null list asks for all topics. Version 0 has no null list, and uses an empty one for that.
     if (topics !== null && (topics.length > 0 || apiVersion > 0)) return;
 
     const client = toClientIdPattern(clientId);

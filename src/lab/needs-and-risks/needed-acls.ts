@@ -24,13 +24,19 @@ export interface ProfileAcl {
 }
 
 export interface NeededAcl extends ProfileAcl {
-  /** Tells apart the clients that have not logged in. Null for the others. */
+  /**
+   * The client id of a client that has not logged in, to tell such clients apart. Null for a client
+   * with a login.
+   */
   readonly clientId: string | null;
   /** Kafka's names of the requests that need the ACL. */
   readonly apis: readonly string[];
 }
 
-/** Unlike a needed ACL, it has the exact name, and always the client id. */
+/**
+ * A right that a client has used. Unlike `NeededAcl`, it has the resource's exact name, and always
+ * the client id.
+ */
 export interface UsedRight extends Omit<ProfileAcl, 'patternType'> {
   readonly clientId: string;
   readonly apis: readonly string[];
@@ -38,7 +44,7 @@ export interface UsedRight extends Omit<ProfileAcl, 'patternType'> {
   readonly topics: readonly string[];
 }
 
-/** Each client needs several rights for each topic. */
+/** The limit is high, because each client needs several rights for each topic. */
 const MAX_USED_RIGHTS = 50_000;
 const MAX_TOPICS_PER_GROUP = 1000;
 
@@ -177,7 +183,8 @@ function removeImpliedAcls(acls: readonly NeededAcl[]): NeededAcl[] {
   );
 
   return acls.filter((acl) => {
-    // WRITE on any topic replaces it (KIP-679), but not in the releases whose Produce asks for it.
+    // WRITE on any topic replaces IDEMPOTENT_WRITE (KIP-679), except in older releases of Kafka,
+    // whose Produce API checks IDEMPOTENT_WRITE itself.
     if (acl.operation === 'IDEMPOTENT_WRITE') return !canWriteTopic || acl.apis.includes('Produce');
 
     const includesAcl = (otherAcl: NeededAcl): boolean =>

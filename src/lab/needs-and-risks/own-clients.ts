@@ -2,7 +2,10 @@
 
 const OWN_SOFTWARE_NAMES: ReadonlySet<string> = new Set(['blumfeld', 'blumfeld-client']);
 
-/** Clients do not tell a release before 2.4 the name of their software. */
+/**
+ * Blumfeld's clients are also recognized by id, because a broker of a Kafka release before 2.4 is
+ * not told the name of a client's software.
+ */
 const OWN_CLIENT_IDS: ReadonlySet<string> = new Set(['blumfeld', 'blumfeld-fixture']);
 
 export const isBlumfeldClient = (clientId: string, softwareName = ''): boolean =>

@@ -10,7 +10,10 @@ import {
 
 export interface ProduceSummary {
   readonly isIdempotent: boolean;
-  /** Whether the request has a single record, whose sequence number shows no earlier ones. */
+  /**
+   * Whether the request has a single record, and its sequence number shows no earlier record of the
+   * producer.
+   */
   readonly isSingleFirstRecord: boolean;
 }
 
@@ -18,7 +21,7 @@ export function summarizeProduceRequest(request: object): ProduceSummary {
   const { topicData } = request as Request<'produce'>;
   const partitions = topicData[0]?.partitionData ?? [];
   const records = partitions[0]?.records ?? null;
-  // The older formats have neither sequence numbers nor a count.
+  // Message formats before version 2 have neither sequence numbers nor a record count.
   if (records === null || records.length < BATCH_HEADER_BYTES || records[MAGIC_POSITION] !== 2) {
     return { isIdempotent: false, isSingleFirstRecord: false };
   }
@@ -26,7 +29,8 @@ export function summarizeProduceRequest(request: object): ProduceSummary {
   const baseSequence = records.readInt32BE(BASE_SEQUENCE_POSITION);
   const hasOneBatch = topicData.length === 1 && partitions.length === 1;
   return {
-    // Only the sign of the id counts. A batch without an id may still have a sequence number.
+    // Reads only the first byte of the producer id, because its sign is enough. The sequence number
+    // would not do: a batch without a producer id may still have one.
     isIdempotent: records.readInt8(PRODUCER_ID_POSITION) >= 0,
     isSingleFirstRecord:
       hasOneBatch && baseSequence <= 0 && records.readInt32BE(RECORD_COUNT_POSITION) === 1,

@@ -70,7 +70,10 @@ function* replayRequests(requests: readonly RecordedRequest[]): StepwiseTask<Ris
   return tracker;
 }
 
-/** A recorded request lists the names of its topics in their order, but skips unknown ids. */
+/**
+ * Pairs the topic ids of a request with the recorded `names`, which have the same order. Returns
+ * nothing if the counts differ, because `names` skips unknown ids.
+ */
 function pairTopicIdsWithNames(request: object, names: readonly string[]): [string, string][] {
   const { topics, topicData } = request as Record<string, readonly TopicReference[] | undefined>;
   const references = topicData ?? topics ?? [];

@@ -5,18 +5,24 @@
 import type { Request } from '../../api/context.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 
-/** These show a producer of one record, and where a consumer begins in each partition. */
+/**
+ * This many requests of a connection are always decoded. They show whether a producer sends only
+ * one record, and where a consumer begins in each partition.
+ */
 const ALWAYS_DECODED_REQUESTS = 50;
 const MAX_PATTERNS = 8;
 const TOPIC_ID_BYTES = 16;
-/** The most that the length of a string takes. A pattern that is too long only matches less. */
+/**
+ * The most bytes that a string's length prefix takes. Overestimating is safe: a pattern that is too
+ * long only matches fewer requests.
+ */
 const STRING_LENGTH_BYTES = 3;
 const ACKS_AND_TIMEOUT_BYTES = 6;
 
 interface RequestPattern {
   readonly servedApi: ParsedRequestHeader['servedApi'];
   readonly apiVersion: number;
-  /** From the start of the body. */
+  /** The position of `bytes`, counted from the start of the request's body. */
   readonly position: number;
   readonly bytes: Uint8Array;
   readonly onRepeat: (() => void) | undefined;
@@ -81,13 +87,19 @@ function matchesPattern(
 
 const measureString = (text: string): number => STRING_LENGTH_BYTES + Buffer.byteLength(text);
 
-/** Includes the number of topics. A request with topic ids has empty names. */
+/**
+ * Returns the bytes of the topic count and of the first topic's name or id. A request with topic
+ * ids has empty names.
+ */
 function measureFirstTopic({ servedApi, apiVersion }: ParsedRequestHeader, name = ''): number {
   const countBytes = apiVersion >= servedApi.api.flexibleFrom ? 1 : 4;
   return countBytes + (name === '' ? TOPIC_ID_BYTES : measureString(name));
 }
 
-/** Version 7 adds the session, and 15 removes the replica id. Undefined for unknown layouts. */
+/**
+ * Returns the position of the topics in the body of a Fetch request, or undefined for an unknown
+ * layout. Version 7 adds the session fields, and version 15 removes the replica id.
+ */
 function findFetchTopicsPosition(apiVersion: number): number | undefined {
   if (apiVersion < 4 || apiVersion > 18) return undefined;
   if (apiVersion < 7) return 17;

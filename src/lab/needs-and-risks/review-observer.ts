@@ -26,12 +26,12 @@ import { summarizeProduceRequest } from './produce-summary.ts';
 import { RepeatedRequests } from './repeated-requests.ts';
 import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
 
-/** Plain JSON. */
+/** What one node has observed, as plain JSON. */
 export interface ReviewNotes {
   readonly acls: readonly NeededAcl[];
-  /** A fixture of release 1.2 leaves them out. */
+  /** Absent in the notes from a fixture of release 1.2. */
   readonly usedRights?: ReturnType<UsedRights['toNotes']>;
-  /** A fixture of release 1.3 leaves them out. */
+  /** Absent in the notes from a fixture of release 1.3. */
   readonly clientRequests?: ClientRequestNotes;
   readonly risks: RiskNotes;
   readonly gaps: readonly string[];
@@ -44,11 +44,14 @@ const MAX_RECORDED_PERMISSIONS_PER_CONNECTION = 1000;
 interface ObservedConnection {
   readonly client: TrackedClient;
   readonly repeatedRequests: RepeatedRequests;
-  /** Of the latest OffsetCommit for a single topic. */
+  /** The group and the topic of the latest OffsetCommit request for a single topic. */
   lastCommit?: { readonly groupId: unknown; readonly topic: string };
-  /** What the guards get. Its version is set for each request. */
+  /** The context for `listRequiredPermissions`. Its `apiVersion` is set for each request. */
   readonly context: Omit<RequestContext, 'apiVersion'> & { apiVersion: number };
-  /** Spares commits and heartbeats the search among the ACLs. */
+  /**
+   * The permissions that are already recorded, so that commits and heartbeats need no search among
+   * the collected ACLs.
+   */
   readonly recordedPermissionKeys: Set<string>;
 }
 
@@ -65,7 +68,7 @@ export class ReviewObserver {
     this.#clock = clock;
   }
 
-  /** Call it again after a restart. */
+  /** Starts to observe the broker's requests. Call it again after a restart of the broker. */
   observe({ services, intercept }: Pick<RunningBroker, 'services' | 'intercept'>): void {
     if (services.olderRelease?.behaviourFlags.hasOnlyLiteralAcls === true) {
       this.#gaps.add(
@@ -154,7 +157,10 @@ export class ReviewObserver {
     );
   }
 
-  /** InitProducerId has shown the transactional id, so only a new topic needs another ACL. */
+  /**
+   * Records the permissions of a Produce request only if it has a new topic. The ACL for the
+   * transactional id is already known from InitProducerId.
+   */
   #observeProduce(
     connection: ObservedConnection,
     header: ParsedRequestHeader,
@@ -263,7 +269,7 @@ export class ReviewObserver {
     return (chunks) => {
       if (chunks === undefined) return;
 
-      // The memory of the response is reused once it is sent.
+      // Copies the chunks, because the memory of the response is reused once it is sent.
       const copiedChunks = chunks.map((chunk) =>
         Buffer.isBuffer(chunk) ? Buffer.from(chunk) : chunk,
       );

@@ -1,4 +1,4 @@
-/** What a review before production asks of a run: the ACLs that it needed, and its risks. */
+/** The result of reviewing a run before production: the ACLs that the run needed, and its risks. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatAclCommands, formatProfileAcls } from './acl-text.ts';
 import { BoundedTable, describeDroppedRows } from './bounded-table.ts';

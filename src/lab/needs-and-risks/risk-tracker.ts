@@ -17,9 +17,15 @@ import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
 import type { ProduceSummary } from './produce-summary.ts';
 import { toClientIdPattern } from './stable-names.ts';
 
-/** Keeps the order of the requests of one millisecond. */
+/**
+ * Each request gets a time at least this much after the previous one, so that the requests of one
+ * millisecond keep their order.
+ */
 const MIN_TIME_STEP_MS = 0.001;
-/** A few partitions show where a group begins to read. */
+/**
+ * Only a few partitions of a group are tracked, which is enough to show where the group begins to
+ * read.
+ */
 const MAX_PARTITIONS_PER_GROUP = 8;
 const MAX_TOPICS_PER_CONNECTION = 1000;
 
@@ -30,7 +36,7 @@ interface TopicWrites {
   lacksIdempotence: boolean;
   /** The connections that have written one record and no other. */
   singleRecordProducerCount: number;
-  /** Of the last write outside a transaction, or 0. */
+  /** The time of the last write outside a transaction, or 0. */
   lastWriteMs: number;
 }
 
@@ -56,7 +62,7 @@ interface NameWithClient {
 
 export interface RiskNotes {
   readonly writes: readonly TopicWrites[];
-  /** Of the last OffsetCommit that has advanced an offset, or 0. */
+  /** The time of the last OffsetCommit that has advanced an offset, or 0. */
   readonly lastCommitMs: number;
   readonly memberStarts: readonly MemberStart[];
   readonly firstFetches: readonly FirstFetch[];
@@ -67,13 +73,16 @@ export interface RiskNotes {
 
 interface GroupState {
   readonly committedOffsetByPartition: Map<string, number>;
-  /** The group's rows of the table of commits. */
+  /** The group's rows of `RiskTracker.#commits`, by partition name. */
   readonly commitByPartition: Map<string, { offset: number }>;
   readonly groupId: string;
   latestStart?: MemberStart;
 }
 
-/** One connection of a client. Its maps spare Produce and Fetch the search in the tables. */
+/**
+ * One connection of a client. Its maps cache what `RiskTracker` has recorded, so that Produce and
+ * Fetch requests need no search in the tracker's tables.
+ */
 export class TrackedClient {
   readonly clientId: string;
   readonly topicsById: Parameters<typeof resolveTopicReference>[1];
@@ -96,7 +105,10 @@ export class TrackedClient {
 
 type OffsetFetchResponse = ApiTypes['offsetFetch']['response'];
 
-/** An int64 of a message may be a number, as it is in recorded requests. */
+/**
+ * Collects the `RiskNotes` of one broker. An int64 field of a request may be a bigint or, in
+ * recorded requests, a number.
+ */
 export class RiskTracker {
   readonly #writes = new BoundedTable<TopicWrites>();
   readonly #memberStarts = new BoundedTable<MemberStart>();
@@ -153,7 +165,8 @@ export class RiskTracker {
 
       if (acks !== ACKS_ALL) writes.lacksAcksAll = true;
       else if (!summary.isIdempotent) writes.lacksIdempotence = true;
-      // Transactions commit their offsets in any order.
+      // Writes in a transaction are not compared with commits, because a transaction may send its
+      // offsets and its records in any order.
       if (!transactionalId) writes.lastWriteMs = this.#timeMs;
 
       if (!client.hasWritten && summary.isSingleFirstRecord) {
@@ -198,14 +211,18 @@ export class RiskTracker {
       this.#firstFetches.getOrAdd([this.#timeMs, clientId, partitionName], firstFetch);
     }
 
-    // A topic without partitions has no position, so it may be new.
+    // A topic that is requested without partitions yields no position, so it counts as possibly
+    // new.
     return (
       fetchedPartitionsByTopic.size > knownTopicCount ||
       (request as Request<'fetch'>).topics.some(({ partitions }) => partitions.length === 0)
     );
   }
 
-  /** For the APIs without a method of their own. `api` is Kafka's name. */
+  /**
+   * Tracks a request of an API that has no method of its own here. `api` is Kafka's name of the
+   * API.
+   */
   trackRequest(client: TrackedClient, api: string, request: object): void {
     if (api === 'CreateTopics') {
       this.#trackTopicCreation(client, request as Request<'createTopics'>);
@@ -259,7 +276,8 @@ export class RiskTracker {
       storeCommittedOffset(group, partitionName, offset);
       if (isTransactional) continue;
 
-      // Many clients also commit while they have nothing to do.
+      // Only a commit that advances the offset counts, because many clients also commit while they
+      // have nothing to do.
       const previousCommit =
         group.commitByPartition.get(partitionName) ?? this.#addCommit(group, partitionName);
       if (offset > previousCommit.offset) this.#lastCommitMs = Math.max(this.#lastCommitMs, timeMs);
@@ -267,7 +285,10 @@ export class RiskTracker {
     }
   }
 
-  /** The response corrects the known offsets, which a reset or an abort may have changed. */
+  /**
+   * Corrects the known committed offsets from an OffsetFetch response, because a reset or an
+   * aborted transaction may have changed them.
+   */
   trackOffsetFetch(client: TrackedClient, request: object, response: object): void {
     const { groups, topics: singleGroupTopics } = response as OffsetFetchResponse;
     const { groupId: singleGroupId } = request as Request<'offsetFetch'>;

@@ -28,22 +28,25 @@ const TEXT_BY_RISK_KIND = {
 
 export interface Risk {
   readonly kind: keyof typeof TEXT_BY_RISK_KIND;
-  /** Of the topic or group. */
+  /** The name of the topic or group. */
   readonly name: string;
   readonly clientId: string;
   readonly text: string;
-  /** Set if it stands for several risks whose names differ only in a random part. */
+  /** Set if this entry stands for several risks whose names differ only in a random part. */
   readonly count?: number;
 }
 
 /**
- * Tests write their own input, often after the application has committed, and may read partitions
- * by hand.
+ * Whether a report on a test leaves the risk out. Tests write their own input, often after the
+ * application has committed, and may read partitions without joining a group.
  */
 export const isUsualInTests = ({ kind }: Risk): boolean =>
   kind === 'write-after-commit' || kind === 'no-members';
 
-/** The write and the commit may belong to different tests. */
+/**
+ * Whether the risk is reliable only if a single application has used the broker. Otherwise the
+ * write and the commit may belong to different tests.
+ */
 export const needsLoneApplication = ({ kind }: Risk): boolean => kind === 'write-after-commit';
 
 /** Takes the notes of the brokers of one cluster. The result may contain a risk twice. */
@@ -80,7 +83,8 @@ export function findRisks(notesOfBrokers: readonly RiskNotes[]): Risk[] {
     addRisk('reads-below-commits', groupId, toClientIdPattern(clientId));
   }
 
-  // An administrator who resets the offsets of a group commits without a member, too.
+  // A group that some member has joined is no risk: its commits without a member may come from an
+  // administrator who resets the offsets.
   const joinedGroupIds = new Set(starts.map(({ groupId }) => groupId));
   for (const { name, clientId } of notesOfBrokers.flatMap((notes) => notes.memberlessCommits)) {
     if (!joinedGroupIds.has(name)) addRisk('no-members', name, clientId);
@@ -89,8 +93,9 @@ export function findRisks(notesOfBrokers: readonly RiskNotes[]): Risk[] {
 }
 
 /**
- * A Fetch names no group, and several groups may share a client id. So a fetch below the commits
- * counts only until that client id joins again, and any fetch at the commits clears the group.
+ * Finds the member starts of groups that read from below their committed offsets. A Fetch names no
+ * group, and several groups may share a client id. So a fetch below the commits counts only until
+ * that client id joins again, and a group with any fetch at or after its commits is not reported.
  */
 function findStartsOfRereadingGroups(
   starts: readonly MemberStart[],

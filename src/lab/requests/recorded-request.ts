@@ -18,8 +18,8 @@ const SIZE_PREFIX_BYTES = 4;
 /** Approximate memory of the object without its messages. */
 const OBJECT_OVERHEAD_BYTES = 500;
 /**
- * Positions of the length and the magic byte of a record batch, the bytes up to the end of the
- * length, and the magic.
+ * The layout of a record batch: the position of its length field, the bytes up to the end of that
+ * field, and the value of its magic byte.
  */
 const BATCH_LENGTH_POSITION = 8;
 const LOG_OVERHEAD_BYTES = 12;
@@ -99,9 +99,9 @@ export class RecordedRequest {
       this.#annotations.produceSummary = summarizeProduceRequest(request);
     }
 
-    // The frames of requests with records are too large to keep.
+    // Produce requests are kept only as redacted JSON, because their frames are too large. So are
+    // requests with secrets.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
-      // Only the redacted JSON is kept.
       this.#request = { message: toRedactedJson(servedApi.name, request) };
     } else if (body.remaining <= MAX_STORED_MESSAGE_BYTES) {
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
@@ -162,7 +162,7 @@ export class RecordedRequest {
       const message = this.response;
       this.#response = message === undefined ? undefined : { message };
     } else if (measureStoredBytes(this.#response) > MAX_STORED_MESSAGE_BYTES) {
-      // The error cannot be decoded any more once the response is dropped.
+      // Caches the error first, because it cannot be decoded once the response is dropped.
       this.#error = this.error;
       this.#response = undefined;
     }
@@ -183,7 +183,8 @@ export class RecordedRequest {
     try {
       return toRedactedJson(this.#apiName, read(new Reader(messageBytes, position)));
     } catch (error) {
-      // `isLargeRecordBatch` mistook other data for a record batch.
+      // Decoding fails if `isLargeRecordBatch` mistook other data for a record batch, whose bytes
+      // were then dropped.
       if (error instanceof DecodeError) return undefined;
       throw error;
     }

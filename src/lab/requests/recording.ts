@@ -89,7 +89,7 @@ export class RecentRequestBuffer {
     this.#addBytesAndEvict(request.keptBytes);
   }
 
-  /** A request may have been evicted or cleared while it waited for its response. */
+  /** Adds the size of a response, unless its request was evicted or cleared while it waited. */
   countResponseBytes(request: RecordedRequest, bytes: number): void {
     if (this.#requests.lastIndexOf(request) >= 0) this.#addBytesAndEvict(bytes);
   }

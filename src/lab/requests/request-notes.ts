@@ -1,4 +1,4 @@
-/** Tells recorded requests what a test or the worst case did to them. */
+/** Annotations that record what a fault, `clear()` or `--worst-case` did to a request. */
 import type { MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
@@ -9,7 +9,7 @@ import type { MessageResource } from '../faults/message-resources.ts';
 type ErrorSource = 'fault' | 'clear' | 'race';
 
 export interface RequestAnnotations {
-  /** The records of a Produce request are not kept. */
+  /** A summary of a Produce request's records, because the records themselves are not kept. */
   produceSummary?: ProduceSummary;
   errorSource?: ErrorSource;
   /** The faults that have hit the request. */
@@ -19,7 +19,7 @@ export interface RequestAnnotations {
     readonly delay: string;
     readonly text: string;
     readonly remedy: string;
-    /** The first sentence of the text. */
+    /** The first sentence of `text`. */
     readonly cause?: string;
     /** The part of the request that has met the delay. */
     readonly resource?: MessageResource;
@@ -31,8 +31,8 @@ export interface RequestAnnotations {
 }
 
 /**
- * The annotations of the unanswered requests. By correlation id, because layers replace the header
- * of a request.
+ * The annotations of the unanswered requests. They are keyed by correlation id instead of the
+ * header, because layers replace the header of a request.
  */
 const annotationsByConnection = new WeakMap<MutableConnection, Map<number, RequestAnnotations>>();
 
@@ -52,13 +52,18 @@ export function deleteRequestAnnotations(
   annotationsByConnection.get(connection)?.delete(correlationId);
 }
 
-/** The annotations of a request that is not recorded are dropped. */
+/**
+ * For a request that is not recorded, returns a new object, so that annotations on it are dropped.
+ */
 export const getRequestAnnotations = (
   connection: MutableConnection,
   { correlationId }: ParsedRequestHeader,
 ): RequestAnnotations => annotationsByConnection.get(connection)?.get(correlationId) ?? {};
 
-/** A fault takes precedence, whichever layer sees the request first. */
+/**
+ * Notes what caused a request's error. 'fault' is never overwritten, whichever layer sees the
+ * request first.
+ */
 export function annotateErrorSource(
   connection: MutableConnection,
   header: ParsedRequestHeader,

@@ -52,7 +52,7 @@ export class RequestRecorder {
   /** Records the requests of this broker, in addition to those already recorded. */
   record(runningBroker: RunningBroker): void {
     const { services, intercept } = runningBroker;
-    // Whoever records requests may ask for a report.
+    // Also starts the harm observer, because whoever records requests may ask for a failure report.
     observeHarms(runningBroker);
 
     // `true` makes this the outermost layer, which sees the same responses as clients.

@@ -128,7 +128,8 @@ export class RequestSampler {
 
       for (const { requests, changeSignal } of this.#watchers) {
         requests.push(request);
-        // Other watchers go on while one of them does not read its stream.
+        // Limits each watcher's queue, which would grow while that watcher does not read its stream
+        // and others go on.
         if (requests.length > MAX_STORED_REQUESTS) requests.shift();
         changeSignal.wake();
       }

@@ -10,7 +10,10 @@ import type { InspectionSource } from '../sources/source.ts';
 /** Each key is a description for people, such as `the topic orders`. */
 export type DataFingerprints = Readonly<Record<string, string>>;
 
-/** `topicNames` is cheap enough for each test, and ignores what running clients still write. */
+/**
+ * What a fingerprint covers. `topicNames` is cheap enough to take for each test, and ignores what
+ * running clients still write.
+ */
 export type FingerprintScope = 'topicNames' | 'contents';
 
 export async function fingerprintData(

@@ -48,8 +48,8 @@ export class Forks {
   }
 
   /**
-   * Leaves forks that are still starting, because they may wait for the reset that calls this
-   * function.
+   * Stops the running forks. Forks that are still starting are not awaited, because they may wait
+   * for the reset that calls this function.
    */
   async stopAll(): Promise<void> {
     await Promise.all([...this.#runningForksById.keys()].map((id) => this.stop(id)));

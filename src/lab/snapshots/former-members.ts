@@ -18,9 +18,10 @@ import {
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 /**
- * A member that has outlived one reset will outlive the next, and finds out with its next
- * heartbeat. librdkafka also uses this interval as the timeout of a heartbeat, so a shorter one
- * keeps it from joining on a busy machine.
+ * The longest heartbeat interval that a member gets after it has outlived a reset. It will probably
+ * outlive the next reset too, and notices that only with its next heartbeat. librdkafka also uses
+ * this interval as the timeout of a heartbeat, so a shorter one keeps it from joining on a busy
+ * machine.
  */
 const HEARTBEAT_INTERVAL_MS = 500;
 /** Clients that send older versions of JoinGroup give up all partitions before they join. */
@@ -83,7 +84,10 @@ export function createPreResetMembersMiddleware(
     return encodeResponseToRequest(header, response);
   }
 
-  /** In groups with member epochs, a member keeps its id when it joins again. */
+  /**
+   * Handles a heartbeat in a group with member epochs. There, a member keeps its id when it joins
+   * again, so the joining epoch shows that it is not a former member any more.
+   */
   async function handleHeartbeat(
     header: ParsedRequestHeader,
     request: GroupMemberRequest,
@@ -98,7 +102,8 @@ export function createPreResetMembersMiddleware(
     }
 
     if (formerMemberIds.has(request.memberId)) {
-      // A missing group is a fatal error for the Java client.
+      // Answers UNKNOWN_MEMBER_ID here, because the coordinator would report a missing group, which
+      // is a fatal error for the Java client.
       const errorCode =
         request.memberEpoch > JOIN_GROUP_MEMBER_EPOCH
           ? ErrorCode.UNKNOWN_MEMBER_ID
@@ -153,7 +158,8 @@ export function createPreResetMembersMiddleware(
         if (!isFormerMember) unassignedKeys.delete(connectionGroupKey);
         return forward();
       case 'joinGroup':
-        // kafka-go would wait five seconds after an error.
+        // Lets the former member join as a new one instead of refusing its id, because kafka-go
+        // would wait five seconds after an error.
         if (isFormerMember && header.apiVersion < MIN_COOPERATIVE_JOIN_GROUP_VERSION) {
           const newMemberRequest = { ...(request as unknown as JoinGroupRequest), memberId: '' };
           return next(
@@ -166,8 +172,9 @@ export function createPreResetMembersMiddleware(
           ? forward()
           : handleJoinGroup(connectionGroupKey, header, request, forward);
       case 'offsetCommit':
-        // aiokafka forgets its member id, and then commits its positions as a consumer without a
-        // group does.
+        // Also drops commits without the former member id until the connection has a new
+        // assignment. aiokafka forgets its member id, and then commits its old positions like a
+        // consumer without a group.
         if (!isFormerMember && !unassignedKeys.has(connectionGroupKey)) return forward();
         return acknowledgeWithoutStoring(header, request as unknown as OffsetCommitRequest);
       default:
@@ -176,7 +183,10 @@ export function createPreResetMembersMiddleware(
   };
 }
 
-/** The offsets belong to the former topics. Stored, they would make the group skip new records. */
+/**
+ * Confirms a commit without storing it. Its offsets belong to the former topics, and would make the
+ * group skip new records.
+ */
 function acknowledgeWithoutStoring(
   header: ParsedRequestHeader,
   request: OffsetCommitRequest,

@@ -46,14 +46,23 @@ import {
 import { NO_EPOCH } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-/** Clients that send topic ids also check their positions by leader epochs. */
+/**
+ * The first version of Fetch with topic ids. Clients that send topic ids also check their positions
+ * by leader epochs.
+ */
 const MIN_TOPIC_ID_FETCH_VERSION = 13;
 const JAVA_CLIENT_SOFTWARE_NAME = 'apache-kafka-java';
 /** How long an empty response is delayed, so that the consumer does not spin. */
 const EMPTY_RESPONSE_DELAY_MS = 25;
-/** A member that has not joined within the default session timeout has stopped. */
+/**
+ * How long fetches wait for a client's first member to join again. This is the default session
+ * timeout: a member that has not joined by then has stopped.
+ */
 const FIRST_MEMBER_REJOIN_TIMEOUT_MS = 45_000;
-/** Members with the same client id find out within a heartbeat interval of each other. */
+/**
+ * The shorter wait once one member of the client has joined again. Members with the same client id
+ * notice the reset within a heartbeat interval of each other.
+ */
 const OTHER_MEMBERS_REJOIN_TIMEOUT_MS = 10_000;
 const NO_RECORDS = Buffer.alloc(0);
 
@@ -70,20 +79,23 @@ interface FetchPosition extends TopicPartition {
 interface ConnectionProgress {
   /** Partitions in which the position belongs to the new log. */
   readonly fetchedPartitions: Set<string>;
-  /** Those of them that were fetched only once, by a request that the join may have overtaken. */
+  /**
+   * The `fetchedPartitions` that were fetched only once, by a request that the join may have
+   * overtaken.
+   */
   readonly unconfirmedPartitions: Set<string>;
   readonly listOffsetsPartitions: Set<string>;
   readonly outOfRangePartitions: Set<string>;
   /**
-   * The state of the members at the time when the connection got the end of a partition as of the
-   * reset.
+   * For each partition: the state of the group's members when the connection last got the end
+   * offset from the time of the reset.
    */
   readonly memberStateAtEndLookup: Map<string, string>;
   hasSession: boolean;
   isNotifiedOfDeletion: boolean;
 }
 
-/** A request of a survivor. */
+/** A request of a client that has outlived the reset. */
 interface InterceptedCall {
   readonly header: ParsedRequestHeader;
   readonly connection: MutableConnection;
@@ -192,8 +204,9 @@ class FormerPositions {
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
 
-      // A turn reads the connections in any order. A request that the consumer sent before this one
-      // may follow it, and must not count as a later request.
+      // Waits for the end of this turn of the event loop, which reads the connections in any order.
+      // A request that the consumer sent before this one may be read after it, and must not count
+      // as a later request.
       await waitForEndOfTurn(this.#survivors.clock);
 
       const group = await describeGroupOnCoordinator(
@@ -234,7 +247,8 @@ class FormerPositions {
     const { header, survivor, connection, progress } = call;
     const isIncremental = request.sessionEpoch > 0;
 
-    // A request in a session does not show all positions.
+    // Ends a fetch session from before the reset, because a request in a session does not list all
+    // positions.
     if (isIncremental && !progress.hasSession && survivor.connections.has(connection.id)) {
       return encodeResponseToRequest(header, {
         errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
@@ -253,8 +267,8 @@ class FormerPositions {
       }));
     });
 
-    // A second fetch confirms a position. A request in a session fetches partitions without listing
-    // them.
+    // A second fetch confirms a position. A request in a session confirms all of them, because it
+    // also fetches the partitions that it does not list.
     const confirmedPartitions = isIncremental
       ? progress.unconfirmedPartitions
       : positions.map(toPartitionName);
@@ -290,13 +304,13 @@ class FormerPositions {
     }
 
     const stalePartitions = await this.#findStalePartitions(call, memberships, positions);
-    // The request may have waited for a coordinator until the next reset.
+    // Returns no records if the next reset has begun while the request waited for a coordinator.
     if (this.#survivors.hasNextResetBegun) {
       return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
     }
 
-    // The error makes the consumer look up a new position. From its former one, it would skip
-    // records of the new log.
+    // OFFSET_OUT_OF_RANGE makes the consumer look up a new position. From its former position, it
+    // would skip records of the new log.
     if (stalePartitions.size > 0) {
       for (const name of stalePartitions) progress.outOfRangePartitions.add(name);
       return this.#buildEmptyFetchResponse(call, request, (topicPartition) =>
@@ -353,7 +367,8 @@ class FormerPositions {
     const { runningBroker, clock } = this.#survivors;
     const group = await describeGroupOnCoordinator(runningBroker, membership.groupId);
     const { length: memberCount } = findClientMembers(survivor, group);
-    // aiokafka fetches from its former positions until it has its new assignment.
+    // A member has not rejoined while its group rebalances, because aiokafka fetches from its
+    // former positions until it has its new assignment.
     if (memberCount > 0 && isRebalancing(group)) return false;
 
     membership.waitingSinceMs ??= clock.monotonic();
@@ -364,7 +379,11 @@ class FormerPositions {
     return membership.hasRejoined;
   }
 
-  /** kafkajs joins its group immediately when it hears that a topic was deleted. */
+  /**
+   * Answers a fetch without records until the member has joined again. The first answer to a client
+   * without leader epochs is UNKNOWN_TOPIC_OR_PARTITION, because kafkajs joins its group
+   * immediately when it hears that a topic was deleted.
+   */
   async #respondWhileAwaitingRejoin(
     call: InterceptedCall,
     request: FetchRequest,
@@ -388,8 +407,8 @@ class FormerPositions {
     }
 
     const { clock } = this.#survivors;
-    // The Java consumer can throw if it handles a response while its other thread gives up the
-    // partitions.
+    // The Java consumer waits up to `maxWaitMs` for its empty response, because it can throw if it
+    // handles a response while its other thread gives up the partitions.
     const isJavaClient = connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME;
     const deadlineMs = clock.monotonic() + (isJavaClient ? request.maxWaitMs : 0);
     const isPending = (): boolean =>
@@ -518,7 +537,8 @@ class FormerPositions {
           return partitionResponse;
         }
 
-        // With the current end, the consumer would miss the records written since the reset.
+        // Returns the end offset from the time of the reset. With the current end, the consumer
+        // would miss the records written since.
         const { services } = this.#survivors.runningBroker;
         const replica = services.partitions.find(topic, topicPartition.partition);
         const logStartOffset = replica?.log.logStartOffset ?? 0;
@@ -534,8 +554,9 @@ class FormerPositions {
   }
 
   /**
-   * True from the moment when a consumer has lost its position, or has got the partition again,
-   * until it fetches. Other requests for the end, such as those for the lag, get the current end.
+   * Whether a lookup of the end serves to get a position. That is so from the moment when a
+   * consumer has lost its position, or has got the partition again, until it fetches. Other
+   * lookups, such as those for the lag, get the current end.
    */
   async #needsPosition(
     { survivor, progress }: InterceptedCall,
@@ -570,7 +591,8 @@ class FormerPositions {
       return false;
     }
 
-    // After another rebalance, the consumer needs a position again.
+    // Only the first lookup for each state of the members needs a position. After another
+    // rebalance, the consumer needs one again.
     const members = owningGroups.flatMap((group) =>
       group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]),
     );
@@ -592,7 +614,10 @@ const findClientMembers = (survivor: ClientSurvivingReset, group: GroupDescripti
 const isRebalancing = (group: GroupDescription | undefined): boolean =>
   group?.type === 'classic' && group.state !== 'Stable';
 
-/** A classic group does not show its assignment while it rebalances. */
+/**
+ * Whether a member of the client is assigned the partition. While a classic group rebalances, it
+ * does not show its assignment, so every member counts.
+ */
 const isPartitionOwner = (
   survivor: ClientSurvivingReset,
   group: GroupDescription | undefined,
@@ -608,9 +633,10 @@ const isPartitionOwner = (
   );
 
 /**
- * kafka-go, which does not send the name of its software, replaces its connection after an error.
- * franz-go does so when it cancels a Fetch request, and may have had none during the reset. Both
- * keep their positions.
+ * Whether a new connection belongs to a consumer that still has its positions from before the
+ * reset. kafka-go, which does not send the name of its software, replaces its connection after an
+ * error. franz-go does so when it cancels a Fetch request, and may have had no such connection
+ * during the reset.
  */
 function isReconnected({ survivor, connection: { clientSoftwareName } }: InterceptedCall): boolean {
   const formerConnections = [...survivor.connections.values()];

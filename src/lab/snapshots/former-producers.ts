@@ -74,7 +74,8 @@ export async function captureTransactionalProducers(
   return states.map(({ transactionalId, transaction }) => {
     const { partitions: _partitions, ...storedState } = transaction;
     const isInterrupted = transactions.isInterrupted(transactionalId);
-    // An earlier reset has aborted the transaction, but its producer still takes it for open.
+    // A transaction that an earlier reset has aborted is captured as ongoing, because its producer
+    // still takes it for open.
     const isStillOpen = storedState.state === 'CompleteAbort' && isInterrupted;
     return {
       transactionalId,
@@ -86,9 +87,9 @@ export async function captureTransactionalProducers(
 }
 
 /**
- * Deletes the transactional ids, in partitions without followers. A partition stays if none of its
- * ids was used since the last reset, because `restoreTransactionalProducers` would store the same
- * states again.
+ * Deletes the transactional ids in the partitions of `__transaction_state`, which must have no
+ * followers. A partition is skipped if none of its ids was used since the last reset, because
+ * `restoreTransactionalProducers` would store the same states again.
  */
 export async function clearUsedTransactionPartitions({
   transactions,
@@ -103,7 +104,7 @@ export async function clearUsedTransactionPartitions({
   });
 }
 
-/** The writes in the partitions that this broker leads. */
+/** Lists the latest writes of open transactions in the partitions that this broker leads. */
 export function listOpenTransactionWrites({
   partitions,
 }: BrokerServices): readonly OpenTransactionWrite[] {
@@ -126,7 +127,10 @@ export function listOpenTransactionWrites({
   });
 }
 
-/** An open transaction stays whole only if the restored snapshot has exactly its writes. */
+/**
+ * Marks each open transaction as interrupted, unless the restored snapshot has exactly the writes
+ * that the transaction had before.
+ */
 export function markInterruptedTransactions(
   producers: readonly PreResetProducer[],
   writesBefore: readonly OpenTransactionWrite[],
@@ -157,8 +161,8 @@ function fingerprintWritesByProducerId(
 }
 
 /**
- * `formerProducers`: those of all brokers, because the coordinator of an id may be another broker
- * now.
+ * Stores the transactional ids again after a reset. `formerProducers` must come from all brokers,
+ * because the reset may have moved the coordinator of an id.
  */
 export async function restoreTransactionalProducers(
   services: BrokerServices,
@@ -167,7 +171,8 @@ export async function restoreTransactionalProducers(
 ): Promise<void> {
   const { transactions, partitions, nodeId } = services;
 
-  // With transaction version 2, sequence numbers start at 0 in each transaction.
+  // Selects the producers whose sequence numbers continue. With transaction version 2, they start
+  // at 0 in each transaction, so only an open transaction counts.
   const continuingProducers = formerProducers.filter(
     ({ state, clientVersion }) =>
       state === 'Ongoing' || clientVersion < EPOCH_BUMP_TRANSACTION_VERSION,
@@ -180,13 +185,15 @@ export async function restoreTransactionalProducers(
       partition.log.allowSequenceGap(epochByProducerId);
     }
   };
-  // An empty list must not replace the producers of an earlier reset in an empty log.
+  // Without producers, visits only the active partitions, so that an empty list does not replace
+  // the producers that an earlier reset has left for an empty log.
   if (epochByProducerId.size === 0) partitions.listActive().forEach(allowSequenceGap);
   else partitions.visitAllLazily('sequence gaps', allowSequenceGap);
 
   const [anyProducer] = formerProducers;
   if (anyProducer === undefined) return;
-  // This creates the topic if the snapshot lacks it. Only then is its number of partitions certain.
+  // Looking up a coordinator creates `__transaction_state` if the snapshot lacks it. Only then is
+  // its number of partitions certain.
   await transactions.topic.coordinatorOf(anyProducer.transactionalId);
 
   const producersByIndex = groupBy(formerProducers, ({ transactionalId }) =>
@@ -216,7 +223,8 @@ async function resumeProducers(
   const singleResumptions: Promise<ErrorCode>[] = [];
   for (const { transactionalId, isInterrupted, ...state } of producers) {
     const transaction = { ...state, partitions: NO_PARTITIONS };
-    // The coordinator notes the interruption outside its state machine.
+    // A producer whose `isInterrupted` changes is resumed by itself, because the coordinator keeps
+    // that flag outside the state machine that `resumeAll` updates.
     if (isInterrupted === transactions.isInterrupted(transactionalId)) {
       states.push({ transactionalId, transaction });
     } else {

@@ -22,12 +22,18 @@ const MAX_BATCH_LENGTH = 200_000;
 const createRegistry = (broker: LocalBroker): Registry =>
   new Registry({ kafka: createInProcessClient(broker), formats: [], topic: SCHEMAS_TOPIC });
 
-/** Only the leader of the topic can do this, because the other brokers hold its requests. */
+/**
+ * Call this only on the leader of the schemas topic. A request to another broker would be held
+ * during the reset.
+ */
 export async function captureSchemaRecords(broker: LocalBroker): Promise<readonly NewRecord[]> {
   return buildIdPreservingRecords(await createRegistry(broker).readState());
 }
 
-/** The leader of the topic writes the records, after it has called `writeInitialSchemas`. */
+/**
+ * Writes the captured schemas again, after those of `writeInitialSchemas`. Only the leader of the
+ * schemas topic writes.
+ */
 export async function restoreSchemaRecords(
   broker: LocalBroker,
   capturedRecords: readonly NewRecord[],

@@ -28,12 +28,12 @@ const UNTRANSLATED_APIS: ReadonlySet<ApiName> = new Set<ApiName>([
   // Clients learn the new ids from these responses.
   'metadata',
   'consumerGroupHeartbeat',
-  // These refer to records of the former topic. UNKNOWN_TOPIC_ID tells a consumer that its position
-  // is gone.
+  // These requests refer to records of the former topic. UNKNOWN_TOPIC_ID tells a consumer that its
+  // position is gone.
   'fetch',
   'shareFetch',
   'shareAcknowledge',
-  // Only brokers send these, and they mean the former topic.
+  // Only brokers send these requests, and they mean the former topic.
   'initializeShareGroupState',
   'readShareGroupState',
   'readShareGroupStateSummary',
@@ -45,8 +45,8 @@ const UNTRANSLATED_APIS: ReadonlySet<ApiName> = new Set<ApiName>([
 const idMappingsByBroker = new WeakMap<RunningBroker['services'], ReadonlyMap<string, string>>();
 
 /**
- * Returns a function that finds the new topics with the same names, and maps the former ids to
- * their ids.
+ * Call this function before the topics are replaced, and the returned function afterwards. It maps
+ * each former topic id to the id of the new topic with the same name.
  */
 export function prepareOldToNewTopicIdMapping({ services }: RunningBroker): () => void {
   const { image } = services;
@@ -108,7 +108,8 @@ export const createTopicIdTranslationMiddleware =
         return next(header, connection, isDuringShutdown);
       }
 
-      // Responses in a session contain topics that the request does not name.
+      // A translated Fetch gets no session, because responses in a session contain topics that the
+      // request does not name, whose ids could not be translated back.
       const translatedRequest = isFetch ? { ...request, ...NO_SESSION } : request;
       const pendingResponse = next(
         withReplacedRequestBody(header, translatedRequest),
@@ -130,7 +131,8 @@ export const createTopicIdTranslationMiddleware =
 
     return (header, connection, isDuringShutdown) => {
       const { name } = header.servedApi;
-      // franz-go never changes the id that it knows for a topic name.
+      // Fetch is translated for franz-go, which never changes the id that it knows for a topic
+      // name.
       const shouldTranslate =
         !UNTRANSLATED_APIS.has(name) ||
         (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);

@@ -28,7 +28,10 @@ export interface RequestHold {
   readonly release: () => void;
 }
 
-/** Earlier requests continue. `willReplaceTopics`: the topics will be replaced by others. */
+/**
+ * Holds new requests, while those that have already begun continue. `willReplaceTopics` is set for
+ * a reset or a restore.
+ */
 export function holdRequests(
   runningBroker: RunningBroker,
   willReplaceTopics: boolean,
@@ -45,7 +48,8 @@ export function holdRequests(
   const ready = waitForPendingWrites(runningBroker).then(() => {
     if (!willReplaceTopics) return;
     cleanups.push(prepareOldToNewTopicIdMapping(runningBroker));
-    // The waiting records of a producer that has left belong to the old topics.
+    // Drops the connections that clients have closed, because their queued Produce requests belong
+    // to the old topics.
     for (const connection of existingConnections) {
       if (connection.isClosedByClient) connection.destroy();
     }
@@ -68,8 +72,8 @@ const isFollowerRequest = (header: ParsedRequestHeader): boolean =>
   isInterBrokerRequest(header, decodeRequestBody(header));
 
 /**
- * A follower needs a new connection if the leader of a new partition led none of its partitions
- * before.
+ * Another broker may open a connection during the hold. A follower needs a new one if the leader of
+ * a new partition led none of its partitions before.
  */
 const isConnectingBroker = (
   { servedApi, clientId }: ParsedRequestHeader,
@@ -82,7 +86,8 @@ async function waitForPendingWrites({
   services: { partitions, clock, controller },
   worstCase,
 }: RunningBroker): Promise<void> {
-  // The requests whose delays have just ended are past the gate, and begin their work only now.
+  // Yields first, because the requests whose `--worst-case` delays have just been suspended are
+  // past the gate and begin their work in the next turn.
   if (worstCase !== undefined) await yieldToEventLoopFairly(clock);
 
   while (partitions.pendingWork.size > 0) {
@@ -109,7 +114,10 @@ function rethrowAsConflict(error: unknown): never {
   );
 }
 
-/** Producers get the response to their last write before the partition is deleted. */
+/**
+ * Waits until a partition's records are written, so that producers get the response to their last
+ * write before the partition is deleted.
+ */
 const waitForPartitionWrites = (partition: Partition): Promise<void> =>
   new Promise((resolve) => {
     if (partition.unavailabilityError === ErrorCode.NONE) {

@@ -10,14 +10,14 @@ import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
-/** A client that was a member of a group when it was reset. */
+/** A client that was a member of a group at the time of the reset. */
 export interface PreResetGroupMember {
   readonly groupId: string;
   readonly clientId: string;
   readonly software: string;
   readonly connectionIds: readonly number[];
   readonly subscribedTopics: readonly string[];
-  /** The topics of its state stores, if it belongs to Kafka Streams. */
+  /** The changelog topics of the member's state stores, if it is a Kafka Streams application. */
   readonly changelogTopics: readonly string[];
 }
 
@@ -27,7 +27,7 @@ export interface PreResetClient {
 }
 
 export interface LastReset {
-  /** When the broker held the requests, by its clock. */
+  /** When the reset began, by the broker's clock. */
   readonly timeMs: number;
   readonly connectionIds: ReadonlySet<number>;
   /**
@@ -41,9 +41,8 @@ export interface LastReset {
    * numbers of partitions.
    */
   readonly deletedTopics: ReadonlyMap<string, number>;
-  /** Also the topics that were created again. */
+  /** The names of all topics from before the reset, including those that were created again. */
   readonly formerTopics: ReadonlySet<string>;
-  /** The evictions before the reset. */
   readonly evictionsBeforeReset: ReadonlySet<MemberEvictedEffect>;
 }
 
@@ -66,8 +65,8 @@ export const formatClientSoftware = ({
 }: ClientConnection): string => (name === 'unknown' ? '' : `${name} ${version}`);
 
 /**
- * A reset can end within one turn of the event loop, before the broker has noticed that a client
- * has just closed.
+ * Waits until the broker has noticed the clients that have just closed. A reset could otherwise end
+ * within one turn of the event loop, and take them for connected.
  */
 export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Promise<void> {
   for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) {
@@ -130,7 +129,7 @@ export function beginRecordingReset(
     );
 
     lastResets.set(services, {
-      // A reset may set the clock back.
+      // Takes the earlier time, because a reset may set the clock back.
       timeMs: Math.min(startMs, clock.now()),
       connectionIds,
       clients,
@@ -145,7 +144,10 @@ export function beginRecordingReset(
   };
 }
 
-/** Omits topics that are known to be empty, because their stores are empty, too. */
+/**
+ * Returns the changelog topics of a Kafka Streams group. Omits those that are known to be empty,
+ * because their state stores are empty, too.
+ */
 function findChangelogTopics(
   { groupId }: GroupDescription,
   { services: { image, partitions } }: RunningBroker,
@@ -176,8 +178,8 @@ function createMemberConnectionsFinder(
 
   return ({ memberId, clientId }) => {
     const clientConnections = connectionsByClientId.get(clientId) ?? [];
-    // Many clients have the default client id of their library. Each thread of Kafka Streams has
-    // its own.
+    // The client id alone finds the connections only for Kafka Streams, where each thread has its
+    // own id. Many other clients share their library's default id, so their heartbeats decide.
     if (clientId.includes('StreamThread')) return clientConnections;
 
     const heartbeatConnections = (connectionsByMemberId.get(memberId) ?? []).filter(
@@ -206,7 +208,8 @@ function toFormerMembers(
       connectionIds: memberConnections.map(({ id }) => id),
     };
 
-    // A group that is rebalancing does not show the topics of its members.
+    // Falls back to the topics from the previous reset, because a group that is rebalancing does
+    // not show the topics of its members.
     const topics = subscribed.length > 0 ? subscribed : (earlierMember?.subscribedTopics ?? []);
     return [
       {

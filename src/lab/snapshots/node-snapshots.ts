@@ -78,7 +78,7 @@ export interface PreResetClientState {
   readonly schemas: readonly NewRecord[];
   /** With a profile: the partitions that a reset or a restore may keep. */
   readonly unused?: readonly string[];
-  /** After a reset, the schemas of a profile return. */
+  /** True for a reset, after which the profile's schemas are written again. False for a restore. */
   readonly isReset?: boolean;
 }
 
@@ -90,13 +90,14 @@ export interface StartupAdminState {
 }
 
 /**
- * `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster.
+ * The steps that a node performs for its cluster. In each step, `folders` are the folders of a
+ * snapshot: one for each data directory, or one for the whole cluster.
  */
 export interface SnapshotNode {
   readonly id: number;
   /**
-   * Holds requests until `release`. Resolves when accepted records are on disk.
-   * `willReplaceTopics`: topics will be replaced.
+   * Holds requests until `release`. Resolves when accepted records are on disk. `willReplaceTopics`
+   * is true for a reset or a restore.
    */
   hold(willReplaceTopics: boolean): Promise<void>;
   /**
@@ -113,8 +114,8 @@ export interface SnapshotNode {
   /** Releases the held client requests. Removes received logs that were not used. */
   release(): Promise<void>;
   /**
-   * Copies partitions before `hold`, so that `copy` has to copy only those that change. For a
-   * broker without others.
+   * Copies partitions before `hold`, so that `copy` has to copy only those that change. Only for a
+   * single broker.
    */
   copyEarly?(folders: readonly string[]): Promise<void>;
   /** Copies the partitions that this broker leads into an unfinished snapshot. */
@@ -153,14 +154,20 @@ export interface SnapshotNode {
    * there is no replica. With `validateOnly`, the leader only checks the offset.
    */
   truncate(truncation: Truncation, validateOnly: boolean): Promise<number>;
-  /** Elects the same leader again. Only the controller can do this. */
+  /**
+   * Raises a partition's leader epoch by electing the same leader again. Only the controller can do
+   * this.
+   */
   raiseLeaderEpoch(topicPartition: Omit<Truncation, 'offset'>): Promise<void>;
   /**
    * The ends of the partitions that this broker leads, except those that `clear` keeps.
    * `brokerIds`: the running brokers.
    */
   ends(brokerIds: readonly number[]): Promise<readonly PartitionEndOffset[]>;
-  /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
+  /**
+   * Deletes this broker's records below `endOffsets`, which come from all brokers, and moves its
+   * groups to these offsets.
+   */
   clear(endOffsets: readonly PartitionEndOffset[]): Promise<void>;
   /**
    * Writes the log start offsets to disk. Otherwise a kill before the next periodic checkpoint
@@ -174,8 +181,8 @@ export interface SnapshotNode {
   /** The end of the metadata that this node has applied. */
   metadataOffset(): Promise<number>;
   /**
-   * Resolves when this node has applied the metadata below this offset. If topics were replaced,
-   * their groups then have no members, whose clients no longer exist.
+   * Resolves when this node has applied the metadata below this offset. If topics were replaced, it
+   * also removes the restored members of groups, whose clients do not exist any more.
    */
   settle(metadataOffset: number): Promise<void>;
 }
@@ -199,7 +206,8 @@ const flushPartition = async (partition: Partition): Promise<void> => {
   if (partition.unavailabilityError !== ErrorCode.NONE) return;
   const { log } = partition;
   await log.flush().catch((error: unknown) => {
-    // Clients are not held yet, and may delete the partition.
+    // Ignores the error of a closed log: clients are not held yet, and may have deleted the
+    // partition.
     if (!log.isClosed) throw error;
   });
 };
@@ -218,9 +226,12 @@ export class NodeSnapshots implements SnapshotNode {
   #willReplaceTopics = false;
   #formerGroups: readonly GroupDescription[] = [];
   #earlyCopies: PrecopiedLogsByFolder = new Map();
-  /** From `receive` until `release`, so that a single broker reads it only once. */
+  /** Kept from `receive` until `release`, so that a single broker reads the snapshot only once. */
   #receivedSnapshot: LoadedSnapshot | undefined;
-  /** That of the last snapshot that was taken or restored. Suites restore it before each test. */
+  /**
+   * Caches the decoded metadata of the last snapshot that was taken or restored, because suites
+   * restore the same snapshot before each test.
+   */
   #lastMetadata:
     | { readonly records: readonly string[]; readonly snapshotImage: MetadataImage }
     | undefined;
@@ -233,7 +244,9 @@ export class NodeSnapshots implements SnapshotNode {
     };
   }
 
-  /** Otherwise a test would be throttled for what earlier tests have sent. */
+  /**
+   * Forgets the usage of quotas, so that a test is not throttled for what earlier tests have sent.
+   */
   #clearQuotaUsage(): void {
     const runningBroker = this.#broker.getRunningBroker();
     runningBroker.services.quotas.clearUsage();
@@ -252,7 +265,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#releaseHold();
     this.#willReplaceTopics = willReplaceTopics;
 
-    // Most records are then on disk before clients have to wait.
+    // Flushes before the hold begins, so that most records are on disk before clients have to wait.
     if (!willReplaceTopics) {
       await forEachConcurrently(
         this.#services.partitions.listActive(),
@@ -396,8 +409,8 @@ export class NodeSnapshots implements SnapshotNode {
       .list(folder)
       .flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
 
-    // Only leaders copy, so the snapshot would silently lack the records of a partition without
-    // one.
+    // Refuses a partition without a running leader. Only leaders copy, so the snapshot would
+    // silently lack its records.
     const copiedBrokerIds = new Set(partFiles.map((file) => Number.parseInt(file, 10)));
     for (const { name: topic, partitions } of image.topicsById.values()) {
       for (const { index, leader } of partitions.values()) {
@@ -493,7 +506,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   #keepUnusedTopics(unusedPartitionNames: readonly string[]): readonly string[] {
-    // The next test may create them again, although they stay.
+    // Forgets which topics clients have created, so that the next test may create them again
+    // although they are kept.
     this.#services.settings.imitatedBrokers?.topicCreation?.createdNames.clear();
 
     // The topics of the profile that still have its partition counts and configs.
@@ -502,8 +516,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   /**
-   * A broker that is its own controller hosts all partitions, since the snapshot may come from
-   * another broker.
+   * Returns the brokers that get a replica of a restored partition. A broker that is its own
+   * controller takes all partitions, since the snapshot may come from another broker.
    */
   #selectReplicas(partition: PartitionImage): readonly number[] {
     const { controller, image, nodeId } = this.#services;
@@ -555,8 +569,8 @@ export class NodeSnapshots implements SnapshotNode {
     );
     for (const name of this.#keepUnusedTopics(unusedPartitionNames)) keptTopics.add(name);
 
-    // Clients that stay connected may ignore metadata with a lower leader epoch than they have
-    // seen.
+    // Gives the new topics higher leader epochs, because clients that stay connected may ignore
+    // metadata with a lower epoch than they have seen.
     raiseInitialLeaderEpoch(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
     const removal = controller.submitInternalChange((context) => ({
@@ -636,7 +650,7 @@ export class NodeSnapshots implements SnapshotNode {
 
   async checkpointLogStartOffsets(): Promise<void> {
     for (const directory of this.#services.logDirectories) {
-      // Nothing opens the temporary data of a single broker after a kill.
+      // Skips the temporary directory of a single broker, which nothing opens after a kill.
       const outlivesKill = !directory.isTemporary || directory.hasOtherBrokers();
       if (outlivesKill && directory.failure === undefined) {
         await directory.checkpointLogStartOffsets();
@@ -681,7 +695,8 @@ export class NodeSnapshots implements SnapshotNode {
 
   get #controller(): MetadataLog {
     const { controller, settings } = this.#services;
-    // One of several dedicated controllers reaches the active one through a RemoteController.
+    // Takes the local metadata log of a dedicated controller. In a quorum of several, `controller`
+    // is a RemoteController, which reaches the active one.
     const isDedicated = !settings.list('process.roles').includes('broker');
     const log = isDedicated && 'metadata' in controller ? controller.metadata : controller;
     if (log instanceof MetadataLog) return log;

@@ -43,7 +43,7 @@ export function prepareClientRecovery(
   const recovery =
     recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
   recovery.survivors.hasNextResetBegun = true;
-  // The deletion of the topics completes these requests.
+  // Notes the waiting fetches at this point, because deleting the topics will complete them.
   const fetchingConnections = new Set(
     Array.from(runningBroker.listConnections()).filter(isFetching),
   );
@@ -73,7 +73,8 @@ export function prepareClientRecovery(
       survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
     }
 
-    // kafka-go closes a connection after an error, and may not have opened the next one yet.
+    // Also remembers fetching connections that are already closed: kafka-go closes a connection
+    // after an error, and may not have opened the next one yet.
     const previousSurvivors = Array.from(recovery.survivors.clientsByKey.values());
     const waitingConnections = previousSurvivors.flatMap(findConnectionsAwaitingRecords);
     for (const connection of [...fetchingConnections, ...waitingConnections]) {
@@ -97,7 +98,10 @@ export function prepareClientRecovery(
   };
 }
 
-/** A share group has its position in the broker, and gets it when a member first fetches. */
+/**
+ * Makes surviving share groups start at the end offsets from the time of the reset. The broker
+ * keeps a share group's position, and sets it only when a member first fetches.
+ */
 function startShareGroupsAtReset(
   { runningBroker: { services }, clientsByKey }: ClientsSurvivingReset,
   groups: readonly GroupDescription[],

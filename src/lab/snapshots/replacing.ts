@@ -17,7 +17,10 @@ const resetEpochByPartition = new WeakMap<Partition, number>();
 const resetNumbers = new WeakMap<LocalBroker['services'], number>();
 let resetCount = 0;
 
-/** Returns a function that ends the wait. Call it before clients write again. */
+/**
+ * Begins the wait for replaced topics, and returns a function that ends it. Call that function
+ * before clients write again.
+ */
 export function beginTopicReplacement({ services }: LocalBroker): () => void {
   let complete = (): void => undefined;
   const completion = new Promise<void>((resolve) => {
@@ -75,7 +78,10 @@ export const getResetNumber = (services: LocalBroker['services']): number =>
 export const endTopicReplacement = ({ services }: LocalBroker): void =>
   replacementByBroker.get(services)?.complete();
 
-/** The same broker, whose own requests wait like those of clients. */
+/**
+ * Returns a view of the broker whose in-process requests wait during a reset, like those of
+ * clients.
+ */
 export function withRequestsHeldDuringReset(broker: LocalBroker): LocalBroker {
   const { services, remoteBrokers } = broker;
   const getInternalDispatch = (): Dispatch => {

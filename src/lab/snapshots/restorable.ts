@@ -31,13 +31,13 @@ export interface RestorableKafka {
   reset(): Promise<void>;
   /** Deletes the records, but keeps topics and groups. */
   clear(): Promise<void>;
-  /** Stops a node of a cluster until `restart`, which then does not wait for its pause. */
+  /** Stops a node of a cluster until `restart` is called. `restart` then skips its `pauseMs`. */
   stopNode(nodeId: number, options: Pick<NodeRestartOptions, 'kill'>): Promise<void>;
   /** Stops a broker, and starts it again on the same port. Resolves when it serves clients. */
   restart(nodeId: number, options: NodeRestartOptions): Promise<void>;
   /** Empty unless this is a whole cluster. */
   controllers(): Promise<readonly ControllerState[]>;
-  /** Waits for an election that is in progress. */
+  /** Returns the active controller, after any election that is in progress. */
   activeController(): Promise<ControllerState>;
   readonly snapshotStore: Promise<SnapshotStore>;
   /** Forks that were started over HTTP. */

@@ -45,8 +45,8 @@ export function* buildSnapshotImage({ records }: SnapshotContents): StepwiseTask
 }
 
 /**
- * Copies a log for the creation of the topic with this id. Resolves with the id of its log
- * directory.
+ * Copies a partition's log from the snapshot, for the topic with `topicId` that is about to be
+ * created. Resolves with the id of the log directory that gets the copy.
  */
 export async function copyLogFromSnapshot(
   files: BrokerAccess['files'],
@@ -66,7 +66,7 @@ export async function copyLogFromSnapshot(
 
   const directoryIndex = Math.min(folderIndex, logDirectories.length - 1);
   const logDirectory = logDirectories[directoryIndex] as BrokerServices['logDirectories'][number];
-  // After a crash, the next startup removes a folder with this name.
+  // The copy is named like a deleted partition, so that the next startup removes it after a crash.
   const folderName = generateDeletedOrStrayDirName(topic, index, 'delete', random);
   const folder = `${logDirectory.path}/${folderName}`;
   const restoredLogs = getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map());
@@ -90,7 +90,8 @@ export async function replaceTopics(
   directoryIds: Readonly<Record<string, string>>,
   keptTopics: ReadonlySet<string>,
 ): Promise<void> {
-  // Logs of the snapshot may have higher leader epochs than the current metadata.
+  // Raises the epoch above those of the snapshot, too, whose logs may have higher leader epochs
+  // than the current metadata.
   for (const image of [controller.image, snapshotImage]) raiseInitialLeaderEpoch(controller, image);
 
   await Promise.all([
@@ -152,8 +153,8 @@ function* generateTopicRecords(
 }
 
 /**
- * New partitions then start with a higher leader epoch than any partition in the image, and any
- * that clients have seen.
+ * Makes new partitions start with a higher leader epoch than any partition in `image`, and so than
+ * any that clients have seen for them.
  */
 export function raiseInitialLeaderEpoch(controller: MetadataLog, image: MetadataImage): void {
   for (const { partitions } of image.topicsById.values()) {
@@ -164,8 +165,8 @@ export function raiseInitialLeaderEpoch(controller: MetadataLog, image: Metadata
 }
 
 /**
- * The records may come from another broker, with producer ids that this cluster has not assigned
- * yet.
+ * Advances the next producer id to that of the snapshot. The snapshot may come from another broker,
+ * and contain producer ids that this cluster has not assigned yet.
  */
 function buildProducerIdsRecords(
   { nextProducerId }: MetadataImage,

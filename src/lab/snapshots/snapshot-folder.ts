@@ -126,7 +126,8 @@ function rollBackCommit(files: Files, folders: readonly string[]): void {
   const isInterrupted = hasBegun && folders.map(toUnfinishedSnapshotFolder).some(pathExists);
   if (!isInterrupted) return;
 
-  // Some folders may hold the new snapshot and others the old one, which a restore would mix.
+  // Moves all folders back, because some may hold the new snapshot and others the old one, which a
+  // restore would mix.
   for (const folder of folders.toReversed()) {
     if (!pathExists(toUnfinishedSnapshotFolder(folder))) {
       files.rename(folder, toUnfinishedSnapshotFolder(folder));
@@ -157,7 +158,7 @@ export const writeSnapshotContents = (
   );
 
 export function hasSnapshot(files: Files, folders: readonly string[]): boolean {
-  // An earlier rollback may have failed on a disk error.
+  // Tries the rollback again, because an earlier one may have failed on a disk error.
   rollBackCommit(files, folders);
   return files.stat(`${folders[0]}/${CONTENTS_FILE}`) !== undefined;
 }

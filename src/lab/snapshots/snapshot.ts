@@ -86,9 +86,9 @@ export async function precopyLogsWhileClientsRun(
 }
 
 /**
- * Copies the logs in slices, except those that have not changed since their early copy. Clients are
- * held meanwhile, and what coordinators still write is as harmless as between the copies of the
- * brokers of a cluster.
+ * Copies the logs in time slices, except those that have not changed since their early copy.
+ * Clients are held meanwhile. Coordinators may still write, which is harmless: they also write
+ * between the copies that the brokers of a cluster make.
  */
 export async function copyLogs(
   context: LogCopyContext,
@@ -144,7 +144,8 @@ function forEachFlushedLog(
       await log.flush();
     });
 
-    // Earlier releases cannot list the snapshots if there is a file beside their folders.
+    // Puts a .gitignore into each snapshot's own folder instead of their parent, because earlier
+    // releases cannot list the snapshots if there is a file beside their folders.
     for (const folder of folders) createIgnoredDirectory(files, folder, isTemporary);
     await forEachConcurrently(listLogs(), clock, async (logToCopy) => {
       // A closed log is passed on so that its copy fails. It would otherwise be missing without

@@ -46,7 +46,10 @@ const COPY_ORDER: readonly SnapshotPart[] = ['transactions', 'others'];
 
 export class Snapshots implements SnapshotStore {
   readonly #files: Files;
-  /** Absent if no broker with other clients shares the event loop. */
+  /**
+   * The clock for time slices. Absent if no broker with other clients shares the event loop, so
+   * that work need not yield.
+   */
   readonly #clock: TimeSlicerClock | undefined;
   readonly #dataDirs: readonly string[];
   readonly #getNodes: () => Promise<SnapshotClusterNodes>;
@@ -54,8 +57,8 @@ export class Snapshots implements SnapshotStore {
   #startState: StartupAdminState | undefined;
 
   /**
-   * `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in
-   * folders next to them.
+   * `dataDirs` are the broker's data directories, or the one directory of the whole cluster. The
+   * snapshots are in folders next to them.
    */
   constructor(
     files: Files,
@@ -97,7 +100,10 @@ export class Snapshots implements SnapshotStore {
     });
   }
 
-  /** The start state of a restarted controller contains the changes of earlier tests. */
+  /**
+   * Returns the earliest start state of a cluster's nodes, and remembers it. The controller's own
+   * start state would contain the changes of earlier tests if it has restarted.
+   */
   async #findEarliestStartState({
     controller,
     standbys,
@@ -114,7 +120,10 @@ export class Snapshots implements SnapshotStore {
     return this.#startState;
   }
 
-  /** Holds no requests. Records that arrive after the ends were read stay. */
+  /**
+   * Deletes the records of all topics without holding requests. Records that arrive after the end
+   * offsets were read are kept.
+   */
   clear(): Promise<void> {
     return this.#runExclusively(async () => {
       const { brokers } = await this.#getNodes();
@@ -123,7 +132,8 @@ export class Snapshots implements SnapshotStore {
 
       const endOffsets = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
       await runOnAllNodes(brokers, (broker) => broker.clear(endOffsets.flat()));
-      // Only now do all followers have the start offsets of their leaders.
+      // The checkpoint is a separate step, because followers have their leaders' start offsets only
+      // when all brokers have cleared.
       await runOnAllNodes(brokers, (broker) => broker.checkpointLogStartOffsets());
     });
   }
@@ -143,7 +153,8 @@ export class Snapshots implements SnapshotStore {
 
       try {
         await runAndReleaseBrokers(nodes, async () => {
-          // In a cluster, a partition could get another leader after its early copy.
+          // Only a single broker copies early. In a cluster, a partition could get another leader
+          // after its early copy.
           const singleBroker =
             nodes.brokers.length === 1
               ? nodes.brokers.find((broker) => broker === nodes.controller)
@@ -152,7 +163,8 @@ export class Snapshots implements SnapshotStore {
 
           // `false`: no topics will be replaced.
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
-          // A broker that lags may still have the logs of an earlier topic with the same name.
+          // Waits for the metadata before copying, because a broker that lags may still have the
+          // logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
 
           for (const part of COPY_ORDER) {
@@ -186,8 +198,8 @@ export class Snapshots implements SnapshotStore {
       await this.#runTimeSliced(assertReplicasAreRunning(this.#files, folders, nodes));
 
       await runAndReleaseBrokers(nodes, async () => {
-        // A broker that has yet to create the same topics for a failed restore would give the logs
-        // to those.
+        // Waits for the metadata first. A broker that still had to create the topics of an earlier,
+        // failed restore would give the received logs to those topics.
         await waitForMetadataSync(nodes);
 
         const directoryIds: DirectoryIdsByReplica = {};
@@ -198,7 +210,8 @@ export class Snapshots implements SnapshotStore {
         await replaceClusterState(nodes, (unusedPartitions) =>
           nodes.controller.replaceTopics(folders, directoryIds, unusedPartitions),
         );
-        // The snapshot's segments may begin with records that were deleted before it was taken.
+        // Writes the log start offsets to disk, because the snapshot's segments may begin with
+        // records that were deleted before it was taken.
         await runOnAllNodes(nodes.brokers, (broker) => broker.checkpointLogStartOffsets());
       });
     });
@@ -236,7 +249,8 @@ export class Snapshots implements SnapshotStore {
           endOffsets.push(await broker.truncate(truncation, false));
         });
 
-        // Consumers check their positions for a truncation only in a new leader epoch (KIP-320).
+        // Raises the epoch, because consumers check their positions for a truncation only in a new
+        // leader epoch (KIP-320).
         await nodes.controller.raiseLeaderEpoch(truncation);
         await waitForMetadataSync(nodes);
         return Math.max(...endOffsets);
@@ -297,8 +311,9 @@ async function replaceClusterState(
 }
 
 /**
- * This epoch is not in the metadata log. The active controller may have restarted since, and a
- * standby may take over later.
+ * Gives all controllers the highest leader epoch that any of them uses for new partitions. That
+ * epoch is not in the metadata log, so a restarted controller has lost it, and a standby that takes
+ * over would not know it.
  */
 async function syncNewPartitionLeaderEpoch({
   controller,
@@ -314,8 +329,8 @@ async function syncNewPartitionLeaderEpoch({
 }
 
 /**
- * The controller waits, too: if another one has taken over meanwhile, the brokers may be ahead of
- * it.
+ * Waits until all nodes have applied the latest metadata. The controller waits, too: if another
+ * controller has taken over meanwhile, the brokers may be ahead of it.
  */
 async function waitForMetadataSync({ controller, brokers }: SnapshotClusterNodes): Promise<void> {
   const nodes = [...new Set([controller, ...brokers])];
@@ -346,7 +361,10 @@ async function runOnAllNodes(
   if (rejection !== undefined) throw rejection.reason;
 }
 
-/** A broker that is its own controller gets all partitions. */
+/**
+ * Refuses a restore for which a needed replica is on a stopped broker. A broker that is its own
+ * controller needs no check, because it gets all partitions.
+ */
 function* assertReplicasAreRunning(
   files: Files,
   folders: readonly string[],
@@ -367,8 +385,9 @@ function* assertReplicasAreRunning(
       const stoppedBrokerIds = replicas.filter((id) => !runningBrokerIds.has(id));
       if (stoppedBrokerIds.length === 0) continue;
 
-      // An empty partition has no copy. Its topic keeps its id, so a stopped replica keeps its
-      // records until a running one makes it truncate them.
+      // An empty partition has no copy to deliver, so one running replica is enough. Its topic
+      // keeps its id, so a stopped replica keeps its old records until a running one makes it
+      // truncate them.
       const name = formatPartitionName(topic, partition.index);
       if (copiedNames.has(name) || stoppedBrokerIds.length === replicas.length) {
         throw new Refusal(

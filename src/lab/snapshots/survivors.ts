@@ -16,9 +16,11 @@ import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 export interface Membership {
   readonly groupId: string;
   readonly type: GroupDescription['type'];
-  /** Without the members that have left since the reset. */
+  /** The member ids from before the reset, without those that have left since. */
   memberIds: readonly string[];
-  /** Empty if the group was rebalancing, and did not show the topics. */
+  /**
+   * The topics that the members read. Empty if the group was rebalancing, and did not show them.
+   */
   readonly topics: ReadonlySet<string>;
   /** True once the members have joined again, or are no longer expected. */
   hasRejoined: boolean;
@@ -36,16 +38,19 @@ export interface ClientSurvivingReset {
 /** A connection that was open during the reset. */
 export interface ConnectionOpenAtReset {
   readonly connection: ClientConnection;
-  /** Also true if its first Fetch request came after the reset, and had to wait for the members. */
+  /**
+   * Whether the connection was fetching at the reset. Also true if its first Fetch request came
+   * after the reset, and had to wait for the members to join again.
+   */
   wasFetching: boolean;
   /** True once a Fetch request has been served with a position in the new topics. */
   hasFetched: boolean;
 }
 
-/** What a broker knows from one reset to the next. */
+/** The clients that have outlived the latest reset. A broker keeps this until its next reset. */
 export interface ClientsSurvivingReset {
   readonly runningBroker: RunningBroker;
-  /** The machine's time, in which clients live. */
+  /** The machine's real time, by which clients measure their timeouts. */
   readonly clock: Clock;
   readonly clientsByKey: ReadonlyMap<string, ClientSurvivingReset>;
   /** True once the next reset has begun. */
@@ -66,8 +71,8 @@ export const isMemberOfClient = (
 ): boolean => member.clientId === clientId && member.clientHost === `/${host}`;
 
 /**
- * The connections, also closed ones, that have waited for the members of a client that is still
- * connected.
+ * Returns the connections, also closed ones, whose fetches still wait for the client's members to
+ * join again. Empty if the client has no open connection left.
  */
 export function findConnectionsAwaitingRecords({
   connections,
@@ -98,7 +103,10 @@ export function splitGroupsByClient(
   return groupsByClientKey;
 }
 
-/** Includes the groups that the client has not joined again since the previous reset. */
+/**
+ * Returns a client's memberships, including the groups that it has not joined again since the
+ * previous reset.
+ */
 export function collectMemberships(
   clientGroups: readonly GroupDescription[],
   previousState: ClientSurvivingReset | undefined,

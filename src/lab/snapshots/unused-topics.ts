@@ -30,8 +30,9 @@ export function findUnusedPartitions({ partitions }: BrokerServices): readonly s
 const formatWholeTopic = (topicId: string): string => `${topicId}/*`;
 
 /**
- * `unusedPartitionNames`: the unused partitions of all brokers. One with a later epoch may have
- * lost records, or have other replicas.
+ * Returns those of `topicNames` whose partitions are all in `unusedPartitionNames`, which come from
+ * all brokers. A partition with a partition epoch above 0 counts as used, because it may have lost
+ * records, or have other replicas.
  */
 export function findUnusedTopics(
   topicNames: readonly string[],
@@ -39,7 +40,8 @@ export function findUnusedTopics(
   services: BrokerServices,
 ): readonly string[] {
   const { topicsByName } = services.image;
-  // Only the deletion of a topic removes its share partitions.
+  // Keeps no topic once share groups were used, because only the deletion of a topic removes its
+  // share partitions.
   if (topicsByName.has(services.getShareStateTopic().name)) return [];
 
   const unusedPartitionSet = new Set(unusedPartitionNames);

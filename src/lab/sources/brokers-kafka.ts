@@ -1,6 +1,6 @@
 /**
- * Joins brokers of Blumfeld into one cluster. Each answers only for itself, so no request crosses
- * their listeners.
+ * A client for a cluster of Blumfeld's brokers. It asks each broker directly for its own part, so
+ * no request goes through their listeners.
  */
 import type { SendRequest, Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -15,7 +15,7 @@ export const createUnavailableError = (
 ): Refusal =>
   new Refusal('unavailable', message, { subject: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
 
-/** `getBrokersById` returns them by id, in the order in which they are asked. */
+/** `getBrokersById` returns the brokers in the order in which they are asked. */
 export function createMultiBrokerClient(
   getBrokersById: () => ReadonlyMap<number, SingleBrokerClient>,
   world: Pick<Kafka, 'clock' | 'random'>,

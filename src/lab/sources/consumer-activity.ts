@@ -19,7 +19,7 @@ export interface ClientPartitions {
 export interface ConsumerActivity {
   /** One for each member of the groups that the broker coordinates, except share groups. */
   readonly assignments: readonly (ClientPartitions & { readonly groupId: string })[];
-  /** The latest one of each open connection. */
+  /** The latest fetch of each open connection. */
   readonly fetches: readonly ClientPartitions[];
   /** The partitions in which the requested share group has a start offset. */
   readonly sharePartitionNames: readonly string[];
@@ -79,7 +79,10 @@ function listFetches(broker: RunningBroker): readonly ClientPartitions[] {
   });
 }
 
-/** A consumer gives up any other position, and applies auto.offset.reset. */
+/**
+ * A fetch offset outside the log is no position: the consumer gives it up, and applies
+ * auto.offset.reset.
+ */
 function isOffsetInRange(
   { topic = '', index, fetchOffset }: FetchedPartition,
   { partitions }: BrokerServices,

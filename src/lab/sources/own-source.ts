@@ -1,6 +1,6 @@
 /**
- * The brokers of this process as a source. Their logs are read directly, so faults and recordings
- * do not see it.
+ * An `InspectionSource` for the brokers of this process. It reads their logs directly, so its reads
+ * are neither hit by faults nor recorded.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -21,7 +21,7 @@ import { createMultiBrokerClient } from './brokers-kafka.ts';
 import { toReadablePartition } from './own-partition.ts';
 import type { ReadableTopic, InspectionSource } from './source.ts';
 
-/** No event reports that a broker has started again. */
+/** The source is also polled, because no event reports that a broker has started again. */
 const POLL_INTERVAL_MS = 250;
 
 /** The first broker that `getBrokers` returns provides the metadata. */
@@ -48,7 +48,8 @@ export const createLocalBrokersInspectionSource = (
 
     const partitions = getBrokers().flatMap(({ services }) => {
       if ('topic' in subject) return listLeaderPartitions(services, subject.topic);
-      // Each change of a group or its offsets appends a record to __consumer_offsets.
+      // Watches the group's partition of __consumer_offsets, to which each change of the group or
+      // its offsets appends a record.
       const { topic } = services.groups;
       if (!topic.exists) return [];
       return topic.partition(topic.partitionOf(subject.group)) ?? [];
@@ -62,13 +63,14 @@ export const createLocalBrokersInspectionSource = (
   },
 });
 
-/** `world` is that of the brokers, and `clock` is the machine's. */
+/** `world` has the brokers' clock and randomness. `clock` is the machine's real time. */
 export function createLocalClusterInspectionSource(
   getRunningBrokers: InspectionSource['getBrokers'],
   world: Pick<Kafka, 'clock' | 'random'>,
   clock: Clock,
 ): InspectionSource {
-  // A broker that is cut off has old metadata, and may still take itself for a leader.
+  // Puts the broker with the newest metadata first. A broker that is cut off has old metadata, and
+  // may still take itself for a leader.
   const getBrokers = () =>
     getRunningBrokers().toSorted(
       (a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset,

@@ -19,7 +19,7 @@ import type { Faults } from '../faults.ts';
 import type { ConsumerActivity } from './consumer-activity.ts';
 
 export interface InspectionSource {
-  /** For groups, transactions and schemas. */
+  /** The client that reads groups, transactions and schemas. */
   readonly kafka: Kafka;
   /** The machine's real time. */
   readonly clock: Clock;
@@ -48,7 +48,10 @@ export interface InspectionSource {
     subject: { readonly topic: string } | { readonly group: string },
     changeSignal: ChangeSignal,
   ): () => void;
-  /** One item for each running broker. Kafka's protocol does not tell this. */
+  /**
+   * Returns the assignments and fetches that each running broker has seen. Absent for other
+   * clusters, because Kafka's protocol does not show them.
+   */
   readConsumerActivity?(shareGroupId: string | undefined): Promise<readonly ConsumerActivity[]>;
   /** Tells people what could not be checked. */
   readonly warn?: (message: string) => void;
@@ -59,14 +62,17 @@ export interface InspectionSource {
 export interface ReadableTopic {
   readonly id: string;
   readonly partitionCount: number;
-  /** In the order of their indexes. Those without a leader in the source are left out. */
+  /**
+   * The partitions in the order of their indexes. Those without a leader in the source are left
+   * out.
+   */
   readonly partitions: readonly ReadablePartition[];
   /**
-   * By index, also of the partitions that are left out. Only in a source without
-   * `epochStartOffset`.
+   * The leader epochs by partition index, also of the partitions that are left out. Set only by a
+   * source whose partitions have no `epochStartOffset`.
    */
   readonly leaderEpochs?: readonly number[];
-  /** Why the only wanted partition is left out. */
+  /** If a single partition was requested and is left out of `partitions`: the reason. */
   readonly refusal?: Refusal | undefined;
   /** Rises with each reset or restore, because a restored topic may keep its id. */
   readonly resetNumber?: number;
@@ -138,7 +144,8 @@ export async function tryReadInspectionSource<T extends object>(
   };
 
   try {
-    // The reads of a killed broker never end.
+    // Checks for a stopped broker while the read is pending, because the reads of a killed broker
+    // never end.
     const pendingRead = read();
     for (;;) {
       const result = await withTimeoutFallback<T | undefined>(
@@ -166,7 +173,7 @@ const isRetriable = (error: Refusal, { shouldRetryDuringOutage }: InspectionSour
     ? shouldRetryDuringOutage
     : isRetriableRequestError(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
 
-/** A decoder remembers the schemas that it has read. */
+/** One decoder for each client, because a decoder caches the schemas that it has read. */
 const decoders = new WeakMap<Kafka, RecordDecoder>();
 
 export async function getRecordDecoder({ kafka }: InspectionSource): Promise<RecordDecoder> {

@@ -105,7 +105,10 @@ export type Met<C> = C extends MessagesCondition
           ? NonNullable<Awaited<T>>
           : never;
 
-/** `actualState`: the current state. `sawNothing`: no request of the awaited API has arrived. */
+/**
+ * `value` is the result of a met condition. Otherwise `actualState` describes the current state,
+ * and `sawNothing` says that no request of the awaited API has arrived.
+ */
 export type CheckResult =
   | { readonly value: unknown }
   | { readonly actualState: string; readonly sawNothing?: boolean };

@@ -42,7 +42,8 @@ function startBufferingRequests(
 ): () => readonly RequestBufferedWhileLoading[] {
   const requests: RequestBufferedWhileLoading[] = [];
   const removeInterceptor = broker.intercept((next) => (header, connection, isDuringShutdown) => {
-    // The handler moves the reader, and the memory of a request is reused.
+    // Copies the body first, because the handler moves the reader, and the memory of a request is
+    // reused.
     const { buffer, position, end } = header.body;
     const body = new Reader(Buffer.from(buffer.subarray(position, end)));
 

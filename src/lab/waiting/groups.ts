@@ -8,7 +8,7 @@ import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from '.
 import type { InspectionSource } from '../sources/source.ts';
 import { ReadinessCheck } from './readiness.ts';
 
-/** No event reports a fetch. */
+/** Readiness is polled, because no event reports a fetch. */
 const READINESS_POLL_INTERVAL_MS = 25;
 
 export function createGroupWatcher(
@@ -53,7 +53,8 @@ export function createGroupWatcher(
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
       (memberCount === undefined || group.members.length === memberCount) &&
-      // A group without a committed offset may not have started to read.
+      // A lag counts only after a commit, because a group without a committed offset may not have
+      // started to read.
       (maxLag === undefined || (offsets.length > 0 && totalLag !== null && totalLag <= maxLag));
     return isMet
       ? { value: toGroupView(group, offsets) }

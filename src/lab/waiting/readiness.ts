@@ -71,8 +71,9 @@ const isCommitInRange = ({ committedOffset, startOffset, endOffset }: Progress):
   endOffset !== null && committedOffset >= (startOffset ?? 0) && committedOffset <= endOffset;
 
 /**
- * A Fetch request names its client id, but no group. If members of several groups have the same
- * client id and partition, the fetch of one could pass for that of another. So each needs one.
+ * Names the partitions in which no fetch shows a position. A Fetch request names its client id, but
+ * no group. If members of several groups have the same client id and partition, one member's fetch
+ * could pass for another's, so as many fetches as members are required.
  */
 function findMissingFetches(
   groupId: string,
@@ -102,7 +103,8 @@ function findMissingFetches(
     const fetchTimes = listTimesNewestFirst(fetchesByName.get(name));
     if (assignmentTimes.length > 1) sharedClientId = owner.clientId;
 
-    // A fetch from before the assignment shows a position that the rebalance may have ended.
+    // Only fetches after the assignment count, because the rebalance may have ended an earlier
+    // position.
     return assignmentTimes.every((assignedMs, index) => (fetchTimes[index] ?? -1) >= assignedMs);
   };
 

@@ -143,7 +143,10 @@ export function findUnknownPropertyWarnings(condition: Condition): readonly stri
   );
 }
 
-/** Other conditions wait for an event, which must not pass while the broker settles. */
+/**
+ * Whether a condition is about state, so that the broker may settle before the wait. Other
+ * conditions wait for an event, which could be missed while the broker settles.
+ */
 export const waitsForStateNotEvent = (condition: unknown): boolean =>
   typeof condition === 'object' &&
   condition !== null &&

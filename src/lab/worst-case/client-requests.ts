@@ -24,7 +24,7 @@ const TOPIC_CHANGE_API_PATTERN = /^(?:createTopics|createPartitions|deleteTopics
 
 interface Fetcher {
   readonly raceDetector: RaceDetector;
-  /** The current Fetch request. */
+  /** The connection's current Fetch request. */
   readonly request: ClientRequest;
   /** The partitions that the last response left out. */
   postponedPartitions: readonly string[];
@@ -38,7 +38,6 @@ export class ClientRequestDelayer {
   readonly #delayedSteps: DelayedSteps;
   /** Which clients have run into a delay, and what they did next. */
   readonly #races: RaceRegistry;
-  /** By connection. */
   readonly #fetchersByConnection = new WeakMap<object, Fetcher>();
   readonly #startingConsumers: StartingConsumers;
   #hasRequestedProducerIds = false;
@@ -122,7 +121,10 @@ export class ClientRequestDelayer {
     };
   }
 
-  /** Starts the countdowns. Returns a promise if the request has to wait. */
+  /**
+   * Starts the countdown of each delay that affects the request. Returns a promise if the request
+   * has to wait.
+   */
   #meetPendingSteps({ header, connection, resources }: ClientRequest): Promise<void> | undefined {
     let holdPromise: Promise<void> | undefined;
     for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
@@ -130,7 +132,8 @@ export class ClientRequestDelayer {
       if (step.delay === 'offsets') {
         holdPromise = step.whenElapsed;
       } else if (header.servedApi.name === 'metadata' && step.isOverdue()) {
-        // A process that has waited for a CPU reads its sockets before it runs its timers.
+        // Ends an overdue delay before Metadata is answered. Its timer may be late, because a
+        // process that has waited for a CPU reads its sockets before it runs its timers.
         holdPromise = this.#endStepNow(step);
       }
     }
@@ -142,7 +145,7 @@ export class ClientRequestDelayer {
     return new Promise((resolve) => this.#clock.endOfTurn(resolve));
   }
 
-  /** Some delays begin with a request. */
+  /** Begins the delays that a request triggers: `producer-ids` and `offsets`. */
   #beginRequestDelays(resource: RequestedResource, { olderRelease }: BrokerServices): void {
     const { api, request, groupId = '' } = resource;
     const needsFirstProducerIds =
@@ -194,7 +197,8 @@ export class ClientRequestDelayer {
       return this.#fetchSeparately(options, read);
     }
 
-    // A fetch that was only late to arrive would then wait, and return the first write alone.
+    // The delay begins only when there are records. A fetch that was merely held on arrival would
+    // then wait for records, and return the first write alone.
     const results = await read(options);
     if (!results.some(hasRecords)) return results;
 
@@ -210,7 +214,8 @@ export class ClientRequestDelayer {
     if (!this.#pendingSteps.isSelected('partitions')) return read(options);
 
     const fetcher = this.#fetchersByConnection.get(options.connection);
-    // A response with fewer than minBytes has to wait.
+    // A fetch with minBytes above 1 is not split, because a response with fewer than minBytes would
+    // have to wait.
     if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) {
       return read(options);
     }
@@ -221,7 +226,8 @@ export class ClientRequestDelayer {
     if (!results.some(hasRecords)) {
       results = await read(options);
       if (!results.some(hasRecords)) return results;
-      // A consumer that keeps up would still get the records in the order of their writes.
+      // Waits for further writes, and reads again. Otherwise a consumer that keeps up would still
+      // get the records in the order of their writes.
       await this.#pendingSteps.beginDelay('partitions', event, [])?.whenElapsed;
       results = await read(immediateOptions);
     }

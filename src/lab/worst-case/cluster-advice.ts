@@ -1,4 +1,7 @@
-/** Reports on clusters also give this advice, and must not load the table of the delays. */
+/**
+ * The advice for two delays of `--worst-case`. It is apart from `delays.ts`, because reports on
+ * clusters also give it, and must not load that file's table.
+ */
 export const LATE_MARKERS_ADVICE =
   'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets';
 

@@ -19,8 +19,8 @@ import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import { COORDINATOR_DELAYS } from './selection.ts';
 
 /**
- * The changes that clients request. Nodes request the others, and rely on their own image
- * afterwards.
+ * Only the metadata changes that clients request are delayed. Nodes request the other kinds, and
+ * expect to see them in their own metadata image at once.
  */
 const CLIENT_REQUESTED_CHANGE_KINDS: ReadonlySet<MetadataChange['kind']> = new Set([
   'topicCreated',
@@ -45,7 +45,10 @@ export class DelayedSteps implements WorstCaseDelays {
   #writeCount = 0;
   #undelayedTopicChangeCount = 0;
 
-  /** Brokers with ZooKeeper read configs, ACLs and quotas there, so these show at once. */
+  /**
+   * With `hasZooKeeper`, changes of configs, ACLs and quotas are not delayed, because such brokers
+   * read them from ZooKeeper.
+   */
   constructor(
     pendingSteps: PendingSteps,
     hasZooKeeper: boolean,
@@ -56,7 +59,10 @@ export class DelayedSteps implements WorstCaseDelays {
     this.#getServices = getServices;
   }
 
-  /** Changes to topics show at once until `work` has ended. Their leaders are still late. */
+  /**
+   * Runs `work` without the delay `topics`, so that changes to topics show at once. The delay
+   * `leader` still applies.
+   */
   async withoutTopicsDelay<T>(work: () => T | Promise<T>): Promise<T> {
     this.#undelayedTopicChangeCount++;
     try {
@@ -72,7 +78,8 @@ export class DelayedSteps implements WorstCaseDelays {
       return false;
     }
 
-    // A cluster that has its coordinators also has their topics.
+    // Internal topics are delayed only together with the coordinators, because a cluster whose
+    // coordinators are running also has their topics.
     const hasColdCoordinators = COORDINATOR_DELAYS.some((delay) =>
       this.#pendingSteps.isSelected(delay),
     );
@@ -150,7 +157,10 @@ export class DelayedSteps implements WorstCaseDelays {
     return step;
   }
 
-  /** The consumers of a partition that another broker leads cannot be seen from here. */
+  /**
+   * Whether a consumer may be waiting for one of the partitions. True for a partition that another
+   * broker leads, whose consumers this broker cannot see.
+   */
   #mayHaveWaitingConsumer(partitions: TopicPartitions): boolean {
     for (const [topic, indexes] of partitions) {
       if (topic === OFFSETS_TOPIC) continue;
@@ -180,7 +190,8 @@ export class DelayedSteps implements WorstCaseDelays {
       this.#writeSequenceByPartition.set(partition, this.#writeCount);
     }
 
-    // An earlier leader may have acknowledged its records with acks=all.
+    // Records from before this leader's epoch are never hidden, because an earlier leader may have
+    // acknowledged them with acks=all.
     const allowedOffset = Math.max(
       replicatedOffset ?? partition.highWatermark,
       partition.epochStartOffset,
@@ -219,7 +230,10 @@ export class DelayedSteps implements WorstCaseDelays {
     return step;
   }
 
-  /** The partition that was written last has the highest number. */
+  /**
+   * Returns a number that orders partitions by their latest write: the one written last has the
+   * highest.
+   */
   getLatestWriteSequence(partition: DelayablePartition): number {
     return this.#writeSequenceByPartition.get(partition) ?? 0;
   }

@@ -1,8 +1,8 @@
 /**
  * The delays of `--worst-case`: their lengths, the requests that meet them, and the advice for a
- * client that has met one.
+ * client that has met one. A request "meets" a delay if it asks about what is being delayed.
  *
- * A delay is long against a round trip, and shorter than the first retry of most clients, which
+ * A delay is much longer than a round trip, and shorter than the first retry of most clients, which
  * comes after 100 ms. A client that backs off after one delay would sleep through the next one. So
  * a delay counts from the first request that meets it, up to a bound.
  */
@@ -49,7 +49,9 @@ export const WILDCARD_DELAY_KEY = '*';
 export const toTransactionDelayKey = (transactionalId: string): string =>
   `transaction ${transactionalId}`;
 
-/** Consumers of different groups often have the same client id. */
+/**
+ * The key includes the group, because consumers of different groups often have the same client id.
+ */
 export const toMemberDelayKey = ({ groupId, clientId }: RequestedResource): string =>
   JSON.stringify([groupId, clientId]);
 
@@ -88,11 +90,17 @@ function getCoordinatorTopic({
 const toCoordinatorSubject = (resource: RequestedResource): string | undefined =>
   resource.api === 'findCoordinator' ? undefined : getCoordinatorTopic(resource);
 
-/** On a busy machine, a new client needs more than half a second for its first request. */
+/**
+ * The timing of delays that begin when the broker acknowledges a change. `maxWaitMs` is long,
+ * because on a busy machine a new client needs more than half a second for its first request.
+ */
 const POST_ACKNOWLEDGEMENT_TIMING: Timing = { durationMs: 50, maxWaitMs: 900 };
 
 export const DELAYS: Readonly<Record<DelayName, Delay>> = {
-  /** It has a fixed length, because kafkajs asks for a new topic after 100 ms, and only once. */
+  /**
+   * This delay has a fixed length, because kafkajs asks for a new topic after 100 ms, and only
+   * once.
+   */
   topics: {
     maxWaitMs: 50,
     getSubject: (resource) => {
@@ -164,8 +172,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
       'Kafka shows a record only when the followers have it: write with acks=all, or wait for the end offset',
   },
   /**
-   * The request itself waits. It has to outlast a producer's retry, so that the records are written
-   * first.
+   * The OffsetFetch request itself waits. The delay has to outlast a producer's retry, so that the
+   * records are written before the member gets its position.
    */
   offsets: {
     durationMs: 700,
@@ -175,21 +183,27 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
     advice:
       'A member gets its offsets after its join, and with auto.offset.reset=latest it skips the records written meanwhile: start from the earliest offset, or wait for its first fetch',
   },
-  /** Apache Kafka's default of group.initial.rebalance.delay.ms. The coordinator measures it. */
+  /**
+   * The length is Apache Kafka's default of group.initial.rebalance.delay.ms. The group coordinator
+   * applies this delay itself.
+   */
   rebalance: {
     maxWaitMs: 3000,
     getSubject: () => undefined,
     advice:
       'A new group waits for more members (group.initial.rebalance.delay.ms): wait for the assignment or the records, not for silence',
   },
-  /** See `separate-partitions.ts`. */
+  /** Splits a fetch's records over several responses, as `separate-partitions.ts` describes. */
   partitions: {
     maxWaitMs: 50,
     getSubject: () => undefined,
     advice: SEPARATE_PARTITIONS_ADVICE,
   },
-  // `slow-requests.ts` applies the other delays. Each request has a delay of its own.
-  /** It has to outlast `produce`, so that the record is written first. */
+  // `slow-requests.ts` applies the delays below. Each request waits for a delay of its own.
+  /**
+   * This delay has to outlast `produce`, so that a record is written before the consumer gets the
+   * end offset.
+   */
   'list-offsets': {
     maxWaitMs: 400,
     getSubject: () => undefined,
@@ -208,7 +222,10 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
     advice:
       'A record is stored some time after it is sent: flush the producer, or wait for the result of the send',
   },
-  /** It has to outlast `produce`, so that a reply is written first. */
+  /**
+   * This delay has to outlast `produce`, so that a consumer's reply is written before the producer
+   * gets its acknowledgement.
+   */
   acknowledgement: {
     maxWaitMs: 400,
     getSubject: () => undefined,
@@ -229,13 +246,15 @@ export function getDelayTiming(
   hasOtherBrokers: boolean,
 ): Timing {
   if (delay === 'offsets' && hasOtherBrokers) {
-    // Another broker cannot know that a member is starting (`starting-consumers.ts`). So the member
-    // also outlasts the delays with which that broker hides new records.
+    // Makes `offsets` longer in a cluster. Another broker cannot know that a member is starting
+    // (`starting-consumers.ts`), so the member has to wait until that broker's delays have stopped
+    // hiding new records.
     const { durationMs = 0, maxWaitMs } = DELAYS.offsets;
     return { durationMs: durationMs + POST_ACKNOWLEDGEMENT_TIMING.maxWaitMs, maxWaitMs };
   }
 
-  // Of the changes to topics, only a creation needs the fixed length.
+  // Only the creation of a topic needs the fixed length of `DELAYS.topics`. Other changes to topics
+  // count from the first request.
   const isExistingTopicChange =
     delay === 'topics' &&
     typeof event !== 'string' &&

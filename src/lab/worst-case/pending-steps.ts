@@ -13,15 +13,15 @@ import type { DelaySelection } from './selection.ts';
 
 export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
-  /** What has begun the delay. A text continues a sentence that ends with "after". */
+  /** What has begun the delay. A string is worded to follow the word "after" in a report. */
   readonly event: DelayTrigger;
   readonly beganAtMs: number;
   /**
-   * Starts the countdown. It starts again for each connection, so that the requests that one has in
-   * flight fare alike.
+   * Starts the countdown to the end of the delay. It starts again for each new connection, so that
+   * all requests that a connection has in flight meet the delay.
    */
   startDelayCountdown(connection: object): void;
-  /** Whether a fixed length has passed, although its timer has not run yet. */
+  /** Whether a delay of fixed length is over, although its timer has not run yet. */
   isOverdue(): boolean;
 }
 
@@ -92,7 +92,8 @@ export class PendingSteps {
       hasElapsed: () => !this.#activeSteps.has(step),
       startDelayCountdown: (connection) => {
         if (durationMs === undefined || seenConnections.has(connection)) return;
-        // New connections could otherwise prolong the delay for ever.
+        // The countdown does not restart after `maxWaitMs`, or new connections could prolong the
+        // delay for ever.
         if (clock.monotonic() - step.beganAtMs >= maxWaitMs) return;
 
         seenConnections.add(connection);

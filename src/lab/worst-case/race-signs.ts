@@ -14,7 +14,7 @@ import type { PendingStep } from './pending-steps.ts';
 interface DelaySymptoms {
   /** The errors that the delay causes. */
   readonly errors: readonly number[];
-  /** The APIs that show the former state instead. */
+  /** The APIs that return no error during the delay, but show the former state. */
   readonly staleApiPattern?: RegExp;
 }
 
@@ -25,7 +25,7 @@ export const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 ];
 
-/** These delays cause only a wait. `race-watch.ts` notes each in its own way. */
+/** For the delays that cause only a wait. `race-watch.ts` records each of them in its own way. */
 const WAIT_ONLY_SYMPTOMS: DelaySymptoms = { errors: [] };
 
 /** The keys name what the broker delays on purpose, such as the `loading` of a coordinator. */
@@ -95,15 +95,16 @@ export const isStaleRead = (delay: DelayName, requestedResource: RequestedResour
   getListOffsetsTimestamp(requestedResource) !== EARLIEST_TIMESTAMP;
 
 /**
- * Continues a sentence that ends with "after". Undefined if the request is not about any change of
- * the step.
+ * Describes what began a delay, worded to follow the word "after". Undefined if the request is not
+ * about any change of the step.
  */
 export function describeDelayTrigger(
   { delay, event }: PendingStep,
   requestedResource: RequestedResource,
 ): string | undefined {
   if (typeof event === 'string') return event;
-  // This delay begins when that of the change has ended.
+  // `leader` begins only when the change has become visible in the metadata, so the text names that
+  // moment.
   if (delay === 'leader') return 'the partition appeared in the metadata';
 
   const subject = DELAYS[delay].getSubject(requestedResource);

@@ -1,6 +1,6 @@
 /**
- * Notes a race if a delay has changed the response to a client, or has made it wait. A request
- * during a delay is not enough.
+ * Records a race if a delay has changed the response to a client, or has made the client wait. A
+ * request that merely arrives during a delay is no race.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
@@ -82,7 +82,7 @@ export class RaceDetector {
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): ResponseChunks | Promise<ResponseChunks> {
     const { header, resources } = request;
-    // These APIs go to the controller, which has all changes.
+    // Requests that go to the controller meet no delay, because the controller has all changes.
     if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
     const arrivedAtMs = this.#clock.monotonic();
@@ -120,8 +120,8 @@ export class RaceDetector {
   }
 
   /**
-   * A response to a Fetch request has the records of `sentPartition`, and leaves those of
-   * `postponedPartition` out.
+   * Records that a Fetch response had the records of `sentPartition`, and left out those of
+   * `postponedPartition`.
    */
   recordSplitFetch(
     request: ClientRequest,
@@ -158,8 +158,8 @@ export class RaceDetector {
   }
 
   /**
-   * OffsetFetch meets the markers of any transaction, but only those with offsets of its group
-   * change the response.
+   * For OffsetFetch, returns the `markers` step of the transaction that has offsets of its group.
+   * The request matches the markers of any transaction, but only these change the response.
    */
   #resolveRelevantStep(
     matchedStep: PendingStep,
@@ -171,7 +171,10 @@ export class RaceDetector {
     return this.#pendingSteps.find('markers', toTransactionDelayKey(transactionalId));
   }
 
-  /** The request may itself have created its topic. A late ACL affects all APIs. */
+  /**
+   * Looks for delays again after an error, because the request may itself have begun one by
+   * creating its topic. Also adds a delayed change of an ACL, which can fail any API.
+   */
   #findDelayHitsAfterError(
     resources: readonly RequestedResource[],
     arrivedAtMs: number,
@@ -195,8 +198,8 @@ export class RaceDetector {
   }
 
   /**
-   * In a cluster, the response may precede the metadata records with which the delay of this broker
-   * begins.
+   * Finds a topic that was created after the request arrived. In a cluster, the response may be
+   * sent before the metadata records arrive that begin this broker's `topics` delay.
    */
   #findTopicCreationHit(resource: RequestedResource, arrivedAtMs: number): DelayHit | undefined {
     const topic = DELAYS.topics.getSubject(resource) ?? '';
@@ -243,7 +246,8 @@ export class RaceDetector {
         isErrorOfResource(error, resource) ? (error.errorCode ?? []) : [],
       );
       const code = codes.find((errorCode) => hit.errors.includes(errorCode));
-      // A request that has outlasted the delay has seen the new state.
+      // A response is stale only while the delay lasts. A request that has outlasted it has seen
+      // the new state.
       const isStale =
         codes.length === 0 &&
         hitsOnArrival.includes(hit) &&
@@ -285,8 +289,8 @@ export class RaceDetector {
   }
 
   /**
-   * The coordinator measures the delay `rebalance`. It begins when a join takes a group from empty
-   * to rebalancing.
+   * Records a race with the delay `rebalance`, which the coordinator applies itself. The delay
+   * begins when a join takes a group from empty to rebalancing.
    */
   #observeJoinGroup(
     request: ClientRequest,
@@ -342,7 +346,8 @@ export class RaceDetector {
       remedy,
     });
 
-    // An error matters more than a wait or a stale part of the response.
+    // A request keeps its first race, unless a later one has caused an error, which matters more
+    // than a wait or a stale response.
     const annotations = getRequestAnnotations(connection, header);
     const replacesRace = error !== undefined && annotations.race?.error === undefined;
     if (annotations.race === undefined || replacesRace) {

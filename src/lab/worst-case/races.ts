@@ -6,7 +6,7 @@ import type { Harm } from '../harm/harm.ts';
 import { type RaceRating, rateRace } from '../failure-report/races.ts';
 import type { DelayName } from './delays.ts';
 
-/** Its texts are sentences without a full stop. */
+/** A request that has met a delay. `cause` and `remedy` are sentences without a full stop. */
 export interface Race extends Pick<MessageResource, 'topic' | 'groupId' | 'transactionalId'> {
   readonly timeMs: number;
   readonly delay: DelayName;
@@ -18,7 +18,10 @@ export interface Race extends Pick<MessageResource, 'topic' | 'groupId' | 'trans
   readonly remedy: string;
 }
 
-/** For each delay, so that frequent ones do not displace the others. */
+/**
+ * The limit applies to each delay, so that the races of a frequent delay do not displace the
+ * others.
+ */
 const MAX_RACES_PER_DELAY = 50;
 
 export type RatedRace = Race & RaceRating;
@@ -28,11 +31,14 @@ export class RaceRegistry {
   listHarms = (): readonly Harm[] => [];
   /** The transactional id that has last committed offsets, by group. */
   readonly transactionalIdByGroup = new Map<string, string>();
-  /** When the controller confirmed a topic for which this broker has not waited, by topic. */
+  /**
+   * By topic: when the controller confirmed its creation, if this broker answered without waiting
+   * to see the topic.
+   */
   readonly creationMsByTopic = new Map<string, number>();
   readonly #racesByDelay = new Map<DelayName, Map<string, Race>>();
 
-  /** Replaces an earlier race of the same client with the same request. */
+  /** Adds a race. It replaces an earlier one with the same delay, client, API and resource. */
   add(race: Race): void {
     const races = getOrAdd(this.#racesByDelay, race.delay, () => new Map());
     const key = JSON.stringify([
@@ -51,7 +57,7 @@ export class RaceRegistry {
     this.creationMsByTopic.clear();
   }
 
-  /** Rated by the harm that this broker has seen so far. */
+  /** Returns the races, rated by the harm that this broker has seen so far. */
   listRated(): readonly RatedRace[] {
     const harms = this.listHarms();
     return this.list().map((race) => ({ ...race, ...rateRace(race, harms) }));

@@ -5,7 +5,9 @@
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
-/** Longer delays exceed the default timeouts of clients. */
+/**
+ * The highest factor for the delays. Longer delays would exceed the default timeouts of clients.
+ */
 export const MAX_WORST_CASE_SCALE = 10;
 
 export const USUAL_DELAYS = [
@@ -22,7 +24,9 @@ export const USUAL_DELAYS = [
   'partitions',
 ] as const;
 
-/** Each slows down every request of one kind, so it is off unless it is named. */
+/**
+ * Each of these delays slows down every request of one kind, so it is off unless the user names it.
+ */
 export const OPTIONAL_DELAYS = [
   'list-offsets',
   'commit',
@@ -53,7 +57,7 @@ export function parseDelaySelection(option: WorstCaseOption, origin = 'worstCase
   const createError = (advice: string): Error =>
     new SettingsError(`${origin} ${option} is not valid; ${advice}`);
 
-  // Files with variables often keep their quotes.
+  // Quotes are ignored, because values from files of environment variables often keep them.
   const items = String(option)
     .toLowerCase()
     .match(/[^\s,'"]+/g) ?? ['off'];
@@ -127,7 +131,8 @@ export function formatDelayExclusion(
   option: WorstCaseOption,
   ...excludedDelays: readonly DelayName[]
 ): string {
-  // A client that fails on one delay of a new coordinator would fail on the other one next.
+  // Excludes `election` and `loading` together, because a client that fails on one of them would
+  // fail on the other next.
   const exclusions = excludedDelays.map(
     (delay) => `-${COORDINATOR_DELAYS.includes(delay) ? COORDINATORS_ALIAS : delay}`,
   );

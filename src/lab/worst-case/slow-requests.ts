@@ -19,9 +19,9 @@ const ARRIVAL_DELAY_BY_API: Partial<Record<ApiName, OptionalDelayName>> = {
 };
 
 /**
- * The delays behind which the queued requests of a connection have waited. They do not get these
- * again. Otherwise the delays would add up, and frequent asynchronous commits would hold heartbeats
- * back until the session expires.
+ * For each connection: the delays that its queued requests have already sat through behind an
+ * earlier request. These requests are not delayed again. Otherwise the delays would add up, and
+ * frequent asynchronous commits would hold heartbeats back until the session expires.
  */
 const sharedDelaysByConnection = new WeakMap<object, Set<OptionalDelayName>>();
 

@@ -1,11 +1,12 @@
 /**
- * A former end offset is the worst case for a client that checks a write. But it is the best case
- * for a consumer that starts at the end, which then gets a record that it would otherwise skip. So
- * such a consumer gets the true end.
+ * Recognizes consumers that are starting, and gives them the true end offset. A delay makes
+ * ListOffsets return a former end offset, which is the worst case for a client that checks a write.
+ * But it would help a consumer that starts at the end, which then gets a record that it would
+ * otherwise skip.
  *
- * Both send the same ListOffsets request, so only their earlier requests tell them apart. A member
- * has sent OffsetFetch. A consumer without a group was there before the write, and has done nothing
- * but find its brokers.
+ * Both clients send the same ListOffsets request, so only their earlier requests tell them apart. A
+ * member of a group has sent OffsetFetch. A consumer without a group was connected before the
+ * write, and has done nothing but find its brokers.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -17,25 +18,36 @@ import type { PendingSteps } from './pending-steps.ts';
 import { isStaleRead } from './race-signs.ts';
 import type { ClientRequest } from './race-watch.ts';
 
-/** A later ListOffsets request is no part of the consumer's start. */
+/**
+ * A ListOffsets request counts as part of a consumer's start for this long after its OffsetFetch or
+ * FindCoordinator request.
+ */
 const MAX_START_DURATION_MS = 10_000;
 
-/** Only producers and admin clients send these. */
+/** Only producers and admin clients send requests of these APIs. */
 const NON_CONSUMER_API_PATTERN = /^(?:produce|initProducerId|create|delete|describe|.*[aA]lter)/;
 
 interface ConnectionHistory {
   readonly firstRequestAtMs: number;
   mayBeConsumer: boolean;
-  /** The partitions of which it has got an offset. */
+  /** The partitions for which the connection has got an offset from ListOffsets. */
   readonly listedPartitions: WeakSet<Partition>;
 }
 
-/** A consumer may open its connection to the leader only when it needs the end. */
+/**
+ * The history of a client id across its connections. It is needed because a consumer may connect to
+ * the leader only when it asks for the end offset.
+ */
 interface ClientHistory {
   readonly firstRequestAtMs: number;
-  /** If so, the first request may be that of a producer or admin client with the same id. */
+  /**
+   * Whether a producer or an admin client has used this id, so that `firstRequestAtMs` may be
+   * theirs.
+   */
   hasOtherRole: boolean;
-  /** Its latest search for the coordinator of a group, unless it has fetched since. */
+  /**
+   * When the client last looked for the coordinator of a group. Undefined if it has fetched since.
+   */
   coordinatorLookupAtMs?: number | undefined;
 }
 
@@ -45,7 +57,7 @@ const toConsumerKey = (resource: RequestedResource): string =>
 export class StartingConsumers {
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
-  /** By client id and topic. */
+  /** The time of the latest OffsetFetch request, by client id and topic. */
   readonly #offsetFetchMsByConsumer = new Map<string, number>();
   readonly #writeMsByTopic = new Map<string, number>();
   readonly #historyByConnection = new WeakMap<object, ConnectionHistory>();
@@ -56,7 +68,7 @@ export class StartingConsumers {
     this.#pendingSteps = pendingSteps;
   }
 
-  /** Call it when the request arrives. */
+  /** Updates the histories. Call it when the request arrives. */
   recordRequest(request: ClientRequest): void {
     const { header, resources } = request;
     const api = header.servedApi.name;
@@ -82,7 +94,10 @@ export class StartingConsumers {
     }
   }
 
-  /** Returns a promise if the request has to wait for the true end. */
+  /**
+   * Ends the delays that hide records from a starting consumer's ListOffsets request. Returns a
+   * promise if the request has to wait for that.
+   */
   prepareRequest(request: ClientRequest, partitions: Partitions): Promise<void> | undefined {
     if (request.header.servedApi.name !== 'listOffsets') return undefined;
 
@@ -90,7 +105,8 @@ export class StartingConsumers {
     const startingResources: RequestedResource[] = [];
     for (const resource of request.resources) {
       const partition = partitions.find(resource.topic ?? '', resource.partition ?? -1);
-      // The request is refused, and the client's retry is still its start.
+      // Skips a partition for which the request will be refused, so that the client's retry still
+      // counts as its first lookup.
       if (partition === undefined || this.#pendingSteps.find('leader', partition.name)) continue;
 
       const isFirstEndLookup =
@@ -98,7 +114,8 @@ export class StartingConsumers {
       listedPartitions.add(partition);
 
       const isStarting =
-        // This delay exists for the consumers that no earlier request shows.
+        // With `list-offsets`, every lookup counts as a start, because that delay exists for
+        // consumers that no earlier request reveals.
         this.#pendingSteps.isSelected('list-offsets') ||
         this.#isRecent(this.#offsetFetchMsByConsumer.get(toConsumerKey(resource))) ||
         (isFirstEndLookup && this.#mayHaveBegunBeforeWrite(request, partition));
@@ -152,7 +169,8 @@ export async function revealRecords(
   for (const resource of resources) {
     const partitionName = toPartitionSubject(resource) ?? '';
 
-    // Otherwise the end of this delay begins another one, for the records written meanwhile.
+    // Suspends new delays, or the end of this one would begin another for the records written
+    // meanwhile.
     const resume = pendingSteps.suspend();
     pendingSteps.find('high-watermark', partitionName)?.end();
     resume();
@@ -160,7 +178,8 @@ export async function revealRecords(
     const markersStep = pendingSteps.find('markers', partitionName);
     if (markersStep === undefined) continue;
     markersStep.end();
-    // The coordinator has waited for this promise for longer, so it appends its markers first.
+    // The coordinator began to await this promise earlier, so it appends its markers before this
+    // function continues.
     await markersStep.whenElapsed;
 
     const partition = partitions.find(resource.topic ?? '', resource.partition ?? -1);

@@ -55,12 +55,12 @@ export class WorstCase {
   readonly delayedSteps: DelayedSteps;
   /** Records the client requests that ran into a delay. */
   readonly races = new RaceRegistry();
-  /** Call it once, when the broker has started. Nothing is delayed before. */
+  /** Enables the delays. Call it once, when the broker has started. */
   readonly start: () => void;
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
   readonly #clientRequestDelayer: ClientRequestDelayer;
-  /** Set before the listeners serve. */
+  /** Set by `createClientDispatch`, before the listeners serve requests. */
   #services: BrokerServices | undefined;
   #suspensionCount = 0;
 
@@ -94,8 +94,8 @@ export class WorstCase {
   }
 
   /**
-   * Whether a broker of a cluster waits until it knows the topics that it has created. If not, this
-   * is noted for the races.
+   * Whether a broker of a cluster should wait to answer until its own metadata shows the topics
+   * that it has created. If not, the time of their creation is kept for the detection of races.
    */
   shouldWaitToSeeCreatedTopics(createdTopics: readonly string[]): boolean {
     if (this.#suspensionCount > 0 || !this.delayedSteps.shouldDelayTopics(createdTopics)) {
@@ -122,8 +122,8 @@ export class WorstCase {
   }
 
   /**
-   * Ends the delays of the metadata, and begins none until `work` has ended. Test functions leave
-   * no race behind.
+   * Ends the delays of the metadata, and begins no delay until `work` has ended. Test functions use
+   * it, so that clients cannot run into a delay that a test function has caused.
    */
   async withoutMetadataDelays<T>(work: () => Promise<T> | undefined): Promise<T | undefined> {
     const resume = this.#suspendNewDelays();
@@ -139,8 +139,8 @@ export class WorstCase {
   }
 
   /**
-   * Starts the countdown of the delays for which test functions wait. They keep their length, so a
-   * wait hides no race.
+   * Starts the countdown of the delays for which test functions wait. The delays are not ended
+   * early, so waiting for them hides no race.
    */
   startTimersOfAwaitedDelays(): void {
     for (const step of this.#pendingSteps.activeSteps) {
@@ -153,7 +153,8 @@ export class WorstCase {
 
     for (const step of steps) step.startDelayCountdown(this);
     await Promise.all(steps.map(({ whenElapsed }) => whenElapsed));
-    // The broker takes the steps in this turn.
+    // Waits for the end of this turn of the event loop, in which the broker takes the delayed
+    // steps.
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));
   }
 
@@ -178,8 +179,8 @@ export class WorstCase {
         return internalDispatch(header, connection, isDuringShutdown);
       }
 
-      // A follower that knows a partition before its leader would back off, which never ends on a
-      // virtual clock.
+      // A follower's fetch of a partition that this leader does not know yet waits for the `topics`
+      // delay. After an error, the follower would back off, which never ends on a virtual clock.
       const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
       const isUnknownPartition = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
@@ -202,7 +203,7 @@ export class WorstCase {
           ? []
           : extractRequestedResources(header, services);
 
-      // The end of one delay may begin the next one.
+      // Waits for the delays one after another, because the end of one may begin the next.
       for (const delay of BROKER_WIDE_DELAYS) {
         const affectingSteps =
           name === 'listGroups' || name === 'listTransactions'
