@@ -1,4 +1,7 @@
-/** An attempt is one run with a plan of strikes, and its verdict. */
+/**
+ * An attempt is one run of the application with a plan of strikes (the faults to inject), and its
+ * verdict.
+ */
 import { type Baseline, runApplicationOnce } from './comparing/baseline.ts';
 import type { StrikePlan } from './events/plan.ts';
 import type { Strike, StrikeHit } from './events/strike.ts';
@@ -55,7 +58,8 @@ export async function runAndJudge(
     return { plan, run, judgement: FAULT_NOT_INJECTED_JUDGEMENT };
   }
 
-  // The command sent fewer, larger requests than before. Its first one is certain to come.
+  // No strike has hit, because the command sent fewer, larger requests than in the run without
+  // faults. Retries with the strikes at its first request, which is certain to come.
   return runAndJudge(setup, { event, strikes: strikes.map(moveToFirstRequest) }, baseline, name);
 }
 

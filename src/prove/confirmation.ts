@@ -18,12 +18,13 @@ import { findStrikeThatFailsAlone, narrowFailure } from './narrowing.ts';
 import { buildRerunPlanWithoutFaults } from './running/control-run.ts';
 import type { ProofSetup } from './setup.ts';
 
-/** A failure that has to repeat gets this many further runs. */
+/** A failure that needs repetition gets this many further runs to appear again. */
 const CONFIRMATION_RUNS = 2;
 
 /**
- * Keeps a failure only if the event has caused it, and then narrows it down. Returns the variation
- * if that was its cause. Throws an Error if a run does not end before the failure is confirmed.
+ * Keeps a failure only if the event has caused it, and then narrows it down. Returns a
+ * `ControlVariation` instead if the difference also occurs without the event. Throws an Error if a
+ * run does not end before the failure is confirmed.
  */
 export async function confirmFailure(
   baseSetup: ProofSetup,
@@ -44,7 +45,8 @@ export async function confirmFailure(
   const controlJudgement = await runControl(setup, failure, baseline);
   const variation = findControlVariation(baseline, controlJudgement);
   if (variation !== undefined) {
-    // Another defect remains a failure, because a loss may not come again.
+    // Judges the same run again with the variation ignored. A defect that remains is still a
+    // failure, because a loss might not appear in a new run.
     const { relaxedBaseline } = variation;
     const relaxedJudgement = judgeRun(run, plan.event, relaxedBaseline.expected);
     if (relaxedJudgement.verdict !== 'failed') return variation;
@@ -60,7 +62,8 @@ export async function confirmFailure(
     return markInconclusive(explainFailedControl(controlJudgement, baseline));
   }
 
-  // No further strike hits a service that has stopped, so the last one is the likeliest cause.
+  // Orders the strikes by how likely they caused the failure. If the service has stopped, the last
+  // strike comes first, because no strike hits it after that.
   const suspectHits =
     judgement.halt === undefined
       ? sortByDistanceToLoss(run.strikeHits, judgement.lost, setup.input)
@@ -79,11 +82,13 @@ export async function confirmFailure(
 }
 
 /**
- * A lost or duplicated record may need a rare moment, so it counts at once. Other failures have to
- * repeat: they may come from a time limit, or from state that the previous run has left.
+ * Whether a failure has to appear again to count. A lost or duplicated record may need a rare
+ * moment, so it counts at once. Other failures may come from a time limit, or from state that the
+ * previous run has left.
  */
 function needsRepetition({ lost, doubled }: Judgement, { expected, stats }: Baseline): boolean {
-  // A duplicate that at-least-once allows is no failure, and so confirms none.
+  // A duplicate counts only with exactly-once. At-least-once allows it, so it cannot confirm a
+  // failure.
   const hasForbiddenDuplicate = expected.isExactlyOnce && doubled.length > 0;
   return stats.kind === 'tests' || (lost.length === 0 && !hasForbiddenDuplicate);
 }

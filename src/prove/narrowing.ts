@@ -9,12 +9,14 @@ import { computeNoProgressTimeoutMs, formatWholeSeconds } from './running/waitin
 import type { ProofSetup } from './setup.ts';
 
 const MAX_NARROWING_MS = 120_000;
-/** In multiples of `stuckTimeoutMs`: a service counts as stuck after this time with fewer faults. */
+/**
+ * In the search for fewer faults, a service counts as stuck after this share of `stuckTimeoutMs`.
+ */
 const SEARCH_STUCK_TIMEOUT_FACTOR = 1 / 5;
 
 /**
- * Returns the smallest failure that it has seen when the time is up, or when the user interrupts it.
- * `untriedHits`: the strikes to repeat alone, the likeliest cause first.
+ * Returns the smallest failure that the search has found, also if its time runs out or the user
+ * interrupts it. `untriedHits` are the strikes to repeat alone, the likeliest cause first.
  */
 export async function narrowFailure(
   baseSetup: ProofSetup,
@@ -46,7 +48,8 @@ export async function narrowFailure(
   try {
     const { plan, run, suspectHit } = failure;
     const hasWeather = includesWeather(run.strikeHits);
-    // Overlapping faults explain little as long as all strikes are shown, so they get all the time.
+    // With overlapping faults, the search for a single strike gets the whole time, because a list
+    // of all strikes and their faults explains little.
     const searchMs = hasWeather ? MAX_NARROWING_MS : setup.stuckTimeoutMs;
     const { attempt } =
       run.strikeHits.length > 1
@@ -107,7 +110,8 @@ async function removeFaults(
   const [strikeHit] = failure.run.strikeHits;
   if (strikeHit === undefined) return failure;
 
-  // Each run would otherwise wait for more than a minute.
+  // Shortens the timeout for a stuck service, or each run of the search would wait for more than a
+  // minute.
   const isStuck = failure.judgement.halt === 'stuck';
   const searchSetup = isStuck
     ? { ...setup, stuckTimeoutMs: SEARCH_STUCK_TIMEOUT_FACTOR * setup.stuckTimeoutMs }
@@ -128,7 +132,8 @@ async function removeFaults(
     }
     if (!hasFailed(attempt)) return false;
 
-    // After so short a wait, results that are only late would be reported as lost.
+    // A different failure is not counted, because with the shortened timeout, results that are only
+    // late would be reported as lost.
     if (isStuck && attempt.judgement.halt !== 'stuck') {
       unjudgedRunCount++;
       return false;

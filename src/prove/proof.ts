@@ -56,12 +56,18 @@ export interface EventOutcome extends Judgement {
   readonly about: string;
   /** The request that the shown strike has hit. */
   readonly struck: FaultHit | undefined;
-  /** The number of strikes that hit a write. A broker sees no other work. */
+  /**
+   * The number of strikes that hit a write. Writes are the only work of the application that a
+   * broker can see.
+   */
   readonly writesHit?: number;
   readonly strikes: { readonly tried: number; readonly hit: number };
   /** The strikes of the plan, including those that were left out to save time. */
   readonly plannedStrikeCount?: number;
-  /** Whether the event is not judged only because the confirmation of its failure did not end. */
+  /**
+   * Whether the verdict is `not-judged` only because the runs that should confirm a failure did not
+   * end.
+   */
   readonly isUnconfirmed?: boolean;
   /**
    * The input records that were never committed, by partition. Undefined if the application has
@@ -109,7 +115,10 @@ const NO_RUN_OUTCOME_DEFAULTS = {
 const sumOverRuns = (attempts: readonly Attempt[], getCount: (run: RunResult) => number): number =>
   attempts.reduce((sum, { run }) => sum + getCount(run), 0);
 
-/** An interruption or a failure of the proof itself leaves the event not judged. */
+/**
+ * Runs all strikes of one event, and returns its outcome. If the proof is interrupted or fails
+ * itself, the verdict is `not-judged`.
+ */
 export async function runAndJudgeFaultScenario(
   setup: ReportingProofSetup,
   event: ProofEvent,
@@ -166,7 +175,7 @@ async function runStrikePlans(
   const { stats, expected } = baseline;
   const attempts: Attempt[] = [];
   const runAttempt = async (plan: StrikePlan): Promise<void> => {
-    // One failure decides the verdict.
+    // Skips further runs, because one failure decides the verdict.
     if (attempts.some(hasFailed)) return;
     const attempt = await runAndJudge(setup, plan, baseline);
     attempts.push(attempt);
@@ -202,7 +211,8 @@ async function runStrikePlans(
     await runAttempt(buildTopicStrikePlan(topic, event, { isRepetition }));
   }
 
-  // An outage refuses only the topics of one write, in which later records may hide the loss.
+  // Gives each topic an outage of its own. An outage refuses only the topics of one write, in which
+  // later records may hide the loss.
   const lacksOutage = (topic: string): boolean =>
     event.outage?.failsWrites === true &&
     outageStrikes.length > 0 &&
@@ -239,7 +249,8 @@ async function runStrikePlans(
   }
 
   if ('relaxedBaseline' in reportedAttempt) {
-    // The seeming failure may have ended the event early, so all its strikes are repeated.
+    // The difference was only variation, but it may have ended the event early, so all strikes are
+    // repeated with the relaxed baseline.
     const repeatedOutcome = await runStrikePlans(setup, event, reportedAttempt.relaxedBaseline);
     return { ...repeatedOutcome, note: appendNote(repeatedOutcome.note, reportedAttempt.note) };
   }
@@ -250,7 +261,7 @@ async function runStrikePlans(
   };
   if (outcome.verdict === 'failed') return outcome;
 
-  // The exits of any run may be the reason why there is no verdict.
+  // Reports the exits of all runs, because any of them may be the reason why there is no verdict.
   const exits = attempts.flatMap(({ run }) => run.exitDetails);
   const leaveUnjudged = (note: string | undefined): Partial<EventOutcome> => ({
     ...outcome,
@@ -260,8 +271,8 @@ async function runStrikePlans(
   });
   if (outcome.verdict === 'not-judged') return leaveUnjudged(outcome.note);
 
-  // Clean runs prove little if most strikes have missed. But a command without input may do all its
-  // work in one request.
+  // A service needs half of its strikes to hit, because clean runs prove little otherwise. Other
+  // commands need only one, because they may do all their work in one request.
   const { strikes } = outcome;
   const minHitCount =
     stats.kind === 'service' || stats.kind === 'endpoint'
@@ -281,7 +292,7 @@ async function runStrikePlans(
   if (mistimingReason !== undefined) return leaveUnjudged(mistimingReason);
 
   const caveats = new Set(attempts.flatMap(({ run }) => run.observations.caveats));
-  // A topic may be written only at the start.
+  // A topic that was never struck is only a caveat, because it may be written only at the start.
   const missedTopics = topics.filter((topic) => !wasTopicHit(topic, attempts));
   if (missedTopics.length > 0) caveats.add(`it never struck a write to ${missedTopics.join(', ')}`);
 
@@ -299,7 +310,7 @@ const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
   listTopicHits(topic, attempts).length > 0;
 
 function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
-  // Among equal verdicts, one with a replay says more.
+  // Among equal verdicts, prefers an attempt with `replay`, which tells the user more.
   const getRank = ({ judgement }: Attempt): number =>
     VERDICTS_BY_SEVERITY.indexOf(judgement.verdict) - (judgement.replay === undefined ? 0 : 0.5);
   return attempts.reduce((worstAttempt, attempt) =>

@@ -17,22 +17,30 @@ export interface InputRecord extends NewRecord {
   readonly decoded?:
     | { readonly key?: string | undefined; readonly value?: string | undefined }
     | undefined;
-  /**
-   * The parts whose bytes have a format without a registry, even if they begin like the id of a
-   * schema.
-   */
+  /** The parts (key or value) that carry no schema id, even if their bytes begin like one. */
   readonly partsWithoutSchemaId?: readonly ('key' | 'value')[];
-  /** Whether an event needs it at once, so that it is not kept for the time after the event. */
+  /**
+   * Whether an event needs this record at once, so that it is not reserved for the time after the
+   * event.
+   */
   readonly isPartOfStrike?: boolean;
 }
 
-/** Input with schemas has the ids of a registry other than that of a run. */
+/**
+ * Makes input with schemas readable in a run. Its schema ids come from another registry than that
+ * of the run's broker.
+ */
 export interface InputSchemas {
-  /** Copies the schemas, before the application looks for them. */
+  /**
+   * Copies the records' schemas into the broker's registry, before the application looks for them.
+   */
   register(records: readonly InputRecord[], broker: Broker): Promise<void>;
   /** Returns the records with the ids of this broker's registry. */
   remapSchemaIds(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]>;
-  /** Which records have kept their ids, and what to do. */
+  /**
+   * Notes for the report on records whose schema ids could not be replaced, and what to do about
+   * them.
+   */
   readonly notes: ReadonlySet<string>;
 }
 
@@ -41,8 +49,8 @@ export const COMPARISON_MODES = ['all', 'last', 'none'] as const;
 export type ComparisonMode = (typeof COMPARISON_MODES)[number];
 
 /**
- * All records stay, so that they can be compared later, whatever their timestamps and the retention
- * of their topics are.
+ * Broker settings that turn retention and compaction off, so that all records can be compared
+ * later, whatever their timestamps and the configs of their topics are.
  */
 export const KEEP_ALL_RECORDS_SETTINGS = {
   'log.retention.check.interval.ms': String(Number.MAX_SAFE_INTEGER),
@@ -52,8 +60,8 @@ export const KEEP_ALL_RECORDS_SETTINGS = {
 /** What the command of `--check` has printed, one row on each line. */
 export interface CheckCommandOutput {
   /**
-   * Before the application got any input. Empty if the command failed then, for example because a
-   * table was missing.
+   * The lines from before the application got any input. Empty if the command failed then, for
+   * example because a table was missing.
    */
   readonly linesBeforeInput: readonly string[];
   readonly linesAfterInput: readonly string[];
@@ -77,13 +85,16 @@ export type InstanceNumber = (typeof INSTANCE_NUMBERS)[number];
 /** The command of `--caller` in one run. */
 export interface CallerSetup extends ForwardedRoute {
   launch(): LaunchedProcess;
-  /** Throws an Error if it has printed too much. */
+  /**
+   * Returns the ids that the command has printed so far. Throws an Error if it has printed too
+   * much.
+   */
   readAcceptedIds(): readonly string[];
   readErrorTail(): string;
 }
 
 export interface DependencyRoute extends ForwardedRoute {
-  /** The variable that has its address. */
+  /** The environment variable from which the application takes the dependency's address. */
   readonly name: string;
 }
 
@@ -91,9 +102,9 @@ export interface ProofSetup {
   /** The records to feed to a service. Tests and producers have none. */
   readonly input: readonly InputRecord[];
   readonly schemas?: InputSchemas;
-  /** Parts of records that never count. */
+  /** The fields of `--ignore`, which are never compared. */
   readonly ignoredFields: FieldPathsByTopic;
-  /** Topics in which the order of records never counts. */
+  /** The topics of `--ignore-order`, in which the order of records is not compared. */
   readonly unorderedTopics: ReadonlySet<string>;
   /** The topics of `--compare`. */
   readonly comparisonModeByTopic: ReadonlyMap<string, ComparisonMode>;
@@ -102,11 +113,11 @@ export interface ProofSetup {
   /** Determines the plan of strikes. */
   readonly seed: number;
   /**
-   * The number of strikes of each event that can be repeated. Undefined: that of the event, or
-   * fewer if they are slow.
+   * The number of strikes (injected faults) for each event that can be repeated. If undefined, each
+   * event has its default number, or fewer if they are slow.
    */
   readonly strikeCount: number | undefined;
-  /** The place of a single strike, as a share of the work. */
+  /** The value of `--at`: where a single strike comes, as a share of the work. */
   readonly strikeAtFraction: number | undefined;
   /** The length of an outage. With 0, all strikes are short. */
   readonly outageMs: number;
@@ -125,7 +136,10 @@ export interface ProofSetup {
   /** Tells the user of a failure at once, because its confirmation may take minutes. */
   reportFailure?(eventName: string, damageText: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
-  /** A test function, which a proof gets from outside, as it gets its broker. */
+  /**
+   * Finds risks in recorded requests. It belongs to the test functions in `lab`, so the command
+   * line passes it in, as it does the broker.
+   */
   readonly describeRecordedRisks: typeof describeRecordedRisks;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
   prepareRun(runName: string): Promise<string>;

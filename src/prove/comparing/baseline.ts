@@ -1,4 +1,7 @@
-/** Runs the application twice without an event, to learn what it writes and what varies. */
+/**
+ * Runs the application twice without an event (an injected failure), to learn what it writes and
+ * what varies.
+ */
 import {
   compareWithExpected,
   type ExpectedResults,
@@ -40,11 +43,14 @@ import { runEndpoint } from '../running/endpoint.ts';
 export interface Baseline {
   readonly expected: ExpectedResults;
   readonly stats: BaselineStats;
-  /** What is not compared, and what the requests show even without an event. */
+  /**
+   * Notes for the report: what is not compared, and the risks that the requests show even without
+   * an event.
+   */
   readonly notes: readonly string[];
   /** The first of the notes, if the application has crashed without an event. */
   readonly crashNote?: string | undefined;
-  /** Why there is nothing to compare, so that no event has to happen. */
+  /** Why the runs leave nothing to compare. If it is set, no event is run. */
   readonly inconclusiveReason: string | undefined;
 }
 
@@ -174,7 +180,8 @@ export function findTestRunProblem({
     return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
   }
 
-  // A producer may end even before it has connected.
+  // Hints at a missing flush if the command may be a producer, which can exit with its records
+  // still buffered, even before it has connected.
   const mayBeProducer = !hasTestResults(outputTail) && requests.every(({ api }) => api !== 'Fetch');
   const flushHint = mayBeProducer
     ? `\nIf it sends records, they may have stayed in its buffer. ${FLUSH_ADVICE}`

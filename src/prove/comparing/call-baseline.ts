@@ -1,9 +1,12 @@
-/** What two runs without an event show about a service that is called. */
+/** What two runs without an event show about a service that `--caller` calls. */
 import { explainUnmatchedIds, learnCallResultKinds } from './call-results.ts';
 import { collectCallsAndResults, type ExpectedResults, toTopicLabel } from './expected.ts';
 import type { RunResult } from '../running/run.ts';
 
-/** Ids take the place of the expected records, so it does not matter what else varies. */
+/**
+ * Makes the results be compared by the ids of the accepted calls. Varying fields and ignored
+ * differences are cleared, because only the ids count.
+ */
 export const withExpectedCalls = (
   expected: ExpectedResults,
   runs: readonly RunResult[],
@@ -28,7 +31,8 @@ export function explainUncomparedCalls(
   );
   if (hasRepeatedId) return '--caller prints an id twice. Give each call an id of its own';
 
-  // Rows alone would let a service pass that loses its records.
+  // If the service writes records, some of them must be compared. Comparing only the rows of
+  // `--check` would let a service pass that loses its records.
   const uncomparedTopics = listUncomparedTopics(expected);
   const writtenTopics = runs.flatMap(({ outputs }) => outputs.map(({ topic }) => topic));
   const comparesRecords = writtenTopics.some(

@@ -1,6 +1,7 @@
 /**
- * Compares the results of a called service with the ids of its accepted calls. Only ids count: each
- * run accepts other calls, which rightly changes serial numbers and sums.
+ * Compares the results of a service that `--caller` calls with the ids of its accepted calls. Only
+ * ids count: each run accepts other calls, which changes serial numbers and sums even in a correct
+ * service.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -11,7 +12,10 @@ import { BASE64_PREFIX } from './outputs.ts';
 import { hasDeadLetterOrRetryName, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
 import { listRecordLeafFields } from './varying.ts';
 
-/** An id begins and ends where such a token does, so that `order-17` has the id 17, but not 7. */
+/**
+ * Splits text into runs of letters, runs of digits and single other characters. An id has to begin
+ * and end at such boundaries, so that `order-17` contains the id 17, but not 7.
+ */
 const TOKEN_PATTERN = /\p{L}+|\p{N}+|[^]/gu;
 const MAX_SHOWN_ID_LENGTH = 80;
 
@@ -22,18 +26,20 @@ export interface CallsAndResults {
 
 /** A kind of record or row that each accepted call has. */
 export interface CallResultKind {
-  /** Several if each call has its result in only some of them. */
+  /**
+   * The topic of these results, or several topics if each call has its result in only some of them.
+   */
   readonly topics: readonly string[];
   /**
-   * The ways to find the id, each as a list of `TOPIC PATH`. Without an event, a serial number may
-   * equal the id.
+   * The candidates for where the id is, each as a list of `TOPIC PATH`. There may be several,
+   * because without an event a serial number may equal the id.
    */
   readonly idFieldChoices: readonly (readonly string[])[];
   readonly minCountPerCall: number;
   readonly maxCountPerCall: number;
   /**
-   * The fields with their values that tell the records of each call apart, such as their types.
-   * Otherwise, a copy of one record would hide the loss of another.
+   * The fields, with their values, that tell the records of one call apart, such as their types.
+   * Without them, a copy of one record would hide the loss of another.
    */
   readonly distinguishingFields: readonly string[];
 }
@@ -42,7 +48,7 @@ interface IdMatch {
   readonly id: string;
   readonly record: OutputRecord;
   readonly recordIndex: number;
-  /** `TOPIC PATH`. */
+  /** The field that contains the id, as `TOPIC PATH`. */
   readonly field: string;
   /** Whether the same text contains another id. */
   readonly isAmbiguous: boolean;
@@ -77,7 +83,10 @@ function findIdMatches({ acceptedIds, records }: CallsAndResults): IdMatch[] {
   );
 }
 
-/** A field with the name that the id has in the results counts before all others. */
+/**
+ * Returns the ids of the accepted calls that a dead letter contains. If some are in a field with
+ * the same name as the id field of the results, only those count.
+ */
 export function listCallIds(
   letter: OutputRecord,
   acceptedIds: readonly string[],
@@ -168,7 +177,9 @@ export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResu
     buildKind(fields.map((field) => [field])),
   );
 
-  // The calls may be divided among the other topics. The field with the most ids stands for each.
+  // Adds one kind for the remaining topics if they have a result for each call between them, as
+  // when calls are routed to different topics. In each topic, the field with the most ids is taken
+  // as the id.
   const countIds = (field: string): number => new Set(matchesOf(field).map(({ id }) => id)).size;
   const partialFields = candidateFields
     .filter((field) => !kinds.some(({ topics }) => topics.includes(topicOf(field))))
@@ -180,7 +191,10 @@ export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResu
   return bestFields.length > 0 && dividedKind.minCountPerCall > 0 ? [...kinds, dividedKind] : kinds;
 }
 
-/** A lost result names its call. The added records are the dead letters of such calls. */
+/**
+ * Compares a run's results with its accepted calls. Each entry of `lost` names a call without its
+ * result, and `added` has the dead letters of those calls.
+ */
 export function compareCallResults(
   kinds: readonly CallResultKind[],
   run: CallsAndResults,
@@ -189,7 +203,9 @@ export function compareCallResults(
   const differences = kinds.flatMap((kind) =>
     kind.idFieldChoices
       .map((idFields) => countAgainstKind(kind, run, collectRecordsById(matches, idFields)))
-      // A serial number misses ids after a refused call, and is never there twice.
+      // Takes the candidate field with the fewest lost ids, and then the most duplicates. A serial
+      // number that only resembles the id misses ids after a refused call, and never shows a
+      // duplicate.
       .sort((a, b) => a.lostIds.length - b.lostIds.length || b.doubled.length - a.doubled.length)
       .slice(0, 1),
   );

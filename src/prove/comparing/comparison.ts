@@ -23,7 +23,10 @@ export interface RecordDifference {
   readonly lost: readonly OutputRecord[];
   /** One entry for each copy too many. */
   readonly doubled: readonly OutputRecord[];
-  /** Lost and new under the same key, such as a sum that counts a record twice. */
+  /**
+   * Pairs of a lost record and a new one with the same key, such as a sum that counts a record
+   * twice.
+   */
   readonly wrong: readonly ChangedRecord[];
   /** The fewest records to move so that each key has the expected order. */
   readonly misplaced: readonly OutputRecord[];
@@ -59,7 +62,8 @@ export function compareRecords(
       knownValues.add(record.value);
     }
 
-    // Records without a key have nothing in common, so that none of them replaces another.
+    // Only records with a key are paired as wrong. Without a key, nothing shows that one record
+    // replaces another.
     const hasKey = expectedRecords[0]?.key !== null;
     const pairCount = hasKey ? Math.min(lostRecords.length, newRecords.length) : 0;
     for (let index = 0; index < pairCount; index++) {

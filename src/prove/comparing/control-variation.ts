@@ -1,4 +1,8 @@
-/** Finds variation that shows only in a control run, which gets its input in other portions. */
+/**
+ * Finds differences that appear in a control run, which repeats a failed run without its faults. It
+ * gets its input in other portions than the baseline runs, so it can show variation that they did
+ * not.
+ */
 import type { Judgement } from '../judging/verdict.ts';
 import type { Baseline } from './baseline.ts';
 import type { OutputRecord } from './comparison.ts';
@@ -6,9 +10,9 @@ import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import { selectComparedRecords } from './topics.ts';
 
 export interface ControlVariation {
-  /** The baseline without what has varied. */
+  /** The baseline, changed so that the variation is ignored. */
   readonly relaxedBaseline: Baseline;
-  /** Says what is no longer checked. */
+  /** Says what the relaxed baseline does not check. */
   readonly note: string;
 }
 
@@ -16,7 +20,10 @@ const listTopics = (records: readonly OutputRecord[]): string[] => [
   ...new Set(records.map(({ topic }) => topic)),
 ];
 
-/** Returns undefined if the two runs without an event would not have excused the difference. */
+/**
+ * Returns undefined unless the control run differs in a way that the baseline would have ignored if
+ * its own two runs had shown it.
+ */
 export function findControlVariation(
   baseline: Baseline,
   controlJudgement: Judgement,
@@ -37,7 +44,11 @@ function findVaryingOrder(baseline: Baseline, { order }: Judgement): ControlVari
   };
 }
 
-/** A state store combines the updates between two commits, and so writes more for a slow input. */
+/**
+ * Switches topics with other intermediate values to comparing only the last value of each key, if
+ * the application has state topics. A state store combines the updates between two commits, and so
+ * writes more of them for a slow input.
+ */
 function findFurtherUpdates(
   baseline: Baseline,
   { wrong }: Judgement,
@@ -46,7 +57,7 @@ function findFurtherUpdates(
   const updates = wrong.map(({ found }) => found).filter(({ key }) => key !== null);
   const topics = listTopics(updates).filter((topic) => {
     const { mode, reason } = expected.comparisons.get(topic) ?? {};
-    // A reason names the choice of `--compare`.
+    // A comparison with a `reason` was chosen with `--compare`, and is not changed.
     return topic !== CHECK_OUTPUT_PSEUDO_TOPIC && mode === 'all' && reason === undefined;
   });
   if (topics.length === 0 || !stats.hasStateTopics) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Recognizes a count that includes further records. An application that never decodes values
- * rightly counts a bad record.
+ * Recognizes a count that has grown by the records that an event added. An application that never
+ * decodes values is right to count an undecodable record.
  */
 import type { ChangedRecord } from './comparison.ts';
 import { BASE64_PREFIX } from './outputs.ts';
@@ -24,8 +24,8 @@ export function differsOnlyByIncreasedNumber(
 }
 
 /**
- * Splits text at its numbers. Kafka's serializers write a binary number with its highest byte
- * first.
+ * Splits text at its numbers. A binary value is read as one big-endian number, as Kafka's
+ * serializers write it.
  */
 function splitAtNumbers(value: string): readonly string[] {
   if (!value.startsWith(BASE64_PREFIX)) return value.split(/(\d+(?:\.\d+)?)/);

@@ -13,7 +13,7 @@ import {
 
 type BaselineRuns = readonly [RunResult, RunResult];
 
-/** A service may end with exit code 0 whenever it has nothing to do. */
+/** Exit code 0 is no crash, because a service may exit whenever it has nothing to do. */
 const listCrashes = (runs: BaselineRuns): ProcessExit[] =>
   runs.flatMap(({ exitDetails }) => exitDetails.filter(({ exitCode }) => exitCode !== 0));
 
@@ -32,7 +32,10 @@ export function describeCrashes(runs: BaselineRuns): string | undefined {
   ].join('\n    ');
 }
 
-/** Returns undefined unless the application has crashed, and its number of results varies. */
+/**
+ * Says that crashes may have changed the results, if the application has crashed and the two runs
+ * have different numbers of results. Otherwise returns undefined.
+ */
 export function explainVariationWithCrashes(
   runs: BaselineRuns,
   expected: ExpectedResults,
@@ -44,7 +47,8 @@ export function explainVariationWithCrashes(
   const { normalizeTopicName, comparisons, outputCountByTopic } = expected;
   const secondCountByTopic = countByTopic(collectNormalizedResults(secondRun, normalizeTopicName));
 
-  // The last values of a topic that is declared to hold updates show a loss, however many it has.
+  // Ignores the number of records in compacted topics and those of `--compare TOPIC=last`. Their
+  // last values show a loss, however many updates came before.
   const isCounted = (topic: string): boolean =>
     comparisons.get(topic)?.mode !== 'none' &&
     comparisonModeByTopic.get(topic) !== 'last' &&

@@ -32,15 +32,18 @@ import {
 } from './varying.ts';
 import { type CallResultKind, type CallsAndResults, compareCallResults } from './call-results.ts';
 
-/** The name of the rows in `--ignore`. */
+/** The name that stands for the rows of `--check` in `--ignore`. */
 export const CHECK_ROWS_NAME_IN_IGNORE_FLAG = 'check';
 
 export type DifferenceKind = keyof RecordDifference;
 
 export interface ExpectedResults {
-  /** What the run without an event wrote, and its rows, with the varying parts replaced. */
+  /**
+   * The records of a run without an event, and its rows of `--check`, with the varying fields
+   * masked.
+   */
   readonly outputs: readonly OutputRecord[];
-  /** The input as text, which shows the record that a dead letter belongs to. */
+  /** The input records as text, for finding the record that a dead letter belongs to. */
   readonly inputs: readonly OutputRecord[];
   /** The number of input records by topic. */
   readonly inputCountByTopic: ReadonlyMap<string, number>;
@@ -49,12 +52,13 @@ export interface ExpectedResults {
   readonly varyingFields: FieldPathsByTopic;
   readonly normalizeTopicName: TopicNameNormalizer;
   /**
-   * Topics that differ even between runs without an event, with the kinds of differences. They
-   * prove nothing.
+   * The kinds of differences that each topic shows even between runs without an event. They are
+   * ignored, because they prove nothing about an event.
    */
   readonly ignoredDifferenceKindsByTopic: ReadonlyMap<string, ReadonlySet<DifferenceKind>>;
   /**
-   * Topics whose values are ignored so far that only the keys and the number of records are left.
+   * Topics in which so much of the values is ignored that only the keys and the number of records
+   * are compared.
    */
   readonly countOnlyTopics: ReadonlySet<string>;
   /** The topics of `--ignore-order`, or all topics if a share group reads the input. */
@@ -120,7 +124,8 @@ export function deriveExpectedResults(
     maskVaryingFields(secondRecords, varyingFields),
   );
 
-  // The alias of the rows names no topic, unless the application writes to one with that name.
+  // Drops `check` from the topics with varying fields, because in `--ignore` it stands for the
+  // rows. It stays if the application writes to a topic with that name.
   const isTopicName = (name: string): boolean =>
     name !== CHECK_ROWS_NAME_IN_IGNORE_FLAG || outputs.some(({ topic }) => topic === name);
   const initialCounts =
@@ -171,8 +176,8 @@ export interface ComparisonResult {
 }
 
 /**
- * `retryTopics`: further topics that are not compared, because only this run has tried records
- * again.
+ * `retryTopics` are the topics that this run has used for retries. Those that the baseline does not
+ * know are not compared.
  */
 export function compareWithExpected(
   expected: ExpectedResults,
@@ -267,7 +272,8 @@ function collectUncheckedKinds(
     }
   };
 
-  // What one run lacks, another one may have too often.
+  // Ignores both lost and added records, because what one run lacks shows as added when the runs
+  // are compared the other way round.
   const wrongRecords = difference.wrong.map((change) => change.found);
   markUnchecked(['lost', 'added'], [...difference.lost, ...difference.added]);
   markUnchecked(['lost', 'added', 'wrong'], wrongRecords);
@@ -315,7 +321,7 @@ export function listTopicsCheckedForLoss(
   return [...countByTopic(expected.outputs)].filter(([topic]) => !uncheckedTopics.includes(topic));
 }
 
-/** Names all that a verdict rests on. */
+/** Names all data that a verdict is based on, for the report. */
 export function describeComparedData(expected: ExpectedResults): string {
   if (expected.callResultKinds !== undefined) {
     const labels = expected.callResultKinds.flatMap(({ topics }) => topics.map(toTopicLabel));

@@ -1,7 +1,7 @@
 /**
- * Finds fields that are equal in two runs without an event, but that an event changes in a right
- * application: serial ids, dates, offsets and numbers of attempts. They are ignored only where this
- * explains a difference.
+ * Finds fields that are equal in two runs without an event, but that an event changes even in a
+ * correct application: serial ids, dates, offsets and numbers of attempts. They are ignored only
+ * where this explains a difference.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
@@ -15,9 +15,15 @@ import {
 
 export const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
 const ID_FIELD_PATTERN = /\.(?:_?id|rowid|seq)$/i;
-/** Times with seconds differ between any two runs. */
+/**
+ * Times with seconds need no pattern here, because they already differ between the two runs without
+ * an event.
+ */
 const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)$/;
-/** Fewer numbers may well be counts. */
+/**
+ * A column that is not named like an id needs this many values to count as a serial id. Fewer may
+ * well be counts.
+ */
 const MIN_SERIAL_ID_COUNT = 8;
 
 export function findHarmlesslyChangedFields(
@@ -65,7 +71,8 @@ function findPathsExplainingDifference(
     if (scoreDifference(remainingPaths) <= bestScore) paths = remainingPaths;
   }
 
-  // Records that look alike without these fields would hide a loss.
+  // Ignores no field if more than half of the distinct records would then look alike, because that
+  // would hide a loss.
   const maskedDistinctCount = countDistinctRecords(maskPaths(expected, paths));
   const keepsRecordsDistinct = 2 * maskedDistinctCount >= countDistinctRecords(expected);
   return keepsRecordsDistinct ? paths : [];
@@ -82,8 +89,8 @@ const findDateColumns = (rows: readonly OutputRecord[]): string[] =>
     .map(([path]) => path);
 
 /**
- * Returns the likeliest ones first. A column with a number twice is no serial id, but shows a row
- * that is there twice.
+ * Returns the columns that look like serial ids, those named like an id first. A column with a
+ * repeated number does not count, because it may show a duplicated row.
  */
 function findSerialIdColumns(
   expected: readonly OutputRecord[],

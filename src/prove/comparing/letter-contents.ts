@@ -10,13 +10,17 @@ import { toTextOrBase64 } from './outputs.ts';
 import { listRecordLeafFields, MASKED_VALUE, maskVaryingFields } from './varying.ts';
 
 const BASE64_PATTERN = /^(?:[\w+/-]{4})+(?:[\w+/-]{2}==|[\w+/-]{3}=)?$/;
-/** Text such as `order-17` is an id under any name. A small number may be anything. */
+/**
+ * Matches text that is an id in any field: `order-17`, or a long number. A small number does not
+ * match, because it may mean anything.
+ */
 const ID_PATTERN = /(?=[\w-]*\d)(?=[\w-]*[a-z]|[\w-]{6})[\w-]+/gi;
 const MAX_ENVELOPE_DEPTH = 3;
 
 /**
- * Returns a search for the records of which no other record has more in the dead letter. If it
- * contains a whole input record, the fields of its envelope match other records only by chance.
+ * Returns a function that finds the records that a dead letter is about: those that share the most
+ * parts with it. If the letter contains a whole input record, only such inputs count, because the
+ * fields of its envelope match other records only by chance.
  */
 export function createLetterSearch(
   inputs: readonly OutputRecord[],
@@ -54,7 +58,10 @@ export function createLetterSearch(
   };
 }
 
-/** The whole key and value, each field under its last name, and the ids in all of them. */
+/**
+ * Lists the parts by which a record is recognized: its whole key and value, each field under the
+ * last name of its path, and the ids in these fields.
+ */
 function listParts(record: OutputRecord): string[] {
   const [{ key, value } = record] = maskVaryingFields([record], new Map());
   const wholeParts = [key, value].flatMap((text) =>
@@ -73,14 +80,20 @@ function listParts(record: OutputRecord): string[] {
   return [...wholeParts, ...fieldParts];
 }
 
-/** An envelope has the fields of a JSON value, but not its text. */
+/**
+ * Lists the parts of a record's value. For JSON these are only the fields, because an envelope
+ * contains the fields but not the original text.
+ */
 function listValueParts(record: OutputRecord): string[] {
   const parts = listParts({ ...record, key: null });
   const fieldParts = parts.filter((part) => part.startsWith('field '));
   return fieldParts.length > 0 ? fieldParts : parts;
 }
 
-/** An envelope may hold a key or value as text, in Base64, or after a message. */
+/**
+ * Lists the parts of a dead letter and of the texts nested in it. An envelope may hold a key or
+ * value as text, in Base64, or as JSON after an error message.
+ */
 function listWrappedParts(letter: OutputRecord, depth: number): string[] {
   if (depth === 0) return listParts(letter);
 
@@ -100,7 +113,10 @@ function listWrappedParts(letter: OutputRecord, depth: number): string[] {
   return [...listParts(letter), ...wrappedParts];
 }
 
-/** An offset or a number of attempts equals the id of another record only by chance. */
+/**
+ * Lists a record's fields without offsets, partitions and numbers of attempts, which equal the id
+ * of another record only by chance.
+ */
 const listContentFields = (record: OutputRecord): ReturnType<typeof listRecordLeafFields> =>
   listRecordLeafFields(record).filter(
     ([path, leaf]) => leaf !== null && leaf !== MASKED_VALUE && !DELIVERY_FIELD_PATTERN.test(path),

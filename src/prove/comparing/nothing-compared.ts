@@ -11,7 +11,7 @@ import { explainUncomparedCalls } from './call-baseline.ts';
 const CHECK_FLAG_ADVICE =
   'If it writes to a database or another service, pass --check COMMAND, which prints that state';
 
-/** Returns undefined if events can show anything. */
+/** Returns undefined if the runs have results that can be compared. */
 export function explainNothingToCompare(
   runs: readonly [RunResult, RunResult],
   expected: ExpectedResults,
@@ -80,7 +80,10 @@ function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): str
   return `--check printed no row after a run that it had not printed before. ${advice}: empty the state with --between`;
 }
 
-/** A topic such as `payment-errors` holds dead letters only if it gets all the input. */
+/**
+ * Whether a topic holds dead letters or retries instead of results. A topic with a name such as
+ * `payment-errors` counts only if it gets as many records as the input has.
+ */
 function isDeadLetterOrRetryTopic(
   topic: string,
   { inputCountByTopic, outputCountByTopic, intermediateTopics }: ExpectedResults,

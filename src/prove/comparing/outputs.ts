@@ -39,7 +39,8 @@ function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null
 }
 
 /**
- * Text stays readable. Other bytes are written in Base64, which no text contains after this prefix.
+ * Returns bytes as text if they are valid UTF-8 without NUL, and otherwise in Base64 after
+ * `BASE64_PREFIX`.
  */
 export function toTextOrBase64(bytes: Buffer): string {
   const text = bytes.toString();

@@ -1,11 +1,14 @@
-/** Finds the input records that a result may come from, by the fields that results take over. */
+/**
+ * Finds the input records that a result may come from, by the fields that results copy from the
+ * input.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { OutputRecord } from './comparison.ts';
 import { listRecordLeafFields, MASKED_VALUE } from './varying.ts';
 
 const WORD_PATTERN = /\p{L}+|\p{N}+/gu;
 const SMALL_NUMBER_PATTERN = /^\d{1,2}$/;
-/** The later words of a longer text are no ids. */
+/** Only the first words of a field are searched for ids. */
 const MAX_WORDS_PER_FIELD = 16;
 
 type RecordsByValue = ReadonlyMap<string, readonly OutputRecord[]>;
@@ -24,7 +27,10 @@ interface CopiedField {
 
 export type SourcesByResult = ReadonlyMap<OutputRecord, readonly OutputRecord[]>;
 
-/** A result that has nothing in common with the input may come from all of it. */
+/**
+ * Returns the possible input records of each result. A result that has nothing in common with any
+ * input record may come from all of them.
+ */
 export function findResultSources(
   results: readonly OutputRecord[],
   inputs: readonly OutputRecord[],
@@ -50,7 +56,8 @@ export function findResultSources(
           a.inputsByValue.size - b.inputsByValue.size,
       );
 
-    // Among few results, several fields may look like the id. Each of them may be the real one.
+    // With few results, several fields may look like the id. Any of them may be the real one, so
+    // the sources that each of them suggests are all kept.
     const { sourcesByResult: likeliestSources, rejectedFields } = followFields(
       copiedFields,
       inputs,
@@ -72,7 +79,10 @@ export function findResultSources(
   return sourcesByResult;
 }
 
-/** A field that contradicts the earlier ones has the input's values only by chance. */
+/**
+ * Narrows the sources of each result down, field by field. A field that would leave a result
+ * without sources is rejected: it has the input's values only by chance.
+ */
 function followFields(
   fields: readonly CopiedField[],
   inputs: readonly OutputRecord[],
@@ -88,7 +98,10 @@ function followFields(
   return { sourcesByResult, rejectedFields };
 }
 
-/** Each word of a text is a field, too, so that `invoice-17` has the id of `order-17`. */
+/**
+ * Indexes the records by the value of each field. Each word of a text counts as a field, too, so
+ * that `invoice-17` shares its id with `order-17`.
+ */
 function indexFields(records: readonly OutputRecord[]): Field[] {
   const entries = records.flatMap((record) =>
     listRecordLeafFields(record).flatMap(([path, leaf]) => {
@@ -116,7 +129,10 @@ function indexFields(records: readonly OutputRecord[]): Field[] {
   }));
 }
 
-/** Small counts are among the ids, too, but they repeat more often than an id can. */
+/**
+ * Whether all values of a result field occur in an input field. A small count also has such values,
+ * so a field is rejected if a value repeats more often than a copied id can.
+ */
 function mayBeCopied(
   { resultsByValue, inputsByValue }: CopiedField,
   resultsPerInput: number,
@@ -130,7 +146,10 @@ function mayBeCopied(
   return true;
 }
 
-/** A count of the results may have the same few numbers as a quantity of the input. */
+/**
+ * Whether two different fields share only a few small numbers, as a count in the results and a
+ * quantity in the input may do by chance.
+ */
 const mayAgreeByChance = (
   { hasSamePath, inputsByValue }: CopiedField,
   inputCount: number,

@@ -12,8 +12,8 @@ export const CHECK_OUTPUT_PSEUDO_TOPIC = '(check)';
 /** Empty lines, and the rules and the count with which `psql` frames a table. */
 const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
 /**
- * Rows with another number of columns belong to another table, so that a column's name contains
- * both numbers.
+ * A column is named `INDEX/COLUMN_COUNT`, such as `2/5`, because rows with another number of
+ * columns belong to another table.
  */
 const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
 /** A cell of CSV, in which a comma between quotes does not count. */
@@ -63,7 +63,8 @@ function splitColumns(line: string): string[] {
   if (separator !== undefined) return line.split(separator).map((cell) => cell.trim());
 
   const cells = [...line.matchAll(CSV_CELL_PATTERN)].map(([, cell = '']) => cell.trim());
-  // A single comma is more likely part of a line of a log than of CSV.
+  // A line with fewer than two commas is split at spaces, because it is more likely a log line than
+  // CSV.
   return cells.length > 2 ? cells : line.split(/[\s,]+/);
 }
 
@@ -73,7 +74,7 @@ function withColumnNames(row: unknown): unknown {
   return Object.fromEntries(cells.map((cell, index) => [`${index + 1}/${cells.length}`, cell]));
 }
 
-/** Writes the columns of a row as people know them. Other records stay as they are. */
+/** Formats a row of `--check` for people, as `a | b | c`. Other records stay as they are. */
 export function formatRecordIfCheckCommandRow(record: OutputRecord): OutputRecord {
   if (record.topic !== CHECK_OUTPUT_PSEUDO_TOPIC) return record;
 

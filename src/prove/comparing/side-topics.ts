@@ -14,7 +14,10 @@ const DEAD_LETTER_TOPIC_PATTERN = createWordPattern(
   'dlq|dlt|dead|deadletters?|poison|quarantine|parked|parking',
 );
 
-/** An application may also have such a topic as its result. */
+/**
+ * Names that suggest dead letters, but that an application may also give to a topic of regular
+ * results.
+ */
 const ERROR_TOPIC_PATTERN = createWordPattern(
   'errors?|failed|failures?|invalid|rejected|rejects|bad|skipped|duplicates?',
 );
@@ -36,7 +39,8 @@ export interface IntermediateTopics {
    */
   readonly retryTopics: readonly string[];
   /**
-   * Topics that it writes and reads, and that only some records pass. Other records overtake these.
+   * Topics that the application writes and reads back, and through which only some records pass.
+   * The other records overtake those, so the order of results varies.
    */
   readonly reorderingTopics: readonly string[];
 }
@@ -50,21 +54,22 @@ interface RunActivity {
 }
 
 /**
- * The topics that the application writes and reads. One that finds no state to restore only asks
- * for the offsets.
+ * Returns the topics that the application both writes and reads. By default, ListOffsets counts as
+ * a read, because an application that finds no state to restore only asks for the offsets.
  */
 export function findTopicsWrittenAndRead(
   run: RunActivity,
   apis = ['Fetch', 'ShareFetch', 'ListOffsets'],
 ): ReadonlySet<string> {
-  // Tests read all that they write.
+  // The reads of a test suite do not count, because tests read all that they write.
   const readTopics = new Set(
     run.requests
       .filter(({ api }) => !run.isTest && apis.includes(api))
       .flatMap(({ topics }) => topics),
   );
 
-  // An application may delete the records that it has read back.
+  // Also takes the topics from Produce requests, because an application may delete the records that
+  // it has read back.
   const writtenTopics = run.requests
     .filter(({ api }) => api === 'Produce')
     .flatMap(({ topics }) => topics);

@@ -47,7 +47,7 @@ export function createTopicNameNormalizer(
   };
 }
 
-/** Whether `name` is the stable name of this topic. */
+/** Whether `name` is the normalized name of this topic, such as `orders-*` for `orders-4f2a`. */
 export const matchesNormalizedName = (topic: string, name: string): boolean =>
   name.endsWith('*') ? topic.startsWith(name.slice(0, -1)) : topic === name;
 

@@ -8,7 +8,7 @@ import { detectVaryingFields } from './varying.ts';
 export interface TopicComparison {
   // Compares all records, the last one of each key, or none.
   readonly mode: ComparisonMode;
-  /** Completes "because". Undefined for the usual way. */
+  /** Why this mode was chosen, worded to follow "because". Undefined for the default mode. */
   readonly reason?: string;
 }
 
@@ -79,8 +79,8 @@ export function chooseTopicComparisons(
 }
 
 /**
- * Whether the runs have the same keys, and agree on more in the last records of these keys than in
- * all records.
+ * Whether a topic holds updates, of which only the last for each key should be compared. That is so
+ * if both runs have the same keys, and their last records agree better than all their records do.
  */
 function holdsUpdatesByKey(
   firstRecords: readonly OutputRecord[],
@@ -97,11 +97,12 @@ function holdsUpdatesByKey(
     [...firstLatestByKey.keys()].every((key) => secondLatestByKey.has(key));
   if (!hasSameKeys) return false;
 
-  // A state store combines the updates between two commits, however many an input record causes.
+  // With state topics, different numbers of records for a key mean updates: a state store combines
+  // the updates between two commits.
   if (keepsStateInTopics && hasDifferentKeyCounts(firstRecords, secondRecords)) return true;
 
-  // Another application that combines updates writes far fewer records than it reads. Otherwise, it
-  // has lost some.
+  // Otherwise different numbers mean updates only if far fewer records were written than read, as
+  // when an application combines updates. A smaller difference suggests a loss.
   if (firstRecords.length !== secondRecords.length) {
     return 2 * Math.min(firstRecords.length, secondRecords.length) <= inputCount;
   }

@@ -8,13 +8,16 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 
 /**
- * The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and
- * `value` stand for all of it.
+ * The varying parts of each topic: paths such as `value.created` or `value.items.*.id`. The paths
+ * `key` and `value` stand for the whole key or value.
  */
 export type FieldPathsByTopic = ReadonlyMap<string, ReadonlySet<string>>;
 
 export const MASKED_VALUE = '*';
-/** Pairs of records with the same key can reveal further fields each time. */
+/**
+ * Detection is repeated, because masking a field pairs further records by key, which can reveal
+ * further varying fields.
+ */
 const MAX_DETECTION_ROUNDS = 4;
 
 export interface VaryingFieldsResult {
@@ -51,8 +54,8 @@ export function detectVaryingFields(
       maskVaryingFields(secondRecords, varyingFields),
     );
 
-  // A field may have the same values in both runs, but under other keys. Only pairs of records show
-  // this.
+  // Also compares pairs of records with the same key, because a field may have the same set of
+  // values in both runs, but under other keys.
   let remainingDifference = compareRuns();
   for (let round = 0; round < MAX_DETECTION_ROUNDS; round++) {
     if (remainingDifference.wrong.length === 0) break;
@@ -78,8 +81,8 @@ export function detectVaryingFields(
 }
 
 /**
- * Finds a field whose values only change places among records that no key pairs, such as the name
- * of a worker.
+ * Finds a field that has the same values in both runs, but in different records, such as the name
+ * of a worker. This covers records that cannot be paired by key.
  */
 function findShuffledField(
   firstRecords: readonly OutputRecord[],
@@ -110,9 +113,9 @@ export function mergeFieldPaths(...fieldMaps: readonly FieldPathsByTopic[]): Fie
 }
 
 /**
- * Returns the paths that have other values in the second run. This needs no pairs of records, so it
- * also finds random keys. If a run has fewer records, other values alone prove nothing: most of
- * them have to differ.
+ * Returns the paths whose set of values differs in the second run. This needs no pairs of records,
+ * so it also finds random keys. If one run has fewer records, some values are bound to be missing,
+ * so most of them have to differ.
  */
 function findVaryingPaths(
   firstRecords: readonly OutputRecord[],
@@ -188,8 +191,8 @@ function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): u
   }
   if (typeof content !== 'object' || content === null) return content;
 
-  // Protobuf leaves out a field that has its default value, so that a varying field is missing at
-  // times.
+  // Adds a placeholder for each masked field that is missing. Protobuf leaves out a field that has
+  // its default value, so a varying field is absent at times.
   const ignoredFields = [...paths]
     .filter((maskedPath) => maskedPath.startsWith(`${path}.`))
     .map((maskedPath) => maskedPath.slice(path.length + 1));

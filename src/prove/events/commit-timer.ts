@@ -1,11 +1,12 @@
 /**
- * Feeds a sink that commits on a timer. Such a commit only overtakes the work for records that the
- * client has just handed to the application. A client may first collect a batch, so the commits
- * themselves have to show how early these records must arrive.
+ * Times the input for a sink (an application that writes to an external system) that commits on a
+ * timer, so that a commit covers records whose work is not finished. That happens only for records
+ * that the client has just handed to the application. A client may first collect a batch, so
+ * several lead times are tried until a commit covers the records.
  *
- * The timers for batches and for commits start together, and both have round intervals. So each
- * commit may fall on the end of the work for a batch, whenever the records arrive. A suspension of
- * the process moves the batches against the commits.
+ * The client's timers for batches and for commits start together, and both have round intervals. So
+ * each commit may fall on the end of the work for a batch, whenever the records arrive. Suspending
+ * the process shifts the batches against the commits.
  */
 import { fetchTopics } from '../../client/metadata.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -16,21 +17,24 @@ import { roundTimerInterval } from '../running/run.ts';
 import type { InputRecord } from '../setup.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 
-/** Once to twice this time is enough to fetch records, but not to finish their work. */
+/**
+ * The shortest time by which records arrive before a commit. Once to twice this time is enough to
+ * fetch them, but not to finish their work.
+ */
 const MIN_LEAD_TIME_MS = 40;
 /**
- * Each is twice the one before, so that the first one that a commit covers cannot reach an earlier
- * batch.
+ * The lead times to try next. Each is only twice the one before, so that the first one whose
+ * records a commit covers cannot put them into an earlier batch.
  */
 const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 /**
- * A round time for a batch divides this one. It runs out in a suspension of this length, and again
- * this long after it.
+ * How long the process is suspended. A round batch interval divides this time, so the batch timer
+ * expires during the suspension, and again this long after its end.
  */
 const SUSPENSION_MS = 1000;
 const POLL_INTERVAL_MS = 50;
 /**
- * How often one strike (injected fault) repeats a lead time, because a busy machine has delayed its
+ * How often one strike (injected fault) may repeat a lead time after a busy machine has delayed its
  * records.
  */
 const MAX_REPEATS = 3;
@@ -48,15 +52,17 @@ export class CommitTimer {
   readonly #trial: ApplicationTrialRun;
   readonly #clock: Clock;
   #intervalMs: number;
-  /** Whether a second measurement has had the same result. */
+  /** Whether a second measurement of the commit interval has had the same result. */
   #isIntervalConfirmed = false;
   /** The commit that the latest records of the present strike were meant to precede. */
   #aim: { readonly commitDueMs: number; readonly toleranceMs: number } | undefined;
-  /** The index of the first lead time of the next strike: the last one that was too short. */
+  /**
+   * The index of the lead time with which the next strike begins: the last one that was too short.
+   */
   #firstLeadTimeIndex = 0;
   /**
-   * How late the last two ticks were. After a stall, a tick ends before the broker reads the commit
-   * that has waited.
+   * How late the last two sleeps of `#waitUntil` ended. Two are kept, because after a stall of this
+   * process, the late sleep ends before the broker reads the commit that has waited.
    */
   #recentTimerDelaysMs: readonly number[] = [];
 
@@ -88,13 +94,15 @@ export class CommitTimer {
   }
 
   /**
-   * Says why the struck commit proves nothing, if it came so late that the work may have been done.
-   * A client that is late again with a confirmed interval commits only between its batches.
+   * Says why the commit that a strike hit proves nothing, if it came so late that the work may have
+   * been done. Lateness is accepted once the interval is confirmed: such a client commits only
+   * between its batches.
    */
   explainLateCommit(commitMs: number): string | undefined {
     if (this.#aim === undefined || this.#isIntervalConfirmed) return undefined;
 
-    // A correct client leaves the records to a later tick.
+    // Measures the distance to the nearest tick of the timer, because a correct client commits the
+    // records only at a later tick.
     const { commitDueMs, toleranceMs } = this.#aim;
     const sinceTickMs = (commitMs - commitDueMs + toleranceMs) % this.#intervalMs;
     return sinceTickMs > 2 * toleranceMs ? UNSTEADY_TIMER_REASON : undefined;
@@ -106,9 +114,9 @@ export class CommitTimer {
   }
 
   /**
-   * Produces the chunk shortly before a commit. If this commit covers none of it, the fault spares
-   * the commit, and the records of `takeNextChunk` arrive earlier before the next one. Returns why
-   * the strike is misplaced, if it is.
+   * Produces `inputChunk` shortly before a commit. If that commit covers none of it, the fault lets
+   * the commit pass, and the records of `takeNextChunk` are produced with a longer lead time before
+   * the next one. Returns why the strike has missed its moment, if it has.
    */
   async produceBeforeCommit(
     inputChunk: readonly InputRecord[],
@@ -138,7 +146,8 @@ export class CommitTimer {
       const topics = await fetchTopics(trial.kafka);
       const { endOffsets } = await fetchEndOffsets(topics, trial.kafka);
 
-      // A batch then begins halfway between the records and the commit.
+      // Times the suspension so that a batch begins halfway between the arrival of the records and
+      // the commit.
       const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
       const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
       const preparationMs = shouldSuspend ? suspensionLeadMs : leadTimeMs;
@@ -197,7 +206,7 @@ export class CommitTimer {
     return earliestMs + this.#intervalMs - sincePreviousCommitMs;
   }
 
-  /** Ends early if the fault has hit. */
+  /** Sleeps until `timeMs`, or until the fault has hit. */
   async #waitUntil(timeMs: number, fault: Fault): Promise<void> {
     let nowMs = this.#clock.now();
     while (fault.hits.length === 0 && nowMs < timeMs) {

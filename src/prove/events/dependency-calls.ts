@@ -1,10 +1,14 @@
 /**
- * Chooses the calls to dependencies at which an event strikes. The forwarder cannot tell BEGIN from
- * COMMIT, so each of the calls for one record gets a strike.
+ * Chooses the calls to a service of `--dependency` at which an event injects its fault (a strike).
+ * The forwarder in front of the service cannot tell BEGIN from COMMIT, so each of the calls for one
+ * record gets a strike.
  */
 import type { DependencyCall, DependencyUsage, StrikePoint } from './strike.ts';
 
-/** Enough for a login and a transaction. */
+/**
+ * At most this many of a record's last calls get a strike, which is enough for a login and a
+ * transaction.
+ */
 const MAX_STRUCK_CALLS = 12;
 
 export const createDependencyPoint = (dependencyCall: DependencyCall): StrikePoint => ({
@@ -13,7 +17,10 @@ export const createDependencyPoint = (dependencyCall: DependencyCall): StrikePoi
   configureFault: (point) => point.hold(),
 });
 
-/** Returns a place for each selected call to each dependency. Other places stay as they are. */
+/**
+ * Returns a strike point for each selected call to each dependency. A point without
+ * `dependencyCall` is returned as it is.
+ */
 export function expandDependencyPoint(
   strikePoint: StrikePoint,
   usages: readonly DependencyUsage[],
@@ -43,7 +50,8 @@ function selectCallNumbers(
   if (selection === 'last') return [callCountPerRecord];
 
   const callNumbers = Array.from({ length: callCountPerRecord }, (_unused, index) => index + 1);
-  // Only the first call is sure to come before the result is stored.
+  // The first call is always included, because only that one is sure to come before the result is
+  // stored.
   return [...new Set([1, ...callNumbers.slice(-MAX_STRUCK_CALLS)])];
 }
 

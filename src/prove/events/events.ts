@@ -1,4 +1,6 @@
-/** The catalogue of events, and the places at which each one strikes. */
+/**
+ * The catalogue of events (kinds of failure), and the places at which each one injects its fault.
+ */
 import { type FollowUpStep, waitForService } from './follow-up.ts';
 import { addInputPartitions, waitUntilNewPartitionsAreRead } from './more-partitions.ts';
 import { COMMIT_APIS, OFFSET_COMMIT_APIS } from '../running/requests.ts';
@@ -14,11 +16,14 @@ import { includesWeather, type Strike, type StrikePoint } from './strike.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 import { createDependencyPoint, expandDependencyPoint } from './dependency-calls.ts';
 
-/** A commit that comes before its write gets through in this time. */
+/**
+ * How long a request is held before the process is stopped or the request released. A commit that
+ * does not wait for its write gets through in this time.
+ */
 const EARLY_COMMIT_WAIT_MS = 700;
 /**
- * After SIGTERM, an application that does not wait for its write ends in this time, even if it
- * first leaves its group.
+ * How long a write is held after SIGTERM. An application that does not wait for its write exits in
+ * this time, even if it first leaves its group.
  */
 const SIGTERM_WRITE_HOLD_MS = 3000;
 /** The default of `auto.commit.interval.ms`. */
@@ -40,23 +45,29 @@ export interface StrikeContext {
   readonly strikePoint: StrikePoint;
   /** The records that a service got before the strike. */
   readonly recordsBefore: readonly InputRecord[];
-  /** The records that it gets afterwards. */
+  /** The records that the service gets after the strike. */
   readonly recordsAfter: readonly InputRecord[];
   /** Lets the held request continue. */
   release(): void;
 }
 
-/** The strike of an event that lasts as long as it does in production. */
+/** The long form of an event: one strike that lasts as long as the failure does in production. */
 interface EventOutage {
-  /** Takes the place of the event's description. */
+  /** Returns the text that replaces the event's description in the report. */
   describe(durationText: string): string;
-  /** The best places for it, in this order. Otherwise, it is the last strike. */
+  /**
+   * The strike points at which the outage should happen, the best first. If the plan has none of
+   * them, its last strike becomes the outage.
+   */
   readonly preferredPoints?: readonly StrikePoint[];
   /** Whether the fault also hits each later request of its API for the same topics. */
   readonly repeatsFault?: true;
-  /** Whether the application may give up on a write, and put its record among the dead letters. */
+  /**
+   * Whether the application may give up on a write during the outage, and send its record to a
+   * dead-letter topic.
+   */
   readonly failsWrites?: true;
-  /** Runs in place of `onStrike`. */
+  /** Carries out the outage. It is called instead of `onStrike`. */
   run(context: StrikeContext): Promise<unknown>;
 }
 
@@ -95,19 +106,23 @@ export interface ProofEvent {
   onStrike?(context: StrikeContext): Promise<unknown>;
   readonly outage?: EventOutage;
   /**
-   * Set if each strike at a service has several faults that overlap. It then takes the place of the
-   * description, and `strikePoints` is left to other applications and to `--at`.
+   * Set if the event gives a service several overlapping faults in each strike. The text then
+   * replaces `description`, and `strikePoints` is used only for other kinds of application and with
+   * `--at`.
    */
   readonly overlapDescription?: string;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
-  /** What follows the last strike. Each input partition gets a record after each step. */
+  /** The steps that follow the last strike. Each input partition gets a record after each step. */
   readonly followUpSteps?: readonly FollowUpStep[];
   /** Whether the application has to report the event, so that tests may fail. */
   readonly requiresAppToReportError?: true;
   /** Whether each strike adds an input record, which may have results of its own. */
   readonly addsInputRecord?: true;
-  /** Whether this record has no readable value, so that its results may be errors or deletions. */
+  /**
+   * Whether the added input record has no readable value, so that its results may be errors or
+   * deletions.
+   */
   readonly hasUnreadableRecord?: true;
   /** Whether a write that the broker has stored may seem to have failed. */
   readonly makesStoredWriteSeemFailed?: true;
@@ -158,7 +173,10 @@ function verifySignalReceived(
 
 const holdRequest: StrikePoint['configureFault'] = (point) => point.hold();
 
-/** An application that writes no records commits offsets while it works. */
+/**
+ * Strikes at a write, or at a commit if the application writes no records, because it then shows
+ * its work only by commits.
+ */
 const WRITE_OR_COMMIT_POINTS: readonly StrikePoint[] = [
   { apis: ['Produce', ...COMMIT_APIS], configureFault: holdRequest },
 ];
@@ -194,8 +212,8 @@ const AFTER_FETCH_POINT: StrikePoint = {
 };
 
 /**
- * The writes of a sink cannot be held. Their strikes go to the places at which it is most likely at
- * work.
+ * A sink writes to an external system, so the broker cannot hold its writes. The `fallback` points
+ * move its strikes to moments at which it is most likely at work.
  */
 const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
 
@@ -234,7 +252,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     onStrike: (context) => restartProcess(context, 'SIGKILL'),
     outage: {
       describe: () => 'the process ended, and was started again before its session had expired',
-      // A transaction is open at these places.
+      // A transaction is open at these points, so the new process meets it.
       preferredPoints: [AFTER_COMMIT_POINT, AFTER_WRITE_POINT],
       async run(context) {
         await stopProcess(context, 'SIGKILL');
@@ -264,7 +282,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     needsInput: true,
     findSkipReason: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
     onStrike({ trial, strikePoint }) {
-      // The recovery from the other place stays quick, because it may race with the held write.
+      // Slows the new member's OffsetFetch only while a commit is held. While a write is held, the
+      // recovery stays quick, so that it can race with that write.
       if (strikePoint === DURING_COMMIT_POINT) {
         trial.broker.faults.on('OffsetFetch').delay(SLOW_COORDINATOR_DELAY_MS).once();
       }
@@ -288,7 +307,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
     addsInputRecord: true,
-    // An older record would also replace the latest value of its key.
+    // Repeats the latest record, because an older one would also replace the latest value of its
+    // key.
     onStrike: ({ trial, recordsBefore }) => trial.produceInput(recordsBefore.slice(-1)),
   },
   {
@@ -311,8 +331,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     needsInput: true,
     addsInputRecord: true,
     hasUnreadableRecord: true,
-    // Records with this key follow in the same batch, so that a blocked partition or a dropped
-    // batch is noticed.
+    // Puts the bad record before a good one with the same key, in the same batch, so that a blocked
+    // partition or a dropped batch is noticed.
     onCaughtUp: ({ recordsAfter }) =>
       Promise.resolve([
         ...recordsAfter
@@ -336,7 +356,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
       compactedInputs.length > 0
         ? undefined
         : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
-    // Later on, a tombstone would rightly change the results of its key.
+    // The tombstone comes before all input, because a later one would change the results of its key
+    // even in a correct application.
     onBeforeInput: (trial, { compactedInputs }, input) =>
       trial.produceInput(
         compactedInputs
@@ -400,7 +421,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     onStrike: ({ trial }) => trial.restartBroker(BROKER_DOWNTIME_MS),
     outage: {
       describe: (durationText) => `a connection broke, and the broker was away for ${durationText}`,
-      // Otherwise, a quick retry could finish the work before the broker has stopped.
+      // Keeps breaking connections, or a quick retry could finish the work before the broker has
+      // stopped.
       repeatsFault: true,
       failsWrites: true,
       run: ({ trial }) => trial.outage.during(() => stopBrokerForOutage(trial)),
@@ -492,14 +514,15 @@ export function selectStrikeApi(
   const firstApi = apis.find((api) => requestCountByApi.has(api));
   if (firstApi !== 'ShareAcknowledge') return firstApi;
 
-  // A client that acknowledges in its fetches may have sent this request only by chance.
+  // Prefers ShareFetch if it is more frequent. A client that acknowledges in its fetches may have
+  // sent ShareAcknowledge only by chance.
   const getCount = (api: string): number => requestCountByApi.get(api) ?? 0;
   return getCount('ShareFetch') > getCount(firstApi) ? 'ShareFetch' : firstApi;
 }
 
 /**
- * The places that the application reaches. Only the input of a service shows that work is under way
- * between requests.
+ * Lists the strike points that the application reaches. A point between requests needs a service,
+ * because only its uncommitted input shows that work is under way.
  */
 export function listReachableStrikePoints(
   { strikePoints }: ProofEvent,
@@ -514,7 +537,8 @@ export function listReachableStrikePoints(
       ? kind === 'service' || strikePoint.dependencyCall !== undefined
       : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
 
-  // The fallbacks guess when a sink is at work, which its calls to a dependency show.
+  // With `--dependency`, no `fallback` is used. A fallback only guesses when a sink is at work, and
+  // the calls to the dependency show that exactly.
   const hasDependency = dependencyUsages.length > 0;
   return strikePoints
     .flatMap((strikePoint) => expandDependencyPoint(strikePoint, dependencyUsages))
@@ -531,8 +555,9 @@ async function restartProcess(context: StrikeContext, signal: NodeJS.Signals): P
 }
 
 /**
- * Explicit commits hide a timer from the measurement, so the first strike at a place does not rely
- * on it. Without input, there is nothing to commit.
+ * Waits for a commit that the client sends on a timer. Explicit commits hide such a timer from the
+ * measured interval, so the first strike at a point waits for Kafka's default interval. Later
+ * strikes, and runs without input, wait only for the measured one.
  */
 async function waitForCommitTimer(
   trial: ApplicationTrialRun,
@@ -558,7 +583,8 @@ async function stopProcess(
   const holdsFirstCall = dependencyCall?.target?.callNumber === 1 && !dependencyCall.holdsResponse;
   const holdsWrite = strikePoint === HELD_WRITE_POINT || holdsFirstCall;
 
-  // An early commit on a timer may take a whole interval.
+  // Delays the kill, so that a commit that does not wait for the held request can get through. On a
+  // timer, that commit may take a whole interval.
   if (signal === 'SIGKILL' && (holdsWrite || dependencyCall !== undefined)) {
     await trial.sleep(EARLY_COMMIT_WAIT_MS);
     if (holdsWrite) await waitForCommitTimer(trial, baselineStats);
@@ -566,14 +592,16 @@ async function stopProcess(
 
   const exitPromise = trial.kill(signal);
   if (signal !== 'SIGKILL') {
-    // A process that shuts down cleanly waits for the held request, and could not end without it.
+    // Releases the held request after a while, because a process that shuts down cleanly waits for
+    // it, and could not exit otherwise.
     const holdMs = holdsWrite ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
     const hasEnded = await Promise.race([exitPromise.then(() => true), trial.sleep(holdMs)]);
     if (hasEnded !== true) release();
   }
   await exitPromise;
 
-  // The broker may not have noticed yet that the connection is closed.
+  // Drops the held requests, because the broker may not have noticed yet that their connections are
+  // closed.
   for (const fault of trial.broker.faults.list()) fault.drop();
   for (const dependency of trial.dependencies) dependency.cutHeldConnections();
 }

@@ -1,4 +1,7 @@
-/** Keeps records of each partition for the time after an event, because only they test a recovery. */
+/**
+ * Reserves input records of each partition for the time after an event, because only such records
+ * test the recovery.
+ */
 import { buildInputBatches } from '../running/input.ts';
 import type { BaselineStats } from '../running/run.ts';
 import type { InputRecord } from '../setup.ts';
@@ -17,12 +20,12 @@ export type FollowUpStep = (
 export const waitForService: FollowUpStep = (trial, baselineStats) =>
   waitUntilCaughtUp(trial, trial.setup, baselineStats);
 
-/** The strikes need the rest of the input. */
+/** The largest share of the input that is reserved. The strikes need the rest. */
 const MAX_RESERVED_FRACTION = 0.5;
 
 /**
- * Each round has one of the last records of each partition. Only the last topic is divided, because
- * it may refer to the others.
+ * Splits the last records off into rounds, each with one record of each partition. Only records of
+ * the last input topic are reserved, because they may refer to records of the other topics.
  */
 export async function reserveLastRecords(
   { kafka, setup: { input } }: ApplicationTrialRun,
@@ -48,7 +51,7 @@ export async function reserveLastRecords(
   return { earlyRecords: records.filter((record) => !reservedRecords.has(record)), rounds };
 }
 
-/** Produces all these records, so that each partition gets one after each step. */
+/** Runs the steps and produces all `records`, so that each partition gets one after each step. */
 export async function produceAroundSteps(
   trial: ApplicationTrialRun,
   baselineStats: BaselineStats,
@@ -59,7 +62,8 @@ export async function produceAroundSteps(
   await trial.produceInput(earlyRecords);
 
   for (const step of steps) {
-    // A further step might revive a service that has stalled.
+    // Stops at a step after which the service has stalled, because a further step might revive it
+    // and hide the stall.
     if (!(await step(trial, baselineStats))) {
       trial.observations.caveats.push(
         'the service stalled for a while, so it got its last input before the event was complete',

@@ -17,12 +17,16 @@ const METADATA_REFRESH_TIMEOUT_MS = 60_000;
 /** In multiples of `stuckTimeoutMs`: the time in which a client may rebalance by itself. */
 const OWN_REBALANCE_TIME_FACTOR = 1 / 8;
 const POLL_INTERVAL_MS = 200;
-/** One for the time before the rebalance, and one for the time after it. */
+/**
+ * The fewest records that move to the new partition: one for the time before the rebalance, and one
+ * for the time after it.
+ */
 const MIN_MOVED_RECORDS = 2;
 
 /**
- * Clients look for new partitions only every few minutes, or after this error. They may ignore the
- * error during a rebalance.
+ * Answers fetches with NOT_LEADER_OR_FOLLOWER until the client asks for metadata. Without this
+ * error, clients look for new partitions only every few minutes. The error is repeated, because
+ * they may ignore it during a rebalance.
  */
 async function forceMetadataRefresh({ broker }: ApplicationTrialRun, topic: string): Promise<void> {
   const fault = broker.faults.on('Fetch', { topic }).error('NOT_LEADER_OR_FOLLOWER').everyTime();
@@ -32,12 +36,16 @@ async function forceMetadataRefresh({ broker }: ApplicationTrialRun, topic: stri
       { timeoutMs: METADATA_REFRESH_TIMEOUT_MS },
     );
   } finally {
-    // Otherwise, an application that does not look for partitions could not read any more.
+    // Also removes the fault after a timeout, or an application that never asks for metadata could
+    // not read any more.
     fault.remove();
   }
 }
 
-/** A fetch names no group, so the assignments have to tell several groups apart. */
+/**
+ * Lists the groups that read the topic but not this partition. A fetch names no group, so the
+ * members' assignments tell the groups apart.
+ */
 async function listGroupsNotReading(
   { kafka, traffic }: ApplicationTrialRun,
   topic: string,
@@ -52,7 +60,8 @@ async function listGroupsNotReading(
       .flatMap(({ assignment }) => assignment)
       .filter((entry) => entry.topic === topic);
     const isAssigned = assignments.some(({ partitions }) => partitions.includes(partition));
-    // A group has no assignments while it rebalances.
+    // A group shows no assignments while it rebalances, so its committed offsets also count as a
+    // sign that it reads the topic.
     const readsTopic =
       assignments.length > 0 ||
       (members.length > 0 && includesSubscription(committedSubscriptions, { groupId, topic }));
@@ -60,7 +69,11 @@ async function listGroupsNotReading(
   });
 }
 
-/** This is no failure: a client that looks on a timer of minutes resembles one that never does. */
+/**
+ * Forces a rebalance of the groups that do not read the new partition in time. That is only a
+ * caveat and no failure, because a client that looks every few minutes cannot be told from one that
+ * never does.
+ */
 async function forceRebalanceIfUnread(
   trial: ApplicationTrialRun,
   topic: string,
@@ -100,7 +113,8 @@ export async function addInputPartitions(
   for (const { name, partitions } of await fetchTopics(trial.kafka, topicNames)) {
     const oldCount = partitions.length;
     await addPartitions(name, oldCount + 1, trial.kafka);
-    // Clients that wait for records get the error after the next ones. The run may end before.
+    // Not awaited, because a waiting fetch gets the error only after the next records. A failure is
+    // ignored, because the run may end first.
     void forceMetadataRefresh(trial, name)
       .then(() => forceRebalanceIfUnread(trial, name, oldCount))
       .catch(() => undefined);
@@ -131,8 +145,9 @@ export async function addInputPartitions(
 }
 
 /**
- * All records of a key move, as in clients that know the new partition. Each old partition keeps a
- * key, unless the new one would then be empty.
+ * Selects the records for the new partition. All records of a key move together, as with a producer
+ * that knows the new partition. Each old partition keeps a key, unless the new one would then be
+ * empty.
  */
 function selectMovedRecords(records: readonly InputRecord[], oldCount: number): InputRecord[] {
   const sharesKey = (record: InputRecord, others: readonly InputRecord[]): boolean =>

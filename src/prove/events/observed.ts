@@ -1,15 +1,18 @@
-/** What a run has shown of its event. Each event reads its evidence here or in the requests. */
+/**
+ * What a run has observed of its event. Each event checks these observations, or the recorded
+ * requests, to verify that it took place.
+ */
 import type { RatedRace } from '../../lab/worst-case/races.ts';
 import type { Strike } from './strike.ts';
 
 /** The process that `second-instance` starts. */
 export interface SecondInstanceState {
   step: 'started' | 'joined' | 'sharing';
-  /** The group members that were there before it. */
+  /** The ids of the group members from before the second process started. */
   readonly olderMemberIds: readonly string[];
-  /** Its exit code, if it has ended by itself. */
+  /** The exit code of the second process, if it has ended by itself. */
   exitCode?: number;
-  /** Its last lines, if it has ended or does not share the work. */
+  /** The last lines that the second process printed, if it has ended or does not share the work. */
   outputTail?: string;
 }
 
@@ -25,14 +28,17 @@ export interface RunObservations {
   readonly newPartitionNames: string[];
   /** The time for which strikes have waited for a commit timer that no run had shown. */
   hiddenTimerWaitMs: number;
-  /** What has made the event milder. A verdict without a failure has these notes. */
+  /**
+   * Notes on what has made the event milder than planned. They are added to a verdict that is no
+   * failure.
+   */
   readonly caveats: string[];
   /** The strikes that were left out, because the service had stalled after an earlier one. */
   postponedStrikes?: readonly Strike[];
   secondInstance?: SecondInstanceState;
   /**
-   * The races up to the application's first exit, the latest first. Undefined if the broker delayed
-   * nothing.
+   * The requests that ran into a delay of `--worst-case` before the application's first exit, the
+   * latest first. Undefined if the broker ran without delays.
    */
   races?: readonly RatedRace[] | undefined;
 }

@@ -8,8 +8,8 @@ import type { ProofSetup } from '../setup.ts';
 const POLL_INTERVAL_MS = 50;
 const FIRST_RESTART_DELAY_MS = 1000;
 /**
- * In multiples of the outage. A client that doubles its backoff may try again a whole outage after
- * its end, and later with jitter.
+ * The time that the application gets to recover, in multiples of the outage's duration. A client
+ * that doubles its backoff may try again a whole outage after its end, and later with jitter.
  */
 const RECOVERY_TIME_FACTOR = 1.5;
 

@@ -11,23 +11,35 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 
 /**
- * With a single strike, the share of the work before it if `--at` is 1, and the share in which it
- * strikes.
+ * For a plan with fixed positions: the share of the work that precedes the strike if `--at` is 1,
+ * and the share of the work within which the strike comes.
  */
 const MAX_START_FRACTION = 0.7;
 const STRIKE_WINDOW_FRACTION = 0.2;
-/** A chunk needs several records, so that a strike can hit the middle of a batch. */
+/**
+ * The input is split into one chunk for each strike. A chunk needs several records, so that a
+ * strike can hit the middle of a batch.
+ */
 const MIN_RECORDS_PER_STRIKE = 4;
-/** Some more calls show that the service has recovered. */
+/**
+ * With `--caller`, each strike needs this many calls, so that the later ones can show that the
+ * service has recovered.
+ */
 const MIN_CALLS_PER_STRIKE = 6;
-/** The first and the last chunk of a run. */
+/** The first and the last chunk of a run's input get no strike. */
 const CHUNKS_WITHOUT_STRIKE = 2;
 const WEATHER_STRIKE_COUNT = 8;
-/** Some are under way during its faults, and the others test the recovery. */
+/**
+ * For a strike of `rough-weather`: some records are under way during its faults, and the others
+ * test the recovery.
+ */
 const MIN_RECORDS_PER_WEATHER_STRIKE = 5;
 /** The share of the input that a service gets before the first overlapping faults. */
 const WARM_UP_FRACTION = 0.05;
-/** The faults of such a strike have their own places. */
+/**
+ * A placeholder for the strikes of `rough-weather`, whose overlapping faults each name their own
+ * API.
+ */
 const WEATHER_POINT: StrikePoint = { apis: [], configureFault: (point) => point.hold() };
 
 /** What happens in one run. */
@@ -36,7 +48,10 @@ export interface StrikePlan {
   readonly strikes: readonly Strike[];
 }
 
-/** One strike is the event's outage, except in tests, which have time limits. */
+/**
+ * Returns a plan for each run of an event. One strike is made the event's long outage, except in
+ * tests, which have time limits.
+ */
 export function buildStrikePlans(
   event: ProofEvent,
   baselineStats: BaselineStats,
@@ -57,7 +72,7 @@ export function buildStrikePlans(
   const [outageStrike = allStrikes.at(-1)] = (event.outage.preferredPoints ?? []).flatMap((point) =>
     allStrikes.filter(({ strikePoint }) => strikePoint === point),
   );
-  // Each dependency is away once.
+  // With dependencies, the last strike at each of them becomes an outage.
   const strikesByDependency = groupBy(
     allStrikes,
     ({ strikePoint }) => strikePoint.dependencyCall?.target?.usage.name,
@@ -74,7 +89,10 @@ export function buildStrikePlans(
   }));
 }
 
-/** A short input gets fewer strikes, or further runs if `--strikes` asks for them. */
+/**
+ * Plans the strikes with overlapping faults. A short input gets fewer strikes, or further runs if
+ * `--strikes` asks for more.
+ */
 function buildWeatherPlans(
   event: ProofEvent,
   baselineStats: BaselineStats,
@@ -107,8 +125,8 @@ function divideAmongRuns<T>(strikes: readonly T[], maxStrikesPerRun: number): T[
 }
 
 /**
- * Tests and `--at` get one strike for each place, and a new run after a strike that ends the
- * process.
+ * Plans the strikes without an outage. With tests or `--at`, each strike point gets one strike, in
+ * a run of its own if the event ends the process.
  */
 function buildShortStrikePlans(
   event: ProofEvent,
@@ -213,7 +231,10 @@ export const buildMistimedStrikePlan = (event: ProofEvent, strike: Strike): Stri
   ],
 });
 
-/** An event that happens before the input, or when the application has caught up, hits no write. */
+/**
+ * Counts the strikes that hit a write or a call to a dependency. An event that happens before the
+ * input, or when the application has caught up, hits none.
+ */
 export const countStrikesOnWrites = (
   event: ProofEvent,
   strikeHits: readonly StrikeHit[],
@@ -226,7 +247,8 @@ export const countStrikesOnWrites = (
     : 0;
 
 /**
- * Sets the fault of a strike. `skippedFraction`: the share of all work whose requests pass first.
+ * Installs the fault of a strike. It lets the requests for `skippedFraction` of all work pass
+ * before it hits.
  */
 export function installStrikeFault(
   trial: ApplicationTrialRun,
@@ -268,8 +290,8 @@ function installBrokerFault(
   const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
   if (api === undefined) return undefined;
 
-  // Clients batch differently in each run, so only the first half of the usual requests is likely
-  // to come.
+  // Aims only at the first half of the strike's portion of the requests, because clients batch
+  // differently in each run, and the later ones may never come.
   const usualRequestCount = baselineStats.requestCountByApi.get(api) ?? 0;
   const fractionBeforeStrike =
     skippedFraction + (randomFraction * (endWorkFraction - startWorkFraction)) / 2;
@@ -289,12 +311,14 @@ function installBrokerFault(
     );
   }
 
-  // Work that a commit has overtaken may be done a few milliseconds later.
+  // Sends the signal at the moment of the hit, because work that the commit has overtaken may be
+  // finished a few milliseconds later.
   if (stopSignal !== undefined && strikePoint.isAfterBrokerStoresRequest === true) {
     fault.onHit(() => void trial.kill(stopSignal));
   }
 
-  // The retry may come before the run notices the hit.
+  // Installs the repeating faults at the moment of the hit, because the client's retry may come
+  // before the run notices the hit.
   if (isOutage === true && outage?.repeatsFault === true) {
     fault.onHit(({ partitions }) => {
       for (const hitTopic of new Set(partitions.map((partition) => partition.topic))) {

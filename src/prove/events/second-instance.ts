@@ -10,15 +10,21 @@ import { UNTIL_COMMITTED, waitUntilCaughtUp, waitUntilRebalanced } from '../runn
 
 const POLL_INTERVAL_MS = 100;
 /**
- * A write is held for this time while a second process joins its group. Clients would soon send the
- * write again.
+ * The longest time for which a write is held while the second process joins its group. After it,
+ * clients would soon send the write again.
  */
 const MAX_WRITE_HOLD_MS = 15_000;
-/** Some frameworks first join their group, and then fail to open their port. */
+/**
+ * How long the second process has to stay alive after it got partitions. Some frameworks first join
+ * their group, and then fail to open their port.
+ */
 const LIVENESS_WAIT_MS = 1500;
-/** In multiples of `stuckTimeoutMs`. */
+/** The time that the second process gets to join, in multiples of `stuckTimeoutMs`. */
 const JOIN_TIMEOUT_FACTOR = 2;
-/** Even a correct process may exit because of the rebalance. */
+/**
+ * The second process gets another start, because even a correct one may exit because of the
+ * rebalance.
+ */
 const MAX_STARTS = 2;
 
 export async function startSecondInstance(
@@ -34,7 +40,7 @@ export async function startSecondInstance(
     releaseHeldRequest();
     if (secondInstance.exitCode === undefined) break;
 
-    // The group would wait for the session of a member that has gone.
+    // Expels the members, or the group would wait for the session of the process that has exited.
     const members = await trial.listGroupMembers();
     if (members.length > initialMembers.length) await trial.expelAllMembers();
   }
@@ -50,7 +56,8 @@ const createLeavingStep =
   async (trial, baselineStats) => {
     if (!baselineStats.hasMembers || !isSharing(trial)) return true;
 
-    // Only commits show that no partition has stalled, which the next rebalance would hide.
+    // Waits for commits, because only they show that no partition has stalled. The next rebalance
+    // would hide a stall.
     const waitCondition = baselineStats.subscriptions.length > 0 ? UNTIL_COMMITTED : undefined;
     if (!(await waitUntilCaughtUp(trial, trial.setup, baselineStats, waitCondition))) return false;
 
@@ -59,7 +66,10 @@ const createLeavingStep =
     return true;
   };
 
-/** Partitions first return to the older process, and then all go to a newer one. */
+/**
+ * The first step kills the second process, so that its partitions return to the older one. The
+ * second step starts a new process and ends the older one.
+ */
 export const LEAVING_STEPS: readonly FollowUpStep[] = [
   createLeavingStep(async (trial) => {
     await trial.killSecondInstance();
@@ -74,7 +84,10 @@ export const LEAVING_STEPS: readonly FollowUpStep[] = [
   }),
 ];
 
-/** The group would wait for the sessions of killed and of static members. */
+/**
+ * Removes the group members of one process, because the group would wait for the sessions of killed
+ * and of static members.
+ */
 function expelMembersOf(instance: 'older' | 'newer', trial: ApplicationTrialRun): Promise<void> {
   const { olderMemberIds = [] } = trial.observations.secondInstance ?? {};
   return trial.retryWhileRefused(async () => {
@@ -116,7 +129,10 @@ async function waitForSecondInstance(
   secondInstance.outputTail = trial.secondInstanceOutput;
 }
 
-/** A process without a group shows only by its connection. */
+/**
+ * Counts the connections that fetch input. A second process without a group can be noticed only by
+ * its connection.
+ */
 function countFetchingConnections(trial: ApplicationTrialRun): number {
   const fetches = trial.traffic.requests.filter(
     ({ api, topics }) => api === 'Fetch' && topics.some((topic) => trial.isInputTopic(topic)),
@@ -124,7 +140,10 @@ function countFetchingConnections(trial: ApplicationTrialRun): number {
   return new Set(fetches.map(({ connectionId }) => connectionId)).size;
 }
 
-/** A new member may rightly stay idle if no other one has a partition to spare. */
+/**
+ * Whether a new member has got partitions. Also true if no earlier member has a partition to spare,
+ * because the new one may then stay idle.
+ */
 function isWorkShared(
   initialMembers: readonly GroupMemberDescription[],
   members: readonly GroupMemberDescription[],

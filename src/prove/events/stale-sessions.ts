@@ -1,7 +1,7 @@
 /**
  * The outages in which a new process starts while the broker still has the group members and the
- * open transactions of an old one. They are ended one by one: moving the clock would also end those
- * of the new process.
+ * open transactions of an old one. These stale sessions are ended one by one, because moving the
+ * clock would also end those of the new process.
  */
 import { describeGroups } from '../../admin/group-kinds.ts';
 import { listGroups } from '../../admin/groups.ts';
@@ -12,7 +12,8 @@ import { GROUP_MEMBERSHIP_APIS, HEARTBEAT_APIS } from '../running/requests.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 
 /**
- * The share of an outage for which the new process meets the members, and then the transactions.
+ * The share of an outage for which the stale members stay after the new process has arrived. The
+ * stale transactions then stay for the same time again.
  */
 const STALE_SESSION_OUTAGE_FRACTION = 1 / 3;
 
@@ -24,7 +25,10 @@ interface Session {
   end(): Promise<unknown>;
 }
 
-/** As with Kafka's default timeouts, a member expires before its transaction. */
+/**
+ * The order in which stale sessions are ended. As with Kafka's default timeouts, a member expires
+ * before its transaction.
+ */
 const SESSION_KINDS = ['member', 'transaction'] as const;
 
 export async function listMembers({
@@ -43,8 +47,9 @@ export async function listMembers({
 }
 
 /**
- * Some clients join with a new member id after an error. The group would wait a whole session for
- * the old one, which is the surplus member that has been silent for the longest time.
+ * Expels the members beyond `usualCount`, those that have been silent longest first. Some clients
+ * join with a new member id after an error, and the group would wait a whole session for the old
+ * one.
  */
 export function endAbandonedMembers(trial: ApplicationTrialRun, usualCount: number): Promise<void> {
   return trial.retryWhileRefused(async () => {
@@ -56,7 +61,7 @@ export function endAbandonedMembers(trial: ApplicationTrialRun, usualCount: numb
         ({ api }) => HEARTBEAT_APIS.includes(api) || api === 'JoinGroup' || api === 'SyncGroup',
       )
       .map(({ request }) => (request as { readonly memberId?: string } | undefined)?.memberId);
-    // A member that no request names is still waiting for its id.
+    // Spares a member whose id no request has named, because it is still waiting to learn its id.
     const knownMembers = members
       .filter(({ memberId }) => senderIds.includes(memberId))
       .sort((a, b) => senderIds.lastIndexOf(a.memberId) - senderIds.lastIndexOf(b.memberId));
@@ -117,7 +122,10 @@ class StaleSessions {
   }
 }
 
-/** Starts the successor of a killed process, and lets it meet what that process has left. */
+/**
+ * Starts the successor of a killed process while the killed one's members and transactions still
+ * exist, and ends these later.
+ */
 export async function restartWithStaleSessions(trial: ApplicationTrialRun): Promise<void> {
   const { outage, traffic, setup } = trial;
   const staleSessions = new StaleSessions(trial);
@@ -133,26 +141,31 @@ export async function restartWithStaleSessions(trial: ApplicationTrialRun): Prom
 
   for (const kind of SESSION_KINDS) {
     const isOver = async (): Promise<boolean> => trial.hasJobEnded || staleSessions.haveEnded(kind);
-    // A process may take longer to start than the outage lasts.
+    // Counts the outage only from the new process's arrival, because it may take longer to start
+    // than the outage lasts.
     const hasArrived = kind === 'member' ? hasTriedToJoin : hasConnected;
     await outage.wait(setup.stuckTimeoutMs, () => hasArrived() || isOver());
     await outage.wait(STALE_SESSION_OUTAGE_FRACTION * setup.outageMs, isOver);
     await staleSessions.end(kind);
   }
 
-  // A successor that has exited meanwhile has left sessions, too.
+  // Ends the stale sessions once more, because a successor that has exited meanwhile has left some,
+  // too.
   await trial.replaceSessionExpiry(undefined);
   await staleSessions.end(...SESSION_KINDS);
 }
 
-/** A stopped broker cannot end the sessions of a process that exits, so it does when it is back. */
+/**
+ * Stops the broker for the length of the outage. If the application was restarted meanwhile, its
+ * old sessions are ended when the broker is back, because a stopped broker cannot end them.
+ */
 export async function stopBrokerForOutage(trial: ApplicationTrialRun): Promise<void> {
   const staleSessions = new StaleSessions(trial);
   let restartCount = 0;
   await trial.replaceSessionExpiry(() => void restartCount++);
   await staleSessions.markAllStale();
 
-  // Only the wait notices an interruption of the proof.
+  // `outage.wait` runs alongside the restart, because only it throws when the proof is interrupted.
   await Promise.all([trial.broker.restart({ pauseMs: trial.setup.outageMs }), trial.outage.wait()]);
   trial.observations.brokerRestarts++;
 

@@ -13,7 +13,10 @@ export interface DependencyUsage {
 export interface DependencyCall {
   /** Which of the calls for one record get a strike. */
   readonly selection: 'first' | 'each' | 'last';
-  /** Whether the dependency does the work first. */
+  /**
+   * Whether the dependency carries out the call and its response is held. Otherwise the call itself
+   * is held.
+   */
   readonly holdsResponse: boolean;
   /** Set by `expandDependencyPoint`. The number counts from 1 among the calls for one record. */
   readonly target?: { readonly usage: DependencyUsage; readonly callNumber: number };
@@ -22,8 +25,8 @@ export interface DependencyCall {
 /** Where an event injects its fault, and what happens to the request. */
 export interface StrikePoint {
   /**
-   * The first of these APIs that the application uses. Empty for a moment between requests, while
-   * input is not committed.
+   * The fault hits the first of these APIs that the application uses. Empty for a strike between
+   * requests, while input is not committed.
    */
   readonly apis: readonly string[];
   /** Whether the broker stores the request first. */
@@ -34,7 +37,7 @@ export interface StrikePoint {
   readonly dependencyCall?: DependencyCall;
   /** Describes the place, if the event has several. */
   readonly description?: string;
-  /** Gets the strikes of this place if the application uses none of its APIs. */
+  /** The point that gets this point's strikes if the application uses none of `apis`. */
   readonly fallback?: StrikePoint;
   /**
    * Chooses the effect on the fault builder `point`, and returns the builder's next stage, which
@@ -45,24 +48,26 @@ export interface StrikePoint {
 
 export interface Strike {
   readonly strikePoint: StrikePoint;
-  /** Only writes to this topic count. */
+  /** If set, the strike hits only a write to this topic. */
   readonly topic?: string | undefined;
-  /** The portion of the work in which it strikes, as shares of all work. */
+  /** The strike comes between these two shares of the run's whole work. */
   readonly startWorkFraction: number;
   readonly endWorkFraction: number;
-  /** From 0 to 1. Selects the request or the time within the portion. */
+  /**
+   * From 0 to 1. Selects the request or the time between `startWorkFraction` and `endWorkFraction`.
+   */
   readonly randomFraction: number;
-  /** Whether it lasts, as the `outage` of its event describes. */
+  /** Whether the strike is the long `outage` of its event. */
   readonly isOutage?: boolean;
-  /** Whether an earlier run has already struck at its place. */
+  /** Whether an earlier run has already had a strike at the same point. */
   readonly isRepetition?: boolean;
-  /** Whether it has missed its moment in an earlier run. */
+  /** Whether the strike has missed its planned moment in an earlier run. */
   readonly wasMistimed?: boolean;
   /** Faults that overlap. They take the place of the fault of `strikePoint`. */
   readonly weatherFaults?: readonly WeatherFault[] | undefined;
 }
 
-/** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
+/** The installed fault of a strike, at the broker or at the forwarder of a dependency. */
 export interface StrikeFault {
   readonly brokerFault?: Fault;
   readonly isHit: () => boolean;
@@ -75,7 +80,9 @@ export interface StrikeFault {
 export interface WeatherHit {
   readonly fault: WeatherFault;
   readonly timeMs: number;
-  /** The first request of a fault that has an API. */
+  /**
+   * The first request that the fault has hit. Absent for latency and for changes of the cluster.
+   */
   readonly hit?: FaultHit;
 }
 
@@ -85,9 +92,9 @@ export interface StrikeHit {
   readonly timeMs: number;
   /** Undefined between requests. */
   readonly hit: FaultHit | undefined;
-  /** How far a service had got its input by then. */
+  /** The index of the last input record that the service had been given at that time. */
   readonly lastInputIndex?: number;
-  /** Why it has not come at the planned moment of the work, and what to do. */
+  /** Why the strike has not come at the planned moment of the work, and what the user can do. */
   readonly mistimingReason?: string | undefined;
   readonly weatherHits?: readonly WeatherHit[];
 }

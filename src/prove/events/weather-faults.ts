@@ -1,21 +1,28 @@
 /**
- * The faults of `rough-weather` for a service, and the choice of those that meet in one strike. A
- * cluster causes each of them when a leader or a coordinator moves, or when its network is bad.
+ * The faults of the event `rough-weather` for a service, and the choice of those that overlap in
+ * one strike. A cluster causes each of them when a leader or a coordinator moves, or when its
+ * network is bad.
  */
 import type { FaultFrequency, FaultPoint, FaultScope } from '../../lab/faults/fault.ts';
 import { COMMIT_APIS } from '../running/requests.ts';
 import { createSeededRandom, drawInRounds, type SeededRandom } from './draws.ts';
 
 export const LATENCY_MS = 20;
-/** Far below the default timeouts of clients, even if several faults follow each other. */
+/**
+ * The longest duration of a fault. It is far below the default timeouts of clients, even if several
+ * faults follow each other.
+ */
 const MAX_DURATION_MS = 2000;
 const MIN_DURATION_MS = 150;
 const MAX_START_DELAY_MS = 1000;
-/** The first records of the strike are still under way then, or wait for a retry. */
+/**
+ * A rebalance, expiry or restart comes within this time, while the first records of the strike are
+ * still under way or wait for a retry.
+ */
 const MAX_CHANGE_DELAY_MS = 400;
-/** The other faults of their kind last. */
+/** The share of faults that hit a single request, among those that could also last for a while. */
 const SINGLE_REQUEST_FRACTION = 0.5;
-/** The other faults begin with their strike. */
+/** The share of faults that begin after a delay. The others begin with their strike. */
 const LATE_START_FRACTION = 0.2;
 /**
  * The share of the APIs that get a fault in one strike. Many faults at once make some applications
@@ -33,9 +40,11 @@ export interface RequestFault {
   readonly kind: 'request';
   readonly api: string;
   readonly effect: Effect;
-  /** From then on, it waits for a request. */
+  /** The time from the start of the strike until the fault is installed. */
   readonly startDelayMs: number;
-  /** Counts from its first request. 0 for a fault that hits only this one. */
+  /**
+   * How long the fault lasts after it has hit its first request. 0 if it hits only that request.
+   */
   readonly durationMs: number;
 }
 
@@ -47,12 +56,12 @@ export interface ClusterChange {
 export type WeatherFault = RequestFault | ClusterChange | { readonly kind: 'latency' };
 
 interface Effect {
-  /** Follows the name of the API. */
+  /** Describes the effect, worded to follow the name of the API. */
   readonly text: string;
   readonly scope?: FaultScope;
   /** Whether the duration is the delay of a single request. */
   readonly isDelay?: true;
-  /** Whether it never lasts beyond its first request. */
+  /** Whether the fault always hits only one request. */
   readonly isSingle?: true;
   readonly breaksConnection?: true;
   /** Whether the broker carries out the request, which seems to have failed. */
@@ -98,7 +107,7 @@ const LATE_REQUEST: Effect = {
 
 const NETWORK_EFFECTS = [LOST_REQUEST, LOST_RESPONSE, LATE_RESPONSE];
 
-/** The other partitions of the request succeed. Each topic has a partition 0. */
+/** Fails only partition 0, which every topic has. The other partitions of the request succeed. */
 const ONE_MOVED_LEADER: Effect = {
   ...refuseWith('NOT_LEADER_OR_FOLLOWER'),
   text: 'got NOT_LEADER_OR_FOLLOWER for partition 0',
@@ -111,12 +120,16 @@ const LOADING_ERROR = refuseWith('COORDINATOR_LOAD_IN_PROGRESS');
 const COORDINATOR_EFFECTS = [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS, LOADING_ERROR];
 const TRANSACTION_EFFECTS = [...COORDINATOR_EFFECTS, refuseWith('CONCURRENT_TRANSACTIONS')];
 
-/** Each broken connection uses up one of a record's five deliveries, after which Kafka drops it. */
+/**
+ * These faults hit only once, because each broken connection uses up one of a record's five
+ * deliveries, after which Kafka drops the record.
+ */
 const SHARE_EFFECTS = NETWORK_EFFECTS.map((effect): Effect => ({ ...effect, isSingle: true }));
 
 const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
   ApiVersions: [LOST_REQUEST, LATE_RESPONSE],
-  // An error would apply to a whole topic, which a cluster does only while it creates the topic.
+  // Metadata gets no error code, because it would apply to a whole topic, which a cluster does only
+  // while it creates the topic.
   Metadata: [LOST_REQUEST, LATE_RESPONSE],
   Produce: [
     ...LEADER_EFFECTS,
@@ -129,16 +142,18 @@ const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
     ...LEADER_EFFECTS,
     ONE_MOVED_LEADER,
     ...['KAFKA_STORAGE_ERROR', 'UNKNOWN_LEADER_EPOCH'].map(refuseWith),
-    // The client's next session is a new one.
+    // Hits only once, because the client then opens a new fetch session.
     { ...refuseWith('FETCH_SESSION_ID_NOT_FOUND'), isSingle: true },
   ],
   ListOffsets: LEADER_EFFECTS,
   OffsetForLeaderEpoch: [...LEADER_EFFECTS, refuseWith('UNKNOWN_LEADER_EPOCH')],
 
   FindCoordinator: [LOST_REQUEST, LATE_RESPONSE, refuseWith('COORDINATOR_NOT_AVAILABLE')],
-  // A lost response leaves a member id that nobody knows, for which the group waits a whole session.
+  // JoinGroup never loses its response. That would leave a member id that no client knows, for
+  // which the group waits a whole session.
   JoinGroup: COORDINATOR_EFFECTS.filter((effect) => effect !== LOST_RESPONSE),
-  // A loading coordinator asks for another join here, and accepts each Heartbeat.
+  // SyncGroup and Heartbeat get no COORDINATOR_LOAD_IN_PROGRESS: a loading coordinator answers
+  // SyncGroup with REBALANCE_IN_PROGRESS, and accepts each Heartbeat.
   SyncGroup: [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS, refuseWith('REBALANCE_IN_PROGRESS')],
   Heartbeat: [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS],
   ConsumerGroupHeartbeat: COORDINATOR_EFFECTS,
@@ -160,22 +175,37 @@ const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
   EndTxn: COORDINATOR_EFFECTS,
 };
 
-/** Clients send it only after a leader has changed, which no run without an event shows. */
+/**
+ * This API gets faults although no run without an event shows it, because clients send it only
+ * after a leader has changed.
+ */
 const API_AFTER_RESTART = 'OffsetForLeaderEpoch';
 
-/** A member sends them only when it joins. */
+/**
+ * These APIs get faults only in a strike that changes the group, because a member sends them only
+ * when it joins.
+ */
 const APIS_OF_REBALANCE = ['JoinGroup', 'SyncGroup', 'OffsetFetch'];
-/** Clients retry them quickly, so a second fault in the same strike can meet the retry. */
+/**
+ * These APIs may get two faults in one strike. Clients retry them quickly, so the second fault can
+ * hit the retry.
+ */
 const APIS_WITH_TWO_FAULTS = ['Metadata', 'Produce', 'Fetch', 'OffsetFetch', 'OffsetCommit'];
 
-/** Undefined leaves the cluster as it is. */
+/**
+ * The changes of the cluster from which each strike draws one. Undefined leaves the cluster as it
+ * is.
+ */
 const CHANGES_WITH_MEMBERS = [
   ...['rebalance', 'rebalance', 'rebalance', 'rebalance', 'expiry', 'restart'],
   ...[undefined, undefined],
 ] as const;
 const CHANGES_WITHOUT_MEMBERS = ['restart', undefined, undefined, undefined] as const;
 
-/** The faults that do to a service what another event does. */
+/**
+ * The faults of `rough-weather` that do the same as another event. They are left out if `--without`
+ * excludes that event.
+ */
 interface SharedFaults {
   readonly change?: ClusterChange['kind'];
   includesEffect?(api: string, effect: Effect): boolean;
@@ -187,8 +217,9 @@ const losesRequest = ({ breaksConnection, hidesSuccess }: Effect): boolean =>
 const SHARED_FAULTS_BY_EVENT: Readonly<Record<string, SharedFaults>> = {
   'session-ends': { change: 'expiry' },
   'second-instance': { change: 'rebalance' },
-  // A connection that breaks at another request also loses the responses to its pending writes.
-  // Commits keep their faults, because they also lose responses if no faults overlap.
+  // Includes broken connections at any API, because they also lose the responses to pending writes.
+  // Commits keep their faults, because `rough-weather` loses their responses even without
+  // overlapping faults.
   'lost-answer': {
     change: 'restart',
     includesEffect: (api, { breaksConnection, hidesSuccess }) =>
@@ -214,7 +245,7 @@ export const listWeatherApis = ({ requestCountByApi }: ServiceTraits): string[] 
     (api) => requestCountByApi.has(api) || api === API_AFTER_RESTART,
   );
 
-/** Returns the faults of each strike. Writes always get one. */
+/** Returns the faults of each strike. Produce always gets one. */
 export function drawWeatherFaults(
   traits: ServiceTraits,
   strikeCount: number,
@@ -275,7 +306,7 @@ function drawRequestFault(
   const lasts =
     effect.isDelay === true ||
     (effect.isSingle !== true && getRandomFraction('lasts') >= SINGLE_REQUEST_FRACTION);
-  // Each doubling of the duration is as likely as the one before.
+  // Draws the duration on a logarithmic scale, so that short and long faults both occur.
   const durationMs =
     MIN_DURATION_MS * (MAX_DURATION_MS / MIN_DURATION_MS) ** getRandomFraction('duration');
 

@@ -1,6 +1,7 @@
 /**
- * Feeds a service record by record while the faults of its strikes overlap. The service has to
- * recover from each strike before the next one, whose rebalance might revive it.
+ * Feeds a service record by record during the event `rough-weather`, in which each strike has
+ * several overlapping faults. The service has to recover from each strike before the next one,
+ * whose rebalance might revive it and hide a stall.
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -28,21 +29,35 @@ const HEARTBEAT_POLL_INTERVAL_MS = 10;
 const MEMBER_POLL_INTERVAL_MS = 500;
 /** A service that takes longer than this for each strike gets fewer of them. */
 const TIME_PER_STRIKE_MS = 6500;
-/** Longer than the 3 seconds for which an empty group waits for members. */
+/**
+ * The longest time for which a strike's faults stay installed. It exceeds the 3 seconds for which
+ * an empty group waits for members.
+ */
 const MAX_STRIKE_MS = 5500;
-/** A strike ends this long after its last fault, because a client's backoff may delay the next. */
+/**
+ * A strike ends this long after its last fault, because a client's backoff may delay the request
+ * that another fault would hit.
+ */
 const QUIET_MS = 600;
-/** Longer than the default intervals of all group protocols. */
+/**
+ * The longest wait for a heartbeat. It exceeds the default heartbeat intervals of all group
+ * protocols.
+ */
 const MAX_HEARTBEAT_WAIT_MS = 5500;
 const BROKER_DOWNTIME_MS = 200;
-/** These records follow each other more quickly than the responses to their writes. */
+/**
+ * The first records of a strike come in a burst, more quickly than the responses to their writes.
+ */
 const BURST_RECORD_COUNT = 3;
 const BURST_GAP_MS = 15;
 /** The other records of a strike are spread over this time. */
 const FLOW_MS = 1500;
 const MAX_PORTION_COUNT = 50;
 const RECOVERED_IDLE_MS = 200;
-/** A slower commit timer would take most of a strike's time, so writes have to show a recovery. */
+/**
+ * A recovery is checked by commits only if the commit interval is at most this long. A slower timer
+ * would take most of a strike's time, so writes show the recovery instead.
+ */
 const MAX_AWAITED_COMMIT_MS = 2000;
 
 interface Step {
@@ -97,8 +112,9 @@ export async function produceInputInRoughWeather(
 }
 
 /**
- * The last records test the recovery, one in each partition. The others come partition by
- * partition, because only records of one partition share a batch, or wait for each other.
+ * Splits a strike's records. `lastRecords` test the recovery, one in each partition. `earlyRecords`
+ * are ordered by partition, because only records of one partition share a batch, or wait for each
+ * other.
  */
 async function divideRecords(
   trial: ApplicationTrialRun,
@@ -135,7 +151,8 @@ async function testRecovery(
   const isFetched = ({ partitionName, offset }: OffsetAtRequest): boolean =>
     (traffic.fetchOffsetByPartition.get(partitionName) ?? 0) >= offset;
 
-  // A client also fetches for a partition whose work hangs, so only a commit shows the recovery.
+  // Fetches alone do not show a recovery, because a client also fetches for a partition whose work
+  // hangs. So commits are awaited if they come soon enough.
   const commitsSoon = subscriptions.length > 0 && commitIntervalMs <= MAX_AWAITED_COMMIT_MS;
   const minIdleMs = Math.max(RECOVERED_IDLE_MS, commitsSoon ? 0 : 2 * longestPauseMs);
   const hasRecovered = (): boolean => {
@@ -173,7 +190,8 @@ class WeatherStrike {
     const { earlyRecords, lastRecords } = await divideRecords(trial, records);
     const memberCount = (await trial.listGroupMembers()).length;
 
-    // The first fault is the outermost one, so that errors are late, too.
+    // Installs the latency first, which makes it the outermost fault, so that the errors of the
+    // other faults are late, too.
     const latencyFaults = this.#installLatency();
     await trial.outage.during(() => this.#inject(earlyRecords));
     this.#recordStrikeHit(lastInputIndex);
@@ -249,8 +267,8 @@ class WeatherStrike {
   }
 
   /**
-   * A member learns of a rebalance only from a heartbeat, which it sends every few seconds. So the
-   * strike begins with one, whose response then arrives while records are under way.
+   * Waits for the next heartbeat and holds it, so that its response arrives while records are under
+   * way. A member learns of a rebalance only from a heartbeat, which it sends every few seconds.
    */
   async #holdNextHeartbeat(): Promise<void> {
     const trial = this.#trial;
@@ -328,7 +346,7 @@ class WeatherStrike {
     this.#hits.push({ fault: change, timeMs: trial.setup.clock.now() });
 
     if (change.kind === 'restart') {
-      // A broker that stops would wait for the held request.
+      // Releases the heartbeat first, because a broker that stops would wait for the held request.
       this.#heldHeartbeat?.remove();
       await trial.restartBroker(BROKER_DOWNTIME_MS);
     } else if (change.kind === 'expiry') {

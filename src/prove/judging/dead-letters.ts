@@ -12,9 +12,12 @@ import { createLetterSearch } from '../comparing/letter-contents.ts';
 import { findResultSources } from '../comparing/result-sources.ts';
 
 export interface LetterMatch {
-  /** The dead letters that are about this result or its input. */
+  /** The dead letters that are certainly about this result or its input. */
   readonly ownLetters: readonly OutputRecord[];
-  /** The dead letters that may be, because they or the result fit several input records. */
+  /**
+   * The dead letters that may be about this result, including those that fit several input records
+   * or none.
+   */
   readonly possibleLetters: readonly OutputRecord[];
   /** How many results with this key and value one dead letter stands for. */
   readonly copiesPerLetter: number;
@@ -33,7 +36,8 @@ export function createCallLetterMatcher(
   const idsByLetter = new Map(
     letters.map((letter) => [letter, listCallIds(letter, acceptedIds, callResultKinds)]),
   );
-  // Beside another id, a number may also be a quantity.
+  // A letter with several ids is uncertain if one is a number, which may be a quantity instead of
+  // an id.
   const isCertain = (ids: readonly string[]): boolean =>
     ids.length === 1 || ids.every((id) => Number.isNaN(Number(id)));
 
@@ -54,7 +58,7 @@ export function createLetterMatcher(
   const resultsByContent = groupBy(outputs, toContentKey);
   const findRecords = createLetterSearch(inputs, outputs);
 
-  // Nothing tells equal input records apart, so they count as one.
+  // Identifies input records by their content, because nothing tells equal ones apart.
   const keysBySources = new Map<readonly OutputRecord[], ReadonlySet<string>>();
   const toKeys = (sources: readonly OutputRecord[]): ReadonlySet<string> =>
     getOrAdd(keysBySources, sources, () => new Set(sources.map(toContentKey)));
@@ -89,7 +93,8 @@ export function createLetterMatcher(
       const hasOnlyThisResult = !namesInput && resultKeys.size === 1 && resultKeys.has(contentKey);
       if (hasOnlyThisInput || hasOnlyThisResult) ownLetters.push(letter);
 
-      // Without input, nothing links the results of different topics.
+      // In a run without input, any letter may belong to the result, because nothing links the
+      // results of different topics.
       const isUnlinked = inputs.length === 0 && resultKeys.size === 0;
       if (isUnknown || isUnlinked || sharesInput || resultKeys.has(contentKey)) {
         possibleLetters.push(letter);
@@ -102,9 +107,9 @@ export function createLetterMatcher(
 }
 
 export interface MissingResults {
-  /** Each of these has a dead letter of its own. */
+  /** The missing results that each have a dead letter of their own. */
   readonly excused: readonly OutputRecord[];
-  /** Each of these may belong to one of `unmatchedLetters`. */
+  /** The missing results that may belong to one of `unmatchedLetters`. */
   readonly unmatched: readonly OutputRecord[];
   readonly unmatchedLetters: readonly OutputRecord[];
   readonly lost: readonly OutputRecord[];

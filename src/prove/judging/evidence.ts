@@ -27,8 +27,8 @@ const MAX_REPORTED_RACES = 3;
 const SCORE_BY_SUSPICION = { likely: 4, possible: 2, unlikely: 0 };
 
 /**
- * The latest race of each delay, the likeliest cause first. A retried error may still have reached
- * the application.
+ * Returns the likeliest race of each delay, the likeliest cause first. A race with an error ranks
+ * higher, because even a retried error may have reached the application.
  */
 export function findSuspectRaces({ observations: { races = [] } }: RunResult): RatedRace[] {
   const scoreRace = ({ suspicion, error }: RatedRace): number =>
@@ -44,8 +44,9 @@ export function findSuspectRaces({ observations: { races = [] } }: RunResult): R
 }
 
 /**
- * Shows a run's last strike, by its faults if it has several. Otherwise, it shows the races:
- * requests that ran into an injected delay.
+ * Returns the lines of evidence for a run: the requests around its last strike, or that strike's
+ * faults if it has several. A run without strikes shows its races, the requests that ran into a
+ * delay of `--worst-case`.
  */
 export function formatLastStrikeOrRaces(run: RunResult): string[] {
   const { requests, strikeHits } = run;
@@ -73,7 +74,8 @@ export function formatLastStrikeOrRaces(run: RunResult): string[] {
   const startIndex = Math.max(0, strikeIndex - REQUESTS_BEFORE_STRIKE);
   const requestsBefore = reportedRequests.slice(startIndex, strikeIndex);
   const requestsAfter = reportedRequests.slice(strikeIndex, strikeIndex + REQUESTS_AFTER_STRIKE);
-  // An offset that was committed long before its write explains a lost record.
+  // Also shows the last commit before these requests, because an offset that was committed long
+  // before its write explains a lost record.
   const lastCommit = requestsBefore.some(isCommit)
     ? []
     : reportedRequests.slice(0, startIndex).filter(isCommit).slice(-1);
@@ -95,7 +97,10 @@ export function formatLastStrikeOrRaces(run: RunResult): string[] {
   ];
 }
 
-/** Clients with the same id may use the same correlation id, so the time decides. */
+/**
+ * Finds the recorded request that a fault has hit. Clients with the same id may use the same
+ * correlation id, so the nearest in time is taken.
+ */
 export function findRequestHitByFault(
   requests: readonly RecordedRequest[],
   hit: FaultHit | undefined,

@@ -1,4 +1,7 @@
-/** Decides whether overlapping faults have given a service a reason for dead letters. */
+/**
+ * Decides whether the overlapping faults of `rough-weather` may have failed a write, which would
+ * justify a service's dead letters.
+ */
 import type { ExpectedResults } from '../comparing/expected.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
 import type { WeatherFault } from '../events/weather-faults.ts';
@@ -15,7 +18,8 @@ export function mayWeatherHaveFailedWrite(
   const faults = strikeHits.flatMap(({ weatherHits = [] }) =>
     weatherHits.map(({ fault }) => fault),
   );
-  // No fault of the broker reaches the database of a sink.
+  // An application that has only rows of `--check` writes to a database, which no fault of the
+  // broker reaches.
   const writesRecords = [...outputCountByTopic.keys()].some(
     (topic) => topic !== CHECK_OUTPUT_PSEUDO_TOPIC,
   );
@@ -31,7 +35,8 @@ export function mayWeatherHaveFailedWrite(
 
   const mayFailWrite = (fault: WeatherFault): boolean => {
     if (fault.kind === 'latency') return false;
-    // A transaction also depends on its coordinator, and on the generation of the group.
+    // A restart can fail any write. A rebalance or an expiry fails only a transaction, which
+    // depends on the generation of the group.
     if (fault.kind !== 'request') return fault.kind === 'restart' || usesTransactions;
 
     const { api, effect } = fault;

@@ -12,7 +12,10 @@ export interface Reread {
   readonly partitionName: string;
   readonly fetchOffset: number;
   readonly committedOffset: number;
-  /** The records that were not committed at the assignments and the rereads, and may rightly repeat. */
+  /**
+   * The number of input records that were not yet committed at the assignments and the rereads. A
+   * correct service may process them again.
+   */
   readonly uncommittedCount: number;
 }
 
@@ -62,7 +65,7 @@ export function findReread(
         .filter((entry) => entry.requestId < cutoffId)
         .reduce((highest, { offset }) => Math.max(highest, offset), 0);
 
-    // A fetch names no group, so it has to be below the commits of all of them.
+    // Takes the lowest commit of all groups, because a fetch names no group.
     const commitsPerGroup = [...groupBy(commits, ({ groupId }) => groupId).values()];
     const committedOffset = Math.min(...commitsPerGroup.map(findHighestOffset));
     const isReread = fetchOffset < committedOffset;
@@ -82,15 +85,17 @@ export function findReread(
 }
 
 /**
- * A record counts again only if the service may have processed it since the previous read. A write
- * or a commit shows work. An assignment counts, too, because the broker sees no rows of a sink.
+ * Counts the uncommitted records that the service may have processed again. A record counts once
+ * more only if the service may have worked since the previous read. A write or a commit shows work.
+ * An assignment counts, too, because the broker does not see what a sink writes to its database.
  */
 function countUncommittedRecords(
   restarts: readonly ReadRestart[],
   requests: readonly RecordedRequest[],
   commitsByPartition: ReadonlyMap<string, readonly ConfirmedCommit[]>,
 ): number {
-  // A member may also ask for its offsets while it keeps its partitions.
+  // Ignores OffsetFetch if the run has assignments by a group, because a member may also ask for
+  // its offsets while it keeps its partitions.
   const isAssignment = requests.some(showsGroupAssignment) ? showsGroupAssignment : showsAssignment;
   const writeAndAssignmentIds = requests
     .filter((request) => request.api === 'Produce' || isAssignment(request))
@@ -117,7 +122,10 @@ function countUncommittedRecords(
 
 const getPartitionName = (entry: { readonly partitionName: string }): string => entry.partitionName;
 
-/** A consumer that assigns partitions by hand only asks for their offsets. */
+/**
+ * OffsetFetch also counts as an assignment, because a consumer that assigns partitions by hand
+ * sends nothing else.
+ */
 const showsAssignment = (request: RecordedRequest): boolean =>
   request.api === 'OffsetFetch' || showsGroupAssignment(request);
 
@@ -129,7 +137,10 @@ function showsGroupAssignment(request: RecordedRequest): boolean {
   return assignment !== null;
 }
 
-/** The offsets of a transaction count from its commit. */
+/**
+ * Lists the offsets that the broker has confirmed. Those of a transaction count from the EndTxn
+ * request that commits it.
+ */
 function listConfirmedCommits(requests: readonly RecordedRequest[]): ConfirmedCommit[] {
   const apis = [...OFFSET_COMMIT_APIS, 'EndTxn', 'InitProducerId'];
   const pendingByTransactionalId = new Map<string | undefined, RecordedRequest[]>();

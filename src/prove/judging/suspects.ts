@@ -4,7 +4,7 @@ import type { OutputRecord } from '../comparing/comparison.ts';
 import type { InputRecord } from '../setup.ts';
 import type { StrikeHit } from '../events/strike.ts';
 
-/** A word that more input records have is no id. */
+/** A word that occurs in more input records than this is not taken for an id. */
 const MAX_RECORDS_PER_WORD = 20;
 
 const listWords = (...parts: readonly unknown[]): string[] => [
@@ -30,7 +30,10 @@ export function sortByDistanceToLoss(
   return strikeHits.toSorted((a, b) => getDistance(a) - getDistance(b));
 }
 
-/** A result probably comes from the input record with which it shares the rarest words. */
+/**
+ * Guesses the index of each result's input record: the one with which it shares the rarest words.
+ * Skips a result if two records tie.
+ */
 function findInputIndexes(
   results: readonly OutputRecord[],
   input: readonly InputRecord[],

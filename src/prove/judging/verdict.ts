@@ -45,7 +45,9 @@ import { mayWeatherHaveFailedWrite } from './failed-writes.ts';
 export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 
 export interface WrongRecord {
-  /** Undefined if the record replaces none, such as one more sum. */
+  /**
+   * The record that was expected instead. Undefined if `found` replaces none, such as one more sum.
+   */
   readonly expected: OutputRecord | undefined;
   /** The record that the application has written. */
   readonly found: OutputRecord;
@@ -62,11 +64,11 @@ interface Defects {
 
 export interface Judgement extends Defects {
   readonly verdict: Verdict;
-  /** What else people should know. */
+  /** A remark for the report, such as the reason for `not-judged`. */
   readonly note: string | undefined;
   /** Names the offsets if results were written again for input that was committed. */
   readonly replay?: string | undefined;
-  /** What the verdict rests on. */
+  /** Names the data that was compared for the verdict. */
   readonly compared?: string;
   /** The fields that were not compared. */
   readonly ignored?: readonly string[];
@@ -85,12 +87,14 @@ export const FAULT_NOT_INJECTED_JUDGEMENT: Judgement = {
 };
 
 /**
- * Compares one run. `attempt.ts` keeps its verdict only with the evidence of the event, and
- * `confirmation.ts` keeps a failure only if a control run after it is clean.
+ * Compares one run with the expected results. The verdict is provisional: `attempt.ts` keeps it
+ * only if the event took place, and `confirmation.ts` keeps a failure only if a control run without
+ * the event is clean.
  */
 export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedResults): Judgement {
   const { retryTopics, reorderingTopics } = findIntermediateTopics(run, expected.inputCountByTopic);
-  // A run that loses records writes fewer of them to any topic, so that only its retries count.
+  // Of this run's `reorderingTopics`, only retry topics count. A run that loses records writes
+  // fewer to every topic, which makes any of them look like a reordering one.
   const mayBeReordered =
     // With `--worst-case`, the broker delivers partitions in another order.
     event.isWorstCase === true ||
@@ -106,7 +110,8 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   }
 
   const strikeCount = run.strikeHits.length;
-  // A write that fails for longer than its retries last is as final as a refused one.
+  // An outage or overlapping faults may fail a write for longer than its retries last. The run is
+  // then judged like one with a refused write, which may become a dead letter.
   const hasFailedWrites =
     (event.outage?.failsWrites === true && includesOutage(run.strikeHits)) ||
     mayWeatherHaveFailedWrite(run, expected);
@@ -164,7 +169,10 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
 
-/** A service that only restores its state repeats no more than the results of uncommitted input. */
+/**
+ * Says that committed input was processed again, if there are more duplicates than the uncommitted
+ * input explains. A service that reads again only to restore its state has no more than those.
+ */
 function describeReplay(
   { reread }: RunResult,
   { doubled: duplicates }: Defects,
@@ -264,14 +272,20 @@ function findDefects(
   return { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords };
 }
 
-/** Equal input records have equal dead letters, so further copies count, too. */
+/**
+ * Lists the new dead letters with their copies. Copies count, because equal input records have
+ * equal dead letters.
+ */
 function listDeadLetters({ added, doubled }: RecordDifference): OutputRecord[] {
   const letters = added.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
   const letterKeys = new Set(letters.map(toContentKey));
   return [...letters, ...doubled.filter((record) => letterKeys.has(toContentKey(record)))];
 }
 
-/** An application that writes a dead letter for a refused write has not lost that record. */
+/**
+ * Removes the missing results that have a dead letter. An application that writes a dead letter for
+ * a refused write has not lost that record.
+ */
 function excuseByDeadLetters(
   missingResults: readonly OutputRecord[],
   letters: readonly OutputRecord[],
@@ -293,7 +307,8 @@ function excuseByDeadLetters(
     );
   }
 
-  // Whichever records these dead letters belong to, they stand for no more than their results.
+  // Each unmatched dead letter can stand for the results of only one input record, so missing
+  // results beyond that number are lost.
   const surplusResults = dropResultsOfInputs(unmatched, expected, unmatchedLetters.length);
   const lost = [...results.lost, ...surplusResults];
   if (unmatched.length === 0) return { lost };
@@ -301,8 +316,8 @@ function excuseByDeadLetters(
 }
 
 /**
- * Each new record is wrong, unless it can come from a record that a strike has added, or from a
- * write that it has failed.
+ * Returns the new records that are wrong: all except those that can come from an input record that
+ * a strike has added, or from a write that a strike has failed.
  */
 function findUnexplainedRecords(
   addedRecords: readonly OutputRecord[],
@@ -315,7 +330,8 @@ function findUnexplainedRecords(
   }
 
   const regularRecords = addedRecords.filter(({ topic }) => !hasDeadLetterRetryOrErrorName(topic));
-  // One refusal fails a whole batch, and some clients then refuse further records by themselves.
+  // Any number of dead letters is allowed, because one refusal fails a whole batch, and some
+  // clients then refuse further records by themselves.
   if (event.requiresAppToReportError === true) return regularRecords;
 
   const deadLetters = addedRecords.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
@@ -352,8 +368,9 @@ function getHaltReason(
 }
 
 /**
- * Input that is not committed is read again later. So its results are late, and rows or last values
- * that sum it up are not final. Only the earliest missing results beyond its share are lost.
+ * Removes the defects that uncommitted input explains, because that input would be read again
+ * later. Its results are only late, and rows or last values that sum it up are not final. If more
+ * results are missing than it accounts for, the earliest ones are lost.
  */
 function withoutPendingResults(
   defects: Defects,
@@ -392,11 +409,15 @@ function explainPendingResults({ isProducer, isTest, hasExhaustedRestarts }: Run
   if (isProducer !== true) return 'input is left';
   if (isTest || hasExhaustedRestarts) return 'the producer has not finished';
 
-  // A producer without state starts over in both cases, so nothing tells them apart.
+  // The text names both possibilities, because a producer without state starts over whether it hung
+  // or dropped the records.
   return 'a new process wrote again, so the producer hangs, or it has dropped them and starts over because it keeps no state';
 }
 
-/** Leaves out the last values that count the unreadable records, too. */
+/**
+ * Excuses a wrong last value if it is a count that has only grown by the unreadable records that
+ * the strikes added.
+ */
 function withoutIncreasedCounts(
   defects: Defects,
   expected: ExpectedResults,
@@ -450,7 +471,8 @@ function judgeTestExit(
 
   const isHanging = exitCode === undefined && !hasTestResults(outputTail);
   const problem = isHanging ? 'the command did not end' : describeCommandFailure(outputTail);
-  // A producer has been started again, and should have finished its work then.
+  // A producer fails even if it had to report the error, because it was started again, and should
+  // have finished its work then.
   if (event.requiresAppToReportError !== true || isProducer === true) {
     return { verdict: 'failed', note: problem };
   }
@@ -462,7 +484,8 @@ function judgeTestExit(
     };
   }
 
-  // Tests also fail if the application drops the error, because they miss the record.
+  // A failed test counts only if its output names the error. Tests also fail if the application
+  // drops the error, because the record is then missing.
   if (!reportsRefusedWrite(outputTail)) {
     return {
       verdict: 'not-judged',
@@ -480,8 +503,8 @@ function judgeTestExit(
 }
 
 /**
- * Leaves out the results of `inputCount` input records: as many in each topic as the other records
- * have on average.
+ * Drops from each topic's `records` as many as `inputCount` input records produce, at the
+ * baseline's average number of results for each input record.
  */
 function dropResultsOfInputs(
   records: readonly OutputRecord[],

@@ -82,7 +82,10 @@ const XML_ENTITIES: Readonly<Record<string, string>> = {
   '\n': '&#10;',
 };
 
-/** XML has no way to write most control characters, and no lone surrogates. */
+/**
+ * Replaces most control characters and lone surrogates, which XML cannot represent, and escapes
+ * markup.
+ */
 const escapeXml = (text: string): string =>
   text
     .replaceAll(/\p{Surrogate}|[^\P{Cc}\t\n\r]|[\ufffe\uffff]/gu, '\uFFFD')

@@ -1,4 +1,7 @@
-/** Says what the comparison leaves out, and which events the input weakens. */
+/**
+ * The report's notes on what the comparison leaves out, and on the events that the given input
+ * makes less effective.
+ */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { BASE64_PREFIX } from '../comparing/outputs.ts';
 import {
@@ -148,7 +151,7 @@ function findUnknownIgnoredFields(
 ): string[] {
   const records = collectOutputRecords(run);
   return [...ignoredFields].flatMap(([name, fields]) => {
-    // The rows that the user's check command prints count as records of CHECK_ROWS_TOPIC.
+    // The rows that `--check` prints count as records of `CHECK_OUTPUT_PSEUDO_TOPIC`.
     const topicRecords = records.filter(
       ({ topic }) =>
         normalizeTopicName(topic) === name ||

@@ -1,6 +1,6 @@
 /**
- * Advice. It follows from what was found; the event and the requests only choose among the causes
- * of this finding.
+ * Suggests a remedy for a failure. The kind of defect selects the advice; the event and the
+ * requests only choose among the possible causes of that defect.
  */
 import type { OutputRecord } from '../comparing/comparison.ts';
 import type { ProofEvent } from '../events/events.ts';
@@ -29,7 +29,8 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     wrong: wrongRecords,
   } = judgement;
 
-  // In the worst case, the broker takes each step as late as Apache Kafka may.
+  // In the event `worst-case`, the advice is that of the delay which most likely caused the
+  // failure.
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
 
@@ -42,14 +43,16 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
       hitTopics.some((hitTopic) => matchesNormalizedName(hitTopic, topic)),
     );
 
-  // Tests that end early write fewer records, which proves nothing about them.
+  // Failed tests get no advice on lost records, because they end early and so write fewer records
+  // anyway.
   if (haltReason === undefined && run.isTest && run.exitCodes.at(-1) !== 0) {
     return isResent
       ? adviseOnResentWrite(run)
       : 'Probably a client gives up after one error: let it try again.';
   }
 
-  // This event itself refuses fetches until the client looks for new partitions.
+  // The errors of `more-partitions` are not mentioned, because that event itself refuses fetches
+  // until the client looks for new partitions.
   if (haltReason !== undefined) {
     const errorTexts = event.name === 'more-partitions' ? [] : describePersistentErrors(run);
     return [...errorTexts, adviseOnHalt(event, run)].join(' ');
@@ -65,7 +68,8 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     return adviseOnFailedCall(judgement, run);
   }
 
-  // A wrong value that equals another expected one shows as a loss and a duplicate.
+  // Equal numbers of lost and duplicated records suggest wrong values: one that equals another
+  // expected value shows as a loss and a duplicate.
   const hasReplacedValues = lostRecords.length > 1 && lostRecords.length === duplicates.length;
   if (wrongRecords.length > 0 || hasReplacedValues) {
     return adviseOnWrongRecords(event, judgement, run);
@@ -150,7 +154,10 @@ export function describePersistentErrors({ requests }: RunResult): string[] {
   return [`The last ${failedRequests.length} ${api} requests${topicsText} got ${error}.`];
 }
 
-/** A partition without input cannot be behind. */
+/**
+ * Suggests committing offset + 1 if each partition is exactly one record behind. Only partitions
+ * that got input count, because no other can be behind.
+ */
 export function adviseOnOffByOneCommit({
   remainingLag,
   inputPartitionCountByTopic,
@@ -340,7 +347,7 @@ function adviseOnWrongRecords(
   );
 }
 
-/** Advice on commits and offsets would not fit such an application. */
+/** Whether the application only produces, so that advice on commits and offsets would not fit. */
 const isOnlyProducer = (run: RunResult): boolean =>
   run.isProducer === true ||
   (run.inputPartitionCountByTopic.size === 0 &&

@@ -28,7 +28,7 @@ export interface ProofResult {
   readonly outcomes: readonly EventOutcome[];
   readonly totalMs: number;
   readonly seed: number;
-  /** Whether the user has accepted this failure. */
+  /** Whether the user has accepted this failure as known. */
   isKnownFailure(outcome: EventOutcome): boolean;
   /** The command that repeats only this event. */
   formatRerunCommand(event: string): string;
@@ -65,7 +65,8 @@ export function formatProofReport({
   const totalSeconds = Math.round(totalMs / MS_PER_SECOND);
   const heading = `${summarizeRecordCounts(expected)}${eventCountText}, ${totalSeconds} s`;
 
-  // The results of calls are compared by their ids alone.
+  // With `--caller`, no topic is listed as unchecked, because results are compared by their ids
+  // alone.
   const uncheckedTopics =
     expected.callResultKinds === undefined ? listTopicsUncheckedForLoss(expected) : [];
   const uncheckedText =
@@ -123,7 +124,10 @@ export const hasDetailsWithoutVerdict = ({
 }: EventOutcome): boolean =>
   verdict === 'not-judged' && (isUnconfirmed === true || exits.length > 0);
 
-/** An event that passes with fewer than half of its strikes shows much less than it seems to. */
+/**
+ * Warns if an event has passed with fewer than half of its planned strikes, because that proves
+ * much less than it seems to.
+ */
 export function describeFewStrikes({
   event,
   verdict,
@@ -195,7 +199,7 @@ function formatRow(label: string, text: string, remark?: string): string[] {
   return [`  ${label.padEnd(ROW_LABEL_WIDTH)}${text}${remarkSuffix}`];
 }
 
-/** Only the strikes of events with a verdict count. */
+/** Summarizes how many strikes have hit. Only those of events with a verdict count. */
 function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
   const judgedOutcomes = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
   const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);
@@ -239,7 +243,9 @@ export function formatProgressLine(outcome: EventOutcome): string {
   return `${seconds.padStart(5)} s  ${strikesText.padStart(STRIKES_WIDTH)}  ${summarizeOutcome(outcome)}`;
 }
 
-/** The lines between the confirmation of a failure and the search that narrows it down. */
+/**
+ * The lines that are printed when a failure is confirmed, before the search that narrows it down.
+ */
 export const formatConfirmedFailure = (outcome: EventOutcome): string =>
   [
     `    ...  ${outcome.event}: confirmed: ${describeOutcomeImpact(outcome)}`,
@@ -348,7 +354,10 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
 const MAX_LINE_LENGTH = 200;
 const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGTH, '...');
 
-/** `notes`: those of the baseline, so that each value tells everything. */
+/**
+ * `notes` are the baseline's notes. Each event's JSON repeats them, so that it is complete by
+ * itself.
+ */
 export function formatOutcomeJson(outcome: EventOutcome, notes: readonly string[]): string {
   const {
     struck: lastHit,

@@ -1,6 +1,9 @@
 /** Reads the output of test runners: which test failed, and why. */
 
-/** TAP, Node.js, pytest, unittest, Go, Jest, Vitest, Mocha, Gradle and Maven. */
+/**
+ * How a failed test is printed by TAP, Node.js, pytest, unittest, Go, Jest, Vitest, Mocha, Gradle
+ * and Maven.
+ */
 const FAILED_TEST_PATTERNS = [
   /^\s*not ok \d+ -? ?(.+)$/m,
   /^\s*✖ (.+?)(?: \([\d.]+ms\))?$/m,
@@ -17,7 +20,10 @@ const FAILED_TEST_PATTERNS = [
 const PASSED_PATTERN = /\b[1-9]\d* (?:passing|passed)\b|^(?:#|ℹ) pass [1-9]|^ok\b|BUILD SUCCESS/im;
 const TIMEOUT_PATTERN = /time[d -]?out|deadline exceeded|did not (?:arrive|complete) within/i;
 const MAX_EXCERPT_LINES = 12;
-/** A line of a stack trace in JavaScript or Java. Long traces would displace the error itself. */
+/**
+ * A line of a stack trace in JavaScript or Java. Excerpts omit these lines, because a long trace
+ * would displace the error itself.
+ */
 const STACK_FRAME_PATTERN = /^\s+at /;
 
 /** The lines of an error's message that an excerpt keeps, if later lines would displace them. */
@@ -25,9 +31,15 @@ const MAX_MESSAGE_LINES = 5;
 /** The first line of an error in Go, Java, Python or JavaScript. */
 const ERROR_MESSAGE_PATTERN =
   /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)(?: \[\w+\])?(?::|$))/;
-/** An error may have any name, such as `KafkaJSNumberOfRetriesExceeded` or `queue.Full`. */
+/**
+ * The first line of an error with any name, such as `KafkaJSNumberOfRetriesExceeded` or
+ * `queue.Full`. It counts only next to a stack trace.
+ */
 const NAMED_MESSAGE_PATTERN = /^[\w.$]+(?: \[\w+\])?: /;
-/** Node.js and Python mark the place of an uncaught error just above its message. */
+/**
+ * The `^^^` line with which Node.js and Python mark the place of an uncaught error, just above its
+ * message.
+ */
 const SOURCE_MARKER_PATTERN = /^[\s~]*\^[\^~]*\s*$/;
 const PYTHON_FRAME_PATTERN = /^ {2}File ".*", line \d+/;
 
@@ -35,11 +47,17 @@ const PYTHON_FRAME_PATTERN = /^ {2}File ".*", line \d+/;
 const REFUSED_WRITE_PATTERN =
   /topic[ _]?authorization[ _]?(?:failed|exception|error)|not authorized to access (?:this )?topic/i;
 
-/** An entry of a log has a time of day or a level. Maven reports failed tests after `[ERROR]`. */
+/**
+ * Recognizes a log entry by a time of day or a level. A leading `[ERROR]` does not count, because
+ * Maven reports failed tests that way.
+ */
 const LOG_ENTRY_PATTERN =
   /\d\d:\d\d:\d\d|\blevel"?[:=]|^%\d\||(?<!^\[)\b(?:ERROR|WARN|WARNING|INFO|DEBUG)\b/;
 
-/** Logs do not count: clients log the error even if the application ignores it. */
+/**
+ * Whether the output reports TOPIC_AUTHORIZATION_FAILED outside a log entry. Clients log the error
+ * even if the application ignores it.
+ */
 export const reportsRefusedWrite = (output: string): boolean =>
   output
     .split('\n')
@@ -92,7 +110,7 @@ function beginsErrorMessage(line: string, index: number, lines: readonly string[
     return true;
   }
 
-  // A frame of Python has a second line if its source is known.
+  // Looks two lines back, because a Python frame has a second line if its source is known.
   const followsPythonFrame = lines
     .slice(Math.max(0, index - 2), index)
     .some((earlierLine) => PYTHON_FRAME_PATTERN.test(earlierLine));

@@ -17,7 +17,8 @@ export interface Backlog extends ConsumerLag {
   /** Whether records are left in topics other than the input, such as retry topics. */
   readonly hasLagInNonInputTopics: boolean;
   /**
-   * Groups whose members have a topic with records, for which they have not committed any offset.
+   * The pairs of a group and an assigned topic that has records, but for which the group has not
+   * committed any offset.
    */
   readonly uncommittedSubscriptions: readonly GroupSubscription[];
   readonly memberCount: number;

@@ -9,9 +9,15 @@ import { type ForwardedConnection, Forwarder } from './forwarder.ts';
 import type { CallerSetup, LaunchedProcess } from '../setup.ts';
 
 const POLL_INTERVAL_MS = 50;
-/** A caller that waits for this long is suspended, so that its time limit costs only one call. */
+/**
+ * A caller whose call is held for this long is suspended with SIGSTOP, so that its own timeout
+ * costs it only one call.
+ */
 const SUSPEND_AFTER_MS = 500;
-/** A caller that continues gives up its overdue calls in this time. */
+/**
+ * The pause after a suspended caller is resumed, in which it gives up the calls that have timed
+ * out.
+ */
 const RESUME_TIME_MS = 100;
 
 export class Caller {
@@ -44,7 +50,10 @@ export class Caller {
     });
   }
 
-  /** Exchanges are the calls as the forwarder sees them: a handshake of TLS counts, too. */
+  /**
+   * The number of exchanges that are not held any more. An exchange is a call as the forwarder sees
+   * it, so a TLS handshake counts, too.
+   */
   get spentExchangeCount(): number {
     return this.#exchangeCount - this.#heldCalls.length;
   }
@@ -93,7 +102,10 @@ export class Caller {
     for (const connection of admittedCalls) connection.release();
   }
 
-  /** A caller without a time limit would wait for ever. */
+  /**
+   * Closes the connections of calls that the service has got but not answered, because a caller
+   * without a timeout would wait for ever.
+   */
   cutUnansweredCalls(): void {
     for (const connection of this.#unansweredCalls.filter(({ isCallDelayed }) => !isCallDelayed)) {
       connection.cut();
@@ -126,7 +138,10 @@ export class Caller {
     this.#program?.signal(isSuspended ? 'SIGSTOP' : 'SIGCONT');
   }
 
-  /** A call waits while the service is started again, as it does behind a load balancer. */
+  /**
+   * Retries until the service listens, so that a call waits while the service restarts, as it does
+   * behind a load balancer.
+   */
   async #connectWhenListening(connection: ForwardedConnection): Promise<Connection> {
     const { network, serviceAddress } = this.#setup;
     for (;;) {

@@ -1,6 +1,6 @@
 /**
  * The control run of a failed run: the same chunks of input at the same moments, without the
- * strikes. If it fails, too, the event was not the cause.
+ * injected faults. If it fails, too, the event was not the cause.
  */
 import { waitForService } from '../events/follow-up.ts';
 import type { StrikePlan } from '../events/plan.ts';

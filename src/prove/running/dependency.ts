@@ -84,7 +84,10 @@ export class Dependency {
     for (const { heldConnection } of this.#faults) heldConnection?.cut();
   }
 
-  /** A later call counts, too, because some calls have no response. */
+  /**
+   * Assigns a fault that is due to the connection, and returns whether there was one. A call after
+   * the planned one counts, too, because the planned call may have had no response.
+   */
   #assignDueFault(connection: ForwardedConnection, isResponse: boolean): boolean {
     const lastCallNumber = this.#lastCallNumberByConnection.get(connection) ?? 0;
     const dueFault = [...this.#faults].find(

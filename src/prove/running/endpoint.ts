@@ -1,6 +1,7 @@
 /**
- * Runs a service that is called, such as an HTTP endpoint, once. The calls come in portions. Each
- * strike belongs to one of them, and after it the service has to accept a call again.
+ * Runs a service that `--caller` calls, such as an HTTP endpoint, once. The calls come in portions.
+ * Each strike (injected fault) belongs to one portion, and after it the service has to accept a
+ * call again.
  */
 import { Caller } from './caller.ts';
 import { carryOutStrike, listReachableStrikePoints, type ProofEvent } from '../events/events.ts';
@@ -29,14 +30,20 @@ const POLL_INTERVAL_MS = 20;
 const IDLE_TIMEOUT_FACTOR = 1 / 4;
 const STARTUP_TIMEOUT_FACTOR = 1.5;
 const CALLER_TIMEOUT_FACTOR = 3;
-/** The first of them may fail only because it has waited. */
+/** A portion has two calls, because the first may fail only because it was held too long. */
 const MIN_CALLS_PER_PORTION = 2;
-/** The other calls are kept to see whether the service recovers. */
+/**
+ * The share of the calls among which the strikes come. The rest is kept to see whether the service
+ * recovers.
+ */
 const STRUCK_CALLS_FRACTION = 0.8;
 const FIRST_RECOVERY_PAUSE_MS = 500;
 /** With few calls left, the pauses between them grow by this factor. */
 const MAX_PAUSE_GROWTH = 4;
-/** Each broken connection in a pool may fail one call. */
+/**
+ * The last try has many calls, because each broken connection in the service's pool may fail one
+ * call.
+ */
 const LAST_RECOVERY_CALL_COUNT = 30;
 const WARM_UP_EXCHANGE_COUNT = 4;
 
@@ -89,7 +96,10 @@ class EndpointRun {
     return this.#callerSetup.readAcceptedIds().length;
   }
 
-  /** An estimate. It falls below 0 if the caller repeats its calls. */
+  /**
+   * The number of calls that the caller has left, estimated from the baseline. It falls below 0 if
+   * the caller repeats its calls.
+   */
   get #remainingCallCount(): number {
     return (this.#usualExchangeCount - this.#caller.spentExchangeCount) / this.#exchangesPerCall;
   }
@@ -168,7 +178,10 @@ class EndpointRun {
     );
   }
 
-  /** A service may listen before it is ready. */
+  /**
+   * Admits a few calls at a time until one is accepted, because a service may listen before it is
+   * ready.
+   */
   async #waitForFirstAcceptance(): Promise<void> {
     const { settleTimeMs, stuckTimeoutMs, reportProgress } = this.#setup;
     const caller = this.#caller;
@@ -280,7 +293,8 @@ class EndpointRun {
       if (this.#acceptedCount > previousAcceptedCount) return 'recovered';
       if (isLastTry || trial.hasExhaustedRestarts) return 'stuck';
 
-      // A call that runs into the caller's time limit while it waits is spent, too.
+      // Each try costs one extra call: the one that is held between tries runs into the caller's
+      // timeout.
       const remainingTryCount = Math.floor(this.#remainingCallCount / (MIN_CALLS_PER_PORTION + 1));
       const earliestTryMs =
         remainingTryCount < 0 ? 0 : timeoutMs / MAX_PAUSE_GROWTH ** (remainingTryCount - 1);
@@ -311,7 +325,8 @@ class EndpointRun {
     const getElapsedMs = this.#startStopwatch();
 
     while (getElapsedMs() < timeoutMs && !this.#trial.hasExhaustedRestarts) {
-      // A caller with parallel calls may not have printed the last id yet.
+      // Waits one more poll after the portion is done, because a caller with parallel calls may not
+      // have printed the last id yet.
       const wasDone = caller.isPortionDone;
       await this.#trial.sleep(POLL_INTERVAL_MS);
       if (wasDone || shouldStop()) return;
@@ -319,7 +334,10 @@ class EndpointRun {
     }
   }
 
-  /** A service with an outbox writes later, and may first wait until a lock has expired. */
+  /**
+   * Waits until the accepted calls have their results. A service with an outbox writes them later,
+   * and may first wait until a lock has expired.
+   */
   async #waitForResults(
     shouldStop = (): boolean => false,
     timeoutMs = this.#baselineStats === undefined
@@ -335,7 +353,8 @@ class EndpointRun {
       await trial.sleep(POLL_INTERVAL_MS);
       if (!(await results.poll())) continue;
 
-      // A service may also write records that belong to no call, and so never be idle.
+      // The total time is limited, too, because a service may write records that belong to no call,
+      // and so never be idle.
       const isOverdue =
         results.unchangedForMs > timeoutMs || getElapsedMs() > CALLER_TIMEOUT_FACTOR * timeoutMs;
       const hasSettled = results.unchangedForMs > 0 || getElapsedMs() > this.#idleTimeoutMs;

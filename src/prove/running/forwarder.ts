@@ -4,7 +4,10 @@
  */
 import type { Connection, ListeningSocket, Network } from '../../world/network.ts';
 
-/** A holding pipe reads this much, because only a read shows that the sender has gone. */
+/**
+ * A pipe keeps reading up to this many bytes while it is held, because only a read shows that the
+ * sender has gone.
+ */
 const MAX_QUEUED_BYTES = 64 * 1024;
 
 export interface NetworkAddress {
@@ -25,7 +28,7 @@ interface ForwarderOptions {
   /** Whether to connect before the first call. Some servers greet their clients. */
   readonly shouldConnectAtOnce: boolean;
   connectToServer(connection: ForwardedConnection): Promise<Connection>;
-  /** These run before the first bytes are passed on, so they can hold them. */
+  /** `onCall` and `onResponse` run before the first bytes are passed on, so they can hold them. */
   onCall(connection: ForwardedConnection): void;
   onResponse(connection: ForwardedConnection): void;
 }
@@ -40,7 +43,7 @@ class Pipe {
   #queuedBytes = 0;
 
   push(chunk: Buffer): void {
-    // The network reuses the memory of the chunk.
+    // Copies the chunk, because the network reuses its memory.
     this.#queuedChunks.push(Buffer.from(chunk));
     this.#queuedBytes += chunk.length;
     if (this.#queuedBytes > MAX_QUEUED_BYTES) this.source?.pause();
@@ -79,7 +82,8 @@ export class ForwardedConnection {
       closed: () => {
         this.isClosed = true;
         this.#requests.hasSourceClosed = true;
-        // A call that is held has to die with its process.
+        // Discards a held call when its client closes, so that the call of a killed process never
+        // reaches the server.
         if (this.isCallHeld) this.cut();
         else this.#requests.flush();
         onClosed();

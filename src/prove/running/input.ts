@@ -22,8 +22,8 @@ export interface InputBatch extends TopicPartition {
 }
 
 /**
- * Keeps the order within each partition. A waiting fetch returns with the first batch, so the
- * largest one of a topic leads.
+ * Groups records into one batch for each partition, in their order. A topic's largest batch comes
+ * first, because a waiting fetch returns with the first batch that is written.
  */
 export async function buildInputBatches(
   records: readonly InputRecord[],
@@ -49,7 +49,10 @@ export async function buildInputBatches(
   return batches;
 }
 
-/** A record keeps its partition if the topic has it. */
+/**
+ * A record keeps its own `partition` if the topic has that partition. Otherwise its key decides, or
+ * without a key the remainder of that number.
+ */
 export function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
   if (key === null) return (partition ?? 0) % partitionCount;
   if (partition !== undefined && partition < partitionCount) return partition % partitionCount;
@@ -57,8 +60,8 @@ export function choosePartition({ partition, key }: InputRecord, partitionCount:
 }
 
 /**
- * The broker, not the application, decides where a share group starts. By default, it skips what
- * has arrived before.
+ * Sets share.auto.offset.reset=earliest. A share group's start is a config on the broker, and by
+ * default the group skips the records that arrived before it.
  */
 export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Promise<void> {
   const configsToSet = [['share.auto.offset.reset', 'earliest']] as const;
@@ -102,8 +105,8 @@ export async function produceAbortedTransaction(
   }
   await abortTransaction(transactionalId, kafka);
 
-  // Many clients never commit past a marker at the end of a partition, so the next records have to
-  // follow the markers.
+  // Waits until the markers are written, so that the next records follow them. Many clients never
+  // commit past a marker at the end of a partition.
   await withRetries(async () => {
     const blockedPartitions = await findPartitionsWithOpenTransaction(batches, kafka);
     if (blockedPartitions.length > 0) {

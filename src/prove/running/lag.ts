@@ -38,7 +38,8 @@ export async function fetchEndOffsets(
 }
 
 /**
- * A partition without a committed offset counts with all its records if the group reads the topic.
+ * Measures the lag in `topics`. A partition without a committed offset counts with all its records
+ * if the group has committed another partition of the topic.
  */
 export async function measureLag(topics: readonly string[], kafka: Kafka): Promise<ConsumerLag> {
   const groups = await listGroups(kafka);
@@ -61,7 +62,8 @@ export async function measureLag(topics: readonly string[], kafka: Kafka): Promi
       const { committedOffset = 0, lag: reportedLag } = commitByPartition.get(partitionName) ?? {};
       const endOffset = endOffsets.get(partitionName) ?? 0;
 
-      // Share groups report their lag, because they also process records after their start offset.
+      // For a share group, takes the lag that it reports, because it may have processed records
+      // beyond its start offset.
       const lag = reportedLag ?? Math.max(0, endOffset - committedOffset);
       lagByPartition.set(partitionName, Math.max(lag, lagByPartition.get(partitionName) ?? 0));
     }

@@ -22,7 +22,9 @@ const JOINING_HEARTBEAT_APIS = [
 
 export const HEARTBEAT_APIS: readonly string[] = ['Heartbeat', ...JOINING_HEARTBEAT_APIS];
 
-/** The requests with which group members stay in their groups. */
+/**
+ * The requests with which members join their groups, and in the newer protocols also stay in them.
+ */
 export const GROUP_MEMBERSHIP_APIS: readonly string[] = ['JoinGroup', ...JOINING_HEARTBEAT_APIS];
 
 /** The part of a recorded request that shows what the application does. */
@@ -111,8 +113,8 @@ export function createAdvancingCommitFilter(): (request: ObservedRequest) => boo
 const MIN_REPEATED_ERRORS = 3;
 
 /**
- * Returns the longest series of like requests with one error, after the last new commit and up to
- * the end.
+ * Returns the longest series of requests with the same API, topics and error that lasts until the
+ * end of the run. Only requests after the last advancing commit count.
  */
 export function findPersistentlyFailingRequests(
   requests: readonly ObservedRequest[],

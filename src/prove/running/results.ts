@@ -7,8 +7,8 @@ import type { ProofSetup } from '../setup.ts';
 import type { ApplicationTrialRun } from './trial.ts';
 
 /**
- * An application that has written this many times its usual results writes the same ones again and
- * again.
+ * An application with more than this many times its usual number of results is taken to repeat the
+ * same ones endlessly.
  */
 const MAX_RESULT_COUNT_FACTOR = 2;
 
@@ -19,9 +19,11 @@ export class ResultsMonitor {
   #lastPollMs = Number.NEGATIVE_INFINITY;
   #lastChangeMs = 0;
   #lastFingerprint: string | undefined;
-  /** Whether they contain everything that the runs without injected failures have written. */
+  /**
+   * Whether the results contain everything that the runs without injected failures have written.
+   */
   isComplete = false;
-  /** Whether there are far more of them than without injected failures. */
+  /** Whether there are far more results than without injected failures. */
   isFarAboveBaselineCount = false;
 
   constructor(
@@ -34,17 +36,16 @@ export class ResultsMonitor {
     this.#baselineStats = baselineStats;
   }
 
-  /** For how long they have been seen to stay the same. */
+  /** For how long the results have been seen to stay the same. */
   get unchangedForMs(): number {
     return Math.max(0, this.#lastPollMs - this.#lastChangeMs);
   }
 
   /**
-   * Reads them again. Returns false if it is too early for that, because each look may run the
-   * command of `--check`.
+   * Reads the results again. Returns false without reading if the last poll is too recent, because
+   * each poll may run the command of `--check`.
    */
   async poll(): Promise<boolean> {
-    // An application that has read everything is done once it is idle for `settleTimeMs`.
     const { clock, settleTimeMs } = this.#setup;
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
 

@@ -29,14 +29,16 @@ const TIMED_COMMIT_THRESHOLD_MS = 800;
 const MS_PER_SECOND = 1000;
 
 /**
- * A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a
- * relay runs for ever. An `endpoint` gets the calls of `--caller`.
+ * A `service` gets the records of `--input`. A `job` and a `relay` write without input: a job ends
+ * by itself, and a relay runs for ever. An `endpoint` gets the calls of `--caller`.
  */
 export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay' | 'endpoint';
 
 export interface CallerResult {
   readonly acceptedIds: readonly string[];
-  /** The calls as a forwarder sees them. */
+  /**
+   * The number of requests with a response that the forwarder has seen. One call may need several.
+   */
   readonly exchangeCount: number;
   /** Whether the service has accepted a call after each strike. */
   readonly recovery: 'recovered' | 'stuck' | 'no-call-left';
@@ -56,7 +58,7 @@ export interface BaselineStats {
   readonly checkPrintsRowsBeforeInput: boolean;
   /** The number of records and rows at the end. */
   readonly resultCount: number;
-  /** 0 for a service that commits promptly, and without input. */
+  /** The interval of the service's commit timer. 0 if it commits promptly, or has no input. */
   readonly commitIntervalMs: number;
   /** The time from input to its commit, for each record. */
   readonly timePerRecordMs: number;
@@ -71,7 +73,10 @@ export interface BaselineStats {
     rows?: CheckCommandOutput,
     acceptedIds?: readonly string[],
   ): boolean;
-  /** Whether the last record of a topic is missing. Unknown until both runs have ended. */
+  /**
+   * Whether the last expected record of a topic is missing. Absent until both baseline runs have
+   * ended.
+   */
   lacksLastRecord?(outputs: readonly OutputRecord[]): boolean;
 }
 
@@ -98,11 +103,14 @@ export interface RunResult {
   readonly attemptedStrikeCount: number;
   /** The exit codes of the application when it ended by itself. */
   readonly exitCodes: readonly number[];
-  /** When and why it ended, for each of these exit codes. */
+  /** The details of each exit in `exitCodes`. */
   readonly exitDetails: readonly ProcessExit[];
   /** Whether a service has ended so often that it was not started again. */
   readonly hasExhaustedRestarts: boolean;
-  /** Input records that the application never read, or undefined if it has finished. */
+  /**
+   * The input records that the application never committed, by partition. Undefined if it has
+   * finished.
+   */
   readonly remainingLag: ReadonlyMap<string, number> | undefined;
   /** The last lines that the application printed. */
   readonly outputTail: string;
@@ -194,7 +202,10 @@ export function computeBaselineStats(
   };
 }
 
-/** The last run ends as soon as the work is done, so it has the fewest calls that only poll. */
+/**
+ * Pass the last baseline run. It ends as soon as the work is done, so it has the fewest calls with
+ * which the application only polls.
+ */
 function measureDependencyUsage(run: RunResult | undefined): DependencyUsage[] {
   if (run === undefined) return [];
 
@@ -229,7 +240,8 @@ function countOccurrences(names: readonly string[]): ReadonlyMap<string, number>
 }
 
 /**
- * Clients batch differently in each run. An event has to strike at a request that each run sends.
+ * Takes the lowest count of each API, because clients batch differently in each run, and a strike
+ * has to aim at a request that each run sends.
  */
 function mergeMinCounts(
   countsPerRun: readonly ReadonlyMap<string, number>[],
@@ -241,7 +253,10 @@ function mergeMinCounts(
   return counts;
 }
 
-/** The first run gets its second chunk right after a commit, when the application is warm. */
+/**
+ * Measures how long the service takes to commit input. It uses the first run's second chunk, which
+ * arrives right after a commit, when the application has warmed up.
+ */
 function measureCommitTiming(
   run: RunResult | undefined,
 ): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
@@ -276,7 +291,7 @@ function measureCommitTiming(
 
 /**
  * Returns the interval of the timer that has sent `commit`, or 0 if it came too soon for a timer.
- * Timers take whole seconds.
+ * The interval is assumed to be a whole number of seconds.
  */
 function measureTimerIntervalMs(
   previousProgressMs: number,
@@ -287,7 +302,8 @@ function measureTimerIntervalMs(
     roundTimerInterval(commit.timeMs - sinceMs, MS_PER_SECOND);
   const progressIntervalMs = toIntervalMs(previousProgressMs);
 
-  // On a busy machine, the input may miss a commit, which then repeats the former offsets.
+  // Also measures from the previous commit of any kind. On a busy machine, the input may miss one
+  // tick, whose commit repeats the former offsets, and the gap is then a multiple of the interval.
   const lastCommit = requests.findLast(
     ({ api, connectionId, timeMs }) =>
       api === commit.api && connectionId === commit.connectionId && timeMs < commit.timeMs,

@@ -1,6 +1,6 @@
 /**
- * Runs a service once. It gets its input in chunks, and each strike of the plan belongs to one of
- * them.
+ * Runs a service once. It gets its input in chunks, and each strike (injected fault) of the plan
+ * belongs to one chunk.
  */
 import { CommitTimer, MACHINE_BUSY_REASON } from '../events/commit-timer.ts';
 import { carryOutStrike, listReachableStrikePoints } from '../events/events.ts';
@@ -28,8 +28,8 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 const POLL_INTERVAL_MS = 50;
 const DELIVERY_POLL_INTERVAL_MS = 5;
 /**
- * A client hands over its records in this time. The time for a record is far too long in a service
- * that commits rarely.
+ * The longest delay of a strike after a fetch. A client hands its records to the application in
+ * this time. `timePerRecordMs` alone would be far too long for a service that commits rarely.
  */
 const MAX_DELAY_AFTER_FETCH_MS = 60;
 /**
@@ -38,21 +38,23 @@ const MAX_DELAY_AFTER_FETCH_MS = 60;
  */
 const STARTUP_IDLE_TIMEOUT_MS = 90_000;
 const MAX_STARTUP_MS = 300_000;
-/** The same for an application that already reads other partitions of the input. */
+/**
+ * The idle timeout of the start for an application that already reads some partitions of the input.
+ */
 const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
 /**
- * In multiples of `stuckTimeoutMs`: after this time, only places that no strike has tried yet get
- * one.
+ * The time for all strikes of a run, in multiples of `stuckTimeoutMs`. After it, only strike points
+ * that have not been tried yet get a strike.
  */
 const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
 /**
- * The share of the input in the first chunk. It is not round, so that the chunk ends within a
- * window of regular input.
+ * The share of the input in the first chunk. It is not a round number, so that the chunk does not
+ * end exactly where a batch or window of evenly divided input ends.
  */
 const FIRST_CHUNK_FRACTION = 0.53;
 /** The records whose calls to dependencies are counted one by one. */
 const COUNTED_RECORD_COUNT = 3;
-/** One for the commit at each end of the interval. */
+/** Measuring the commit timer takes two records: one for the commit at each end of the interval. */
 const TIMER_MEASUREMENT_RECORD_COUNT = 2;
 
 /** Baseline runs have no `plan`, and so no strikes. */
@@ -106,9 +108,10 @@ export async function runService(
 }
 
 /**
- * The two runs differ in their chunks, and in the partitions that come last. So results vary that
- * depend on batches or on the order among partitions. Only the last topic is divided by partition,
- * because it may refer to the others.
+ * Produces the input of a run without an event. The two runs get different chunks, and different
+ * partitions last, so that results which depend on batches or on the order among partitions show as
+ * varying. Only the last topic is divided by partition, because its records may refer to those of
+ * the other topics.
  */
 async function produceBaselineInput(
   trial: ApplicationTrialRun,
@@ -156,7 +159,8 @@ async function countDependencyCalls(
     const previousCounts = trial.dependencies.map(({ callCount }) => callCount);
     await trial.produceInput([record]);
     await waitUntilCaughtUp(trial, trial.setup, baselineStats);
-    // The first record may also open connections and prepare statements.
+    // Does not count the first record, for which the service may also open connections and prepare
+    // statements.
     if (recordIndex === 0) continue;
 
     for (const [index, dependency] of trial.dependencies.entries()) {
@@ -216,15 +220,15 @@ async function produceInputWithStrikes(
       await trial.produceInput(takeUpTo(strike.startWorkFraction));
     }
     if (trial.inputChunks.length > 0) {
-      // If the first process ended before any commit, the next one would read all input again. That
-      // would hide the loss of state that was only in memory.
+      // Waits for a commit before the first kill. Otherwise the next process would read all input
+      // again, which would hide the loss of state that was only in memory.
       const needsCommit =
         index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
       const waitCondition = needsCommit ? UNTIL_COMMITTED : undefined;
       const hasCaughtUp = await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
 
-      // A further strike might revive a service that an earlier one has stopped. Before the first
-      // strike, a stall says nothing about the event.
+      // Postpones the remaining strikes if the service has stalled, because they might revive it
+      // and hide the stall. A stall before the first strike says nothing about the event.
       if (!hasCaughtUp && trial.attemptedStrikeCount > 0) {
         trial.observations.postponedStrikes = strikes.slice(index);
         await trial.produceInput(remainingInput);
@@ -232,8 +236,8 @@ async function produceInputWithStrikes(
       }
     }
 
-    // A short input, or a strike that took several chunks, may leave too few records for the share
-    // of this one.
+    // The chunk may be smaller than planned, because a short input, or an earlier strike that took
+    // several chunks, may leave too few records.
     const remainingStrikeCount = strikes.length - index;
     const computeChunkSize = (): number => {
       const plannedSize = input.length * (strike.endWorkFraction - strike.startWorkFraction);
@@ -242,7 +246,8 @@ async function produceInputWithStrikes(
     };
     const recordsBefore = takeUpTo(strike.endWorkFraction, computeChunkSize());
 
-    // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
+    // Only a kill gets further chunks. Each takes a commit interval, and only a kill is sure to end
+    // the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
     const takeNextChunk = (): readonly InputRecord[] => {
       const canTakeMore = isKill && remainingInput.length - reservedCount >= remainingStrikeCount;
@@ -272,7 +277,8 @@ async function produceInputWithStrikes(
       release,
     };
 
-    // A record that stops a service before its first request has struck, too.
+    // An event with `onBeforeInput` counts as a hit even without a request, because its record may
+    // have stopped the service before the first one.
     if (isHit || event.onBeforeInput !== undefined) {
       trial.strikeHits.push({
         strike,
@@ -289,8 +295,8 @@ async function produceInputWithStrikes(
     fault?.remove();
     if (!isHit || event.onCaughtUp === undefined) continue;
 
-    // Records that move to a new partition would overtake those that a slow service has not
-    // processed yet.
+    // An event that happens only once waits for commits: with `more-partitions`, records in the new
+    // partition would overtake those that a slow service has not processed yet.
     const waitCondition = event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined;
     await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
     remainingInput = await event.onCaughtUp(strikeContext);
@@ -326,11 +332,13 @@ async function produceUntilHit(
   if (strikePoint.dependencyCall !== undefined) {
     const fault = installFault();
     const isHit = (): boolean => fault?.isHit() === true;
-    // With a single record, even a service that works in batches soon makes the last of its calls.
+    // Produces a single record first, so that even a service that works in batches soon reaches the
+    // planned call.
     const [heldPartition] = (await trial.produceInput(chunk.slice(0, 1))).map(toPartitionKey);
     await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
 
-    // Only the commit of a later record in the same partition can overtake the held one.
+    // Makes sure that a later record follows in the same partition, because only its commit can
+    // overtake the held record.
     const laterBatches = await trial.produceInput(chunk.slice(1));
     if (!laterBatches.some((batch) => toPartitionKey(batch) === heldPartition)) {
       await trial.produceInput(takeNextChunk());
@@ -346,8 +354,8 @@ async function produceUntilHit(
 
   if (strikePoint.apis.length === 0) {
     await trial.produceInput(chunk);
-    // Nothing shows when a service that commits rarely has finished its work, so early moments are
-    // more likely.
+    // Favours early moments of the work, because nothing shows when a service that commits rarely
+    // has finished it.
     const workFraction = 0.05 + randomFraction ** 2 / 2;
     await trial.sleep(timePerRecordMs * chunk.length * workFraction);
 
@@ -357,7 +365,8 @@ async function produceUntilHit(
   }
 
   const remainingRecords = [...chunk];
-  // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
+  // For a sink with `--check`, the input is timed to arrive just before a commit, because the
+  // broker cannot hold a write to a database.
   const aimsAtCommit =
     strikePoint.apis === COMMIT_APIS &&
     strikePoint.isAfterBrokerStoresRequest === true &&
@@ -376,7 +385,7 @@ async function produceUntilHit(
   }
 
   const needsCommitTimer = aimsAtCommit && timer.exists;
-  // One record causes a commit, which shows when the next one is due.
+  // Produces one record first, whose commit shows when the next commit is due.
   if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
     await produceUntilCommitted();
   }
@@ -397,7 +406,8 @@ async function produceUntilHit(
 
   await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
   if (topic !== undefined && !isHit()) {
-    // Only one of the reserved records may lead to a write to this topic.
+    // Produces the rest of the input, because the write to this topic may come only from a reserved
+    // record.
     await trial.produceInput(takeRest());
     await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
   }

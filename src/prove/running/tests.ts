@@ -17,8 +17,8 @@ const POLL_INTERVAL_MS = 50;
 /** A command that takes this many times longer than without an event is late. */
 const OVERDUE_DURATION_FACTOR = 2;
 /**
- * A test that has failed decides the run. After tests that have passed, others may still be
- * waiting.
+ * The short idle timeout after a test has failed, which already decides the run. It does not apply
+ * after passed tests, because others may still be waiting.
  */
 const IDLE_TIMEOUT_AFTER_FAILURE_MS = 3000;
 /**
@@ -77,7 +77,7 @@ export async function runTests(
       const hasStruck = await strikeIfHit?.();
       if (hasStruck === true) startedMs = clock.monotonic();
 
-      // Whatever runs a job starts it again after an error. Only then does it show whether records
+      // Restarts a failed job, as its scheduler would. Only the second start shows whether records
       // are lost.
       const hasJobFailed =
         baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.exitCode !== 0;
@@ -103,7 +103,8 @@ export async function runTests(
       endReason === 'done' && baselineStats?.lacksLastRecord?.(run.outputs) === true;
     if (!hasEndedEarly) return { ...run, isProducer };
 
-    // The restart must not count as a part of the event.
+    // Copies the observations, so that the signal of the following restart does not count as part
+    // of the event.
     const observations = { ...run.observations, signals: [...run.observations.signals] };
     const isStuck = await writesAfterRestart(trial);
     return { ...run, isProducer, observations, remainingLag: isStuck ? stuckLag : undefined };
@@ -114,7 +115,10 @@ export async function runTests(
   }
 }
 
-/** A relay that hangs is as silent as one that has dropped its records, but still has them. */
+/**
+ * Restarts a silent relay, and returns whether it writes again. A relay that hangs still has its
+ * records and then writes them, unlike one that has dropped them.
+ */
 async function writesAfterRestart(trial: ApplicationTrialRun): Promise<boolean> {
   const { traffic, setup } = trial;
   setup.reportProgress('waiting whether a new process writes the missing records');
@@ -179,15 +183,18 @@ function mayBeProducer(
   return !isGroupMember && !hasTestResults(outputTail);
 }
 
-/** A command that reads what it wrote, and then ends, checks something. */
+/**
+ * A command that fetches is no job: if it reads what it wrote and then ends, it is checking
+ * something, like a test.
+ */
 function isJob(trial: ApplicationTrialRun, setup: ProofSetup): boolean {
   trial.traffic.processNewRequests();
   return trial.traffic.fetchedPartitions.size === 0 && mayBeProducer(trial, setup);
 }
 
 /**
- * Without an earlier run, nobody knows how long the command takes. So it has time as long as it
- * does or prints something.
+ * Detects the end of the first run. No earlier run shows how long the command takes, so it may go
+ * on as long as it works or prints something.
  */
 function detectFirstRunEnd(
   trial: ApplicationTrialRun,
@@ -251,8 +258,8 @@ async function detectRelayEnd(
   const idleMs = traffic.getIdleMs();
   const stuckTimeoutMs = computeNoProgressTimeoutMs(setup, baselineStats);
 
-  // Missing records may still come: a relay may wait until the locks of the process before it have
-  // expired.
+  // Waits for the whole stuck timeout before it gives up on missing records, because a relay may
+  // wait until the locks of the previous process have expired.
   if (idleMs > stuckTimeoutMs && !trial.outage.isRecovering) {
     if (traffic.requests.length === 0) {
       throw new Error(`the application has not connected within ${formatWholeSeconds(elapsedMs)}`);

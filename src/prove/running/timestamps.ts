@@ -22,9 +22,9 @@ const getExplicitTimestamp = ({ timestamp = -1 }: InputRecord): number | undefin
   timestamp < 0 ? undefined : timestamp;
 
 /**
- * A record without a timestamp follows the one before it by a millisecond. Input without any begins
- * at a whole minute. So it lies in one window, and no order among its partitions makes a record
- * late.
+ * Gives a record without a timestamp the time of the one before it, plus a millisecond. Input
+ * without any timestamps begins at a whole minute, so that it lies in one time window, and no order
+ * among its partitions makes a record late.
  */
 export function withTimestamps(input: readonly InputRecord[], nowMs: number): InputRecord[] {
   const explicitTimestamps = input.map(getExplicitTimestamp);

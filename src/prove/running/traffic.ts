@@ -26,7 +26,7 @@ const ACTIVITY_APIS = new Set([
 interface FetchedTopic {
   readonly topic?: string;
   readonly topicId?: string;
-  /** The index has another name in ShareFetch. */
+  /** Fetch names a partition's index `partition`, and ShareFetch names it `partitionIndex`. */
   readonly partitions: readonly {
     readonly partition?: number;
     readonly partitionIndex?: number;
@@ -48,14 +48,17 @@ export interface OffsetAtRequest {
 }
 
 export interface ReadStart extends OffsetAtRequest {
-  /** Whether only the connection is new, so that the offset is not below that of the last fetch. */
+  /**
+   * Whether a new connection merely continues the read, at an offset that is not below that of the
+   * last fetch.
+   */
   readonly continuesRead?: boolean;
 }
 
 const isFetch = ({ api }: RecordedRequest): boolean => api === 'Fetch' || api === 'ShareFetch';
 
 function hasDeliveredRecords({ response, responseBytes }: RecordedRequest): boolean {
-  // A large response is not kept.
+  // A large response is not recorded, and is assumed to contain records.
   if (response === undefined) return responseBytes > 0;
 
   const { responses = [] } = response as FetchResponse;
@@ -70,20 +73,20 @@ export class TrafficMonitor {
   readonly #resolveTopicName: (topicId: string) => string | undefined;
   #lastRequestId = 0;
   #lastActivityMs: number;
-  /** The longest time without work between two requests that show work. */
+  /** The longest idle time before a Produce request. */
   longestPauseMs = 0;
   /** Partitions that the application has read since it started, as `topic-partition`. */
   readonly fetchedPartitions = new Set<string>();
-  /** The offset of the latest fetch for each of them. */
+  /** The offset of the latest fetch for each of `fetchedPartitions`. */
   readonly fetchOffsetByPartition = new Map<string, number | undefined>();
   /** The fetches with which a connection has begun to read a partition, or has gone back in it. */
   readonly readStarts: ReadStart[] = [];
   /** The commits with a higher offset than those before. */
   readonly commits: RecordedRequest[] = [];
-  /** The time of the last one of the present process, or 0. */
+  /** The time of the present process's last advancing commit, or 0. */
   lastCommitMs = 0;
   #commitCountAtRestart = 0;
-  /** The number of writes. */
+  /** The number of Produce requests. */
   writeCount = 0;
   /** The time between the first write and the last one. */
   firstToLastWriteMs = 0;
@@ -109,7 +112,7 @@ export class TrafficMonitor {
     return this.#recorder.list();
   }
 
-  /** Counts something else as work, such as a new process. */
+  /** Restarts the idle time for something that is no request, such as a new process. */
   markActivity(): void {
     this.#lastActivityMs = this.#clock.monotonic();
   }
@@ -141,8 +144,8 @@ export class TrafficMonitor {
     const isSame = (request: RecordedRequest): boolean =>
       request.clientId === clientId && request.correlationId === correlationId;
 
-    // A new process repeats the correlation ids of a killed one, whose last commit may never be
-    // answered.
+    // Skips the commits of earlier processes. A new process repeats the correlation ids of a killed
+    // one, whose last commit may never be answered.
     return this.commits
       .slice(this.#commitCountAtRestart)
       .findLast((request) => isSame(request) && request.durationMs === undefined);

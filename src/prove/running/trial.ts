@@ -44,21 +44,21 @@ const RESTART_DELAY_MS = 300;
 /** A start that takes this many times longer than the first one is late. */
 const OVERDUE_STARTUP_FACTOR = 2;
 /**
- * Time to react to SIGTERM, which a container needs to hear. The data of the run is not needed any
- * more.
+ * The time between SIGTERM and SIGKILL at the end of a run. A container needs the SIGTERM to stop.
+ * The time is short, because the data of the run is not needed any more.
  */
 const SHUTDOWN_GRACE_MS = 300;
 /**
- * The same in a deployment. Kubernetes waits 30 seconds, but an application that still works after
- * this time does not react.
+ * The time between SIGTERM and SIGKILL in a strike. Kubernetes waits 30 seconds, but an application
+ * that still works after this time does not react to SIGTERM.
  */
 const DEPLOYMENT_GRACE_MS = 5000;
 const POLL_INTERVAL_MS = 50;
 const MAX_REQUEST_ATTEMPTS = 400;
 const MAX_CHECK_ATTEMPTS = 20;
 /**
- * Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open
- * transaction.
+ * How far the clock is advanced to end open transactions: longer than `transaction.max.timeout.ms`.
+ * New consumers cannot read the offsets of an open transaction.
  */
 const TRANSACTION_EXPIRY_DURATION = '16m';
 
@@ -91,7 +91,7 @@ export class ApplicationTrialRun {
   /** When the present process was started, if that was during an outage. */
   #startedInOutageAtMs: number | undefined;
   #replacedSessionExpiry: (() => void | Promise<void>) | undefined;
-  /** When the application ended by itself. */
+  /** The times that the application ended by itself. */
   readonly exits: ProcessExit[] = [];
   readonly #inputRecordIds = new Set<string>();
   /** When a service got input, and how many records. */
@@ -152,8 +152,8 @@ export class ApplicationTrialRun {
       (id) => laboratory.services.image.topicsById.get(id)?.name,
     );
 
-    // A cluster creates the topics of its coordinators only once in its life, so these races are no
-    // ordinary timing.
+    // Creates the coordinators' topics before the application starts. A cluster does that only once
+    // in its life, so races with it are no ordinary timing.
     if (broker.timed.worstCase !== undefined) {
       for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE]) {
         await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: runName, keyType });
@@ -190,7 +190,10 @@ export class ApplicationTrialRun {
     return this.setup.input.some((record) => record.topic === topic);
   }
 
-  /** A job is started again only after an outage, which therefore need not go on. */
+  /**
+   * Whether a command that ends by itself has exited. An outage need not go on then, because the
+   * command is started again only after it.
+   */
   get hasJobEnded(): boolean {
     return this.isExpectedToExit && !this.isRunning;
   }
@@ -211,8 +214,8 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * Whether the present process still has time to begin reading. One that met an outage at its
-   * start may have given up for good.
+   * Whether the present process still has time to begin reading. The time is limited only for a
+   * process that started during an outage, because it may have given up for good.
    */
   get isStarting(): boolean {
     if (this.isReadingInput) return false;
@@ -321,7 +324,8 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * Only the first call counts, because the requests of the next process would look like retries.
+   * Stores the races of `--worst-case` so far. Only the first call counts, because the requests of
+   * the next process would look like retries.
    */
   captureRaceConditions(): void {
     this.observations.races ??= this.broker.timed.worstCase?.races.listRated();
@@ -337,7 +341,10 @@ export class ApplicationTrialRun {
     });
   }
 
-  /** Later restarts call `onRestart`, if given, and leave the old sessions and transactions. */
+  /**
+   * Makes later restarts call `onRestart` instead of ending the old sessions and transactions.
+   * Undefined restores the usual behaviour.
+   */
   async replaceSessionExpiry(onRestart: (() => void | Promise<void>) | undefined): Promise<void> {
     this.#replacedSessionExpiry = onRestart;
     await this.#lastChange;
@@ -356,7 +363,10 @@ export class ApplicationTrialRun {
     return result;
   }
 
-  /** Ends the application in a way that it cannot see coming, and waits until it has ended. */
+  /**
+   * Sends a signal to the application, and SIGKILL after `graceMs`. Resolves when the process has
+   * ended.
+   */
   kill(signal: NodeJS.Signals = 'SIGKILL', graceMs = DEPLOYMENT_GRACE_MS): Promise<void> {
     const program = this.#program;
     this.#program = undefined;
@@ -436,11 +446,11 @@ export class ApplicationTrialRun {
     await this.expelAllMembers();
     const { time } = this.broker;
     await time.advance(TRANSACTION_EXPIRY_DURATION, { keepMembers: true });
-    // The report shows the time of requests.
+    // Sets the clock back, because the report shows the times of requests.
     time.reset();
   }
 
-  /** The group removes all its members. */
+  /** Removes all members from all groups, as if their sessions had expired. */
   async expelAllMembers(): Promise<void> {
     this.observations.expelledMembers += (await this.listGroupMembers()).length;
 
@@ -520,7 +530,8 @@ export class ApplicationTrialRun {
         return backlog;
       }
 
-      // A group that keeps its state in a compacted topic never commits offsets for it.
+      // Does not wait for commits in compacted topics, because a group that keeps its state in one
+      // never commits offsets for it.
       const compactedTopics = await this.listCompactedTopics();
       return {
         ...backlog,
@@ -531,7 +542,10 @@ export class ApplicationTrialRun {
     });
   }
 
-  /** The broker refuses questions about a group or a topic while it creates or loads them. */
+  /**
+   * Retries `operation` after a Refusal. The broker refuses requests about a group or a topic while
+   * it creates or loads them.
+   */
   async retryWhileRefused<T>(operation: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
@@ -543,7 +557,7 @@ export class ApplicationTrialRun {
     }
   }
 
-  /** What the application has written, in the order of time. */
+  /** The records that the application has written, topic by topic, each in the order of time. */
   async readOutputs(): Promise<OutputRecord[]> {
     const records: OutputRecord[] = [];
     for (const topic of await this.#listUserTopics()) {
@@ -597,8 +611,8 @@ export class ApplicationTrialRun {
     this.outputCountBeforeInput = (await this.readOutputs()).length;
     let rows = await this.tryReadRows();
 
-    // The application may create its table only with the first row. But rows that a lock hides
-    // would later count as new ones.
+    // Retries only if rows are expected. A failure is normal if the application creates its table
+    // with the first row. But existing rows that a lock hides would later count as new ones.
     for (let tries = 1; rows === undefined && expectsCheckRows; tries++) {
       if (tries === MAX_CHECK_ATTEMPTS) {
         throw new Error(`--check failed ${tries} times before the application got any work`);
@@ -617,13 +631,13 @@ export class ApplicationTrialRun {
     return { linesBeforeInput: this.#initialRows, linesAfterInput: currentRows };
   }
 
-  /** The same at the end of the run. Throws an Error if the command fails. */
+  /** Runs the command of `--check` at the end of the run. Throws an Error if the command fails. */
   async readFinalRows(): Promise<CheckCommandOutput | undefined> {
     const { runCheckCommand } = this.setup;
     const rows = await this.tryReadRows();
     if (runCheckCommand === undefined || rows !== undefined) return rows;
 
-    // The application may hold a lock on its database.
+    // Stops the application and tries again, because it may hold a lock on its database.
     await this.#stopAll();
     const currentRows = await runCheckCommand(this.broker, this.#folder);
     if (currentRows instanceof Error) throw currentRows;

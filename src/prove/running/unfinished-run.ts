@@ -1,4 +1,7 @@
-/** A run that has no result may still show that the application has crashed. */
+/**
+ * The error of a run that has no result. It carries the application's exits, which may show that it
+ * has crashed.
+ */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ProcessExit } from './trial.ts';
 

@@ -11,11 +11,11 @@ import type { ApplicationTrialRun } from './trial.ts';
 
 const POLL_INTERVAL_MS = 50;
 /**
- * A tick that takes longer shows a busy machine, on which the service is slow as well. The rest of
- * it does not count.
+ * At most this much of one poll counts as stalled time. A longer poll shows a busy machine, on
+ * which the service is slow as well.
  */
 const MAX_COUNTED_POLL_MS = 200;
-/** A service that has committed a part of its input gets the next one after this time. */
+/** A service that has committed its input so far counts as caught up after this idle time. */
 const CAUGHT_UP_IDLE_MS = 300;
 /** In multiples of `settleTimeMs`: the time for results that are written after their commit. */
 const LATE_RESULTS_WAIT_FACTOR = 5;
@@ -29,7 +29,10 @@ const MS_PER_SECOND = 1000;
 
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
-/** Grows with the time that the application takes without an event. */
+/**
+ * The time without progress after which the application counts as stuck. It grows with the time
+ * that a run without an event takes.
+ */
 export const computeNoProgressTimeoutMs = (
   { stuckTimeoutMs }: ProofSetup,
   baselineStats: BaselineStats | undefined,
@@ -39,18 +42,18 @@ interface ServiceStatus {
   readonly backlog: Backlog;
   /** The time since the service last did anything. */
   readonly idleMs: number;
-  /** The time since it last committed a higher offset. */
+  /** The time since the service last committed a higher offset. */
   readonly stalledMs: number;
-  /** Whether it has committed everything that it reads. */
+  /** Whether the service has committed everything that it reads. */
   readonly isDrained: boolean;
   /** Whether nothing but a commit of the input seems to be missing. */
   readonly isOnlyCommitPending: boolean;
 }
 
 /**
- * Looks at the service again and again, except while it starts or rebalances. Ends when
- * `shouldStop`, or when the service has given up. Throws an Error if a start or a rebalance does
- * not end.
+ * Yields the service's status after each poll, except while it starts or rebalances. Ends when
+ * `shouldStop` returns true, or when the service has used up its restarts. Throws an Error if a
+ * start or a rebalance does not end.
  */
 async function* pollServiceStatus(
   trial: ApplicationTrialRun,
@@ -72,7 +75,7 @@ async function* pollServiceStatus(
     await trial.sleep(POLL_INTERVAL_MS);
     if (shouldStop() || trial.hasExhaustedRestarts) return;
 
-    // The backlog takes many requests, and seldom changes while the service does nothing.
+    // Reuses a recent backlog while the service is idle, because measuring it takes many requests.
     const ageMs = clock.monotonic() - backlogMeasuredAtMs;
     if (
       backlog === undefined ||
@@ -152,8 +155,8 @@ export async function waitUntilRebalanced(
 }
 
 /**
- * A `shouldStop` for `waitUntilCaughtUp` that never stops. With any `shouldStop`, writes alone do
- * not end the wait.
+ * A `shouldStop` that makes `waitUntilCaughtUp` wait for a commit. It never stops the wait, but
+ * with any `shouldStop`, writes alone do not end it.
  */
 export const UNTIL_COMMITTED = (): boolean => false;
 
@@ -175,9 +178,9 @@ export async function waitUntilCaughtUp(
       : Math.max(IDLE_TIMEOUT_FACTOR * stuckTimeoutMs, baselineStats.durationMs);
 
   const minIdleMs = Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0));
-  // The user's check command prints the results outside Kafka, such as database rows.
-  // Rows do not show at the broker, a state store may keep results until a commit, and a fault may
-  // wait for a commit.
+  // Writes alone do not show that the service has caught up if the broker cannot see its results
+  // (`--check`), if a fault may be waiting for a commit, or if a state store keeps results until a
+  // commit.
   const needsCommit =
     setup.runCheckCommand !== undefined ||
     shouldStop !== undefined ||
@@ -198,7 +201,10 @@ export async function waitUntilCaughtUp(
   return !trial.hasExhaustedRestarts;
 }
 
-/** Members may commit rarely. Whether they ever do is only known after the first run. */
+/**
+ * Whether a commit can still be expected. In the first run, any member may commit rarely. Later
+ * runs expect commits only once the input has one.
+ */
 const mayCommit = (
   { hasCommittedInput, memberCount }: Backlog,
   baselineStats: BaselineStats | undefined,
@@ -230,14 +236,14 @@ export async function waitUntilServiceFinished(
     if (!hasPolled) continue;
     const { isComplete, isFarAboveBaselineCount, unchangedForMs } = results;
 
-    // A service that commits rarely need not be waited for. But its rows may still double, which
-    // the broker does not see.
+    // Complete results end the wait without a commit, which may be rare. But the rows of `--check`
+    // have to be stable first, because the broker would not see them being written twice.
     const areRowsStable = setup.runCheckCommand === undefined || unchangedForMs > 0;
     const isInactive = isOnlyCommitPending && idleMs >= minIdleMs && areRowsStable;
     if (isComplete && (isDrained || isInactive || isStalled)) return undefined;
 
-    // Results may still be missing. Without this wait, those that are only late would count as
-    // lost.
+    // Keeps waiting while the service recovers from an outage, or results that are only late would
+    // count as lost.
     if (trial.outage.isRecovering) continue;
     const inactiveMs = Math.min(idleMs, unchangedForMs + settleTimeMs);
     if (isDrained && unchangedForMs > 0 && inactiveMs >= lateResultsWaitMs) return undefined;
@@ -255,7 +261,8 @@ export async function waitUntilServiceFinished(
   }
 
   const backlog = await trial.measureBacklog();
-  // A service may end by itself whenever it has nothing to do.
+  // The service has used up its restarts. It is still done if it has committed everything and
+  // always exited with 0, because a service may exit whenever it has nothing to do.
   const isDone =
     backlog.hasCommittedInput &&
     sumLag(backlog) === 0 &&
