@@ -75,7 +75,8 @@ export class Dispatcher {
   #findImageKind(image: string): ImageKind | undefined {
     const kind = findImageKind(image, this.#furtherImages, this.#engine.canRunContainers);
 
-    // Only a real registry reaches a real broker.
+    // If only real brokers exist, the real engine also runs the schema registry, because Blumfeld's
+    // registry cannot reach a real broker.
     const hasOnlyRealBrokers = this.uncheckedImages.size > 0 && this.#served.list().length === 0;
     return kind === 'registry' && hasOnlyRealBrokers ? undefined : kind;
   }
@@ -131,7 +132,10 @@ export class Dispatcher {
     return response;
   }
 
-  /** A short prefix of an id may as well mean a container of the engine. */
+  /**
+   * Finds one of Blumfeld's containers by name or id. A short prefix of an id counts only if it is
+   * unique, and the real engine has no container for it.
+   */
   async #findServed(idOrName: string): Promise<Container | undefined> {
     const container = this.#served.find(idOrName);
     if (container !== undefined || idOrName === '') return container;

@@ -14,18 +14,23 @@ export interface Volume extends Pick<ContainerConfig, 'Labels'> {
   readonly Driver: string;
 }
 
-/** It gets the requests that are not about Blumfeld's containers. */
+/** The engine gets the requests that are not about Blumfeld's containers. */
 export interface Engine {
   readonly canRunContainers: boolean;
-  /** The variables that the libraries need with this engine behind the socket. */
+  /** The environment variables that the Testcontainers libraries need for this engine. */
   readonly variables: Environment;
-  /** Resolves to undefined if the response has been sent. */
+  /**
+   * Passes the request to the engine. Resolves to undefined if the engine's response has already
+   * been sent to the client.
+   */
   forward(request: EngineRequest): Promise<ProxyResponse | undefined>;
-  /** Leaves the response to the caller. */
+  /**
+   * Passes the request to the engine, and returns its response without sending it to the client.
+   */
   exchange(request: EngineRequest): Promise<TextResponse>;
   findNetwork(idOrName: string): Promise<Network | undefined>;
   findVolume(name: string): Promise<Volume | undefined>;
-  /** The name has a slash before it. */
+  /** `Name` in the result begins with a slash, as in Docker's API. */
   findContainer(
     idOrName: string,
   ): Promise<{ readonly Id: string; readonly Name: string } | undefined>;

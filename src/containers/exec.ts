@@ -14,10 +14,13 @@ import { findZooKeeperStart } from './start-script.ts';
 import { findInlineScript, splitStatements } from './statements.ts';
 import { ZOOKEEPER_READY_LINE } from './zookeeper.ts';
 
-/** Libraries take a shell's 126 and 127 for an image without a shell, and then skip their check. */
+/**
+ * The exit code of a command that Blumfeld refuses to run. It is not a shell's 126 or 127, because
+ * libraries would conclude that the image has no shell, and skip their check.
+ */
 export const EXIT_CODE_OF_REFUSAL = 125;
 
-/** Docker's manual ends each health check in this way. */
+/** Matches the `|| exit 1` with which the health checks in Docker's manual end. */
 const FAILURE_EXIT_PATTERN = /\|\| *exit +(-?\d+)[\s;]*$/;
 const HOSTNAME_PATTERN = /\$\(hostname\)|\$HOSTNAME\b|\$\{HOSTNAME\}/g;
 
@@ -44,9 +47,13 @@ export class Exec {
     this.output = output;
   }
 
-  /** Never rejects. A refusal also goes to the run, because tests often ignore the exit code. */
+  /**
+   * Never rejects. If Blumfeld refuses the command, that is also reported in the output of
+   * `blumfeld run`, because tests often ignore the exit code.
+   */
   async run(): Promise<void> {
-    // The container closes its own log, after it has set its exit code.
+    // An init container's command writes to the container's log, which is not closed here: the
+    // container closes it after it has set its exit code.
     const ownOutput = this.output === this.container.log ? undefined : this.output;
     this.isRunning = true;
     ownOutput?.setOpen(true);

@@ -25,7 +25,10 @@ export const withTopicAdvice = (refusal: string): string =>
   `${refusal}, or create the topics with Blumfeld's flag --topic NAME:PARTITIONS`;
 
 const MAX_SHOWN_STATEMENT_LENGTH = 300;
-/** What follows one of these may be a secret. */
+/**
+ * Matches a word that may introduce a secret, and the rest of the statement, which messages leave
+ * out.
+ */
 const SECRET_PATTERN =
   /(pass|pwd|secret|token|jaas|key|auth|credential|scram|\s-u|--user|:\/\/(?=\S*@)).+/i;
 
@@ -36,7 +39,10 @@ export interface Place {
 
 class PlacedError extends EngineError {}
 
-/** Puts the script and the statement before a refusal. The innermost place wins. */
+/**
+ * Prefixes an EngineError's message with the script's name, line and statement. An error that
+ * already has a place keeps it, so the innermost place is shown.
+ */
 export function addPlace(error: unknown, scriptName: string, { line, statement }: Place): unknown {
   if (!(error instanceof EngineError) || error instanceof PlacedError) return error;
 

@@ -9,7 +9,10 @@ type Labels = ContainerConfig['Labels'];
 
 export const PRUNE_FILTERS = ['label', 'label!', 'until'];
 
-/** Any value of a filter may match, except that an object must have all labels. */
+/**
+ * An object passes a filter if it matches any of the filter's values. Only for `label`, it must
+ * match all values.
+ */
 export class Filters {
   readonly #route: string;
   readonly #valuesByName = new Map<string, string[]>();

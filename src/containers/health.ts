@@ -1,4 +1,7 @@
-/** The health check of a container. It runs when a client asks, until it has passed. */
+/**
+ * The health check of a container. It runs each time a client asks for the container's state, and
+ * no more once it has passed.
+ */
 import { NodeClock } from '../world/node/node-clock.ts';
 import type { ServerContext } from './container-broker.ts';
 import type { Container } from './container.ts';

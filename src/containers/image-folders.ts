@@ -59,7 +59,10 @@ const TOOL_LOCATION_BY_IMAGE = {
   confluent: { folder: '/usr/bin', suffix: '', isInPath: true },
 };
 
-/** Undefined for an image that only its user has named. */
+/**
+ * Where the image has Kafka's tools. Undefined for an unknown image, such as one from
+ * `--testcontainers=IMAGE`.
+ */
 export function findToolLocation(image: string) {
   const name = findImageScripts(image);
   return name && TOOL_LOCATION_BY_IMAGE[name];
@@ -70,7 +73,9 @@ function findOwnFolders(image: string): readonly string[] | undefined {
   return name && FOLDERS_BY_IMAGE[name];
 }
 
-/** An image that only its user has named may have the folders of any other. */
+/**
+ * The folders that the image is known to have. An unknown image gets the folders of all known ones.
+ */
 export const listImageFolders = (image: string): readonly string[] => [
   ...COMMON_FOLDERS,
   ...(findOwnFolders(image) ?? Object.values(FOLDERS_BY_IMAGE).flat()),

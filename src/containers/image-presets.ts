@@ -29,7 +29,10 @@ const CONFLUENT_LOCAL_VARIABLES = {
 
 const APACHE_VARIABLES = { CLUSTER_ID: '5L6g3nShT-eMCtK--X86sw' };
 
-/** Of Apache's own server.properties, which any setting of the container replaces as a whole. */
+/**
+ * Stands in for the default server.properties of Apache's image. The image drops that whole file as
+ * soon as the container has any setting.
+ */
 const APACHE_FILE_VARIABLES = {
   KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092',
   KAFKA_LOG_DIRS: '/tmp/kraft-combined-logs',
@@ -42,7 +45,7 @@ const hasSettings = (variables: Environment): boolean =>
     (name) => name.startsWith('KAFKA_') && !NON_SETTING_PATTERN.test(name),
   );
 
-/** The presets also replace empty values. */
+/** Adds the image's default variables where the container's own are missing or empty. */
 export function withImagePresets(
   image: string,
   variables: Environment,
@@ -75,7 +78,10 @@ export function listPropertiesFiles(image: KafkaImage | undefined): readonly str
   return parents.map((parent) => `${parent}/config/server.properties`);
 }
 
-/** The images start from none of these, or replace them first. */
+/**
+ * Places of properties files that have no effect: the images do not start from them, or overwrite
+ * them first.
+ */
 const UNUSED_PROPERTIES_FILES = [
   '/etc/kafka/server.properties',
   '/etc/kafka/kafka.properties',
@@ -84,7 +90,10 @@ const UNUSED_PROPERTIES_FILES = [
   '/opt/kafka/config/kraft/server.properties',
 ];
 
-/** Undefined if the container has no properties file besides the one that its image reads. */
+/**
+ * Returns a warning about properties files that the image would not read, or undefined if there are
+ * none.
+ */
 export function describeIgnoredPropertiesFiles(
   image: KafkaImage | undefined,
   files: Pick<ContainerFiles, 'isFile' | 'mounts'>,
@@ -140,7 +149,10 @@ export function findMissingVariable(
   return listSecurityVariables(variables).find((name) => !variables[name]);
 }
 
-/** The scripts of Apache Kafka and Confluent demand these, by the names of the listeners. */
+/**
+ * The variables that the start scripts of Apache Kafka and Confluent require if the name of an
+ * advertised listener suggests TLS or SASL.
+ */
 function listSecurityVariables(variables: Environment): readonly string[] {
   const listeners = variables['KAFKA_ADVERTISED_LISTENERS'] ?? '';
   const hasTls = listeners.includes('SSL://');

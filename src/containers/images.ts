@@ -15,17 +15,23 @@ type ImageFamily = keyof typeof IMAGES_BY_FAMILY;
 const APACHE_IMAGES = [...IMAGES_BY_FAMILY.apache, ...IMAGES_BY_FAMILY.bitnami];
 const CONFLUENT_IMAGES = [...IMAGES_BY_FAMILY.confluent, ...IMAGES_BY_FAMILY['confluent-local']];
 const REGISTRY_IMAGES = ['confluentinc/cp-schema-registry'];
-/** The first name also covers the images of Bitnami, Debezium and others. */
+/**
+ * `zookeeper` matches with any prefix, so it also covers the images of Bitnami, Debezium and
+ * others.
+ */
 const ZOOKEEPER_IMAGES = ['zookeeper', 'confluentinc/cp-zookeeper'];
 
-/** These have more than a broker, such as a REST API or further scripts, so an engine runs them. */
+/**
+ * These two images have more than a broker, such as a REST API or further scripts. So the real
+ * engine runs them, if there is one.
+ */
 const CONFLUENT_SERVER_IMAGE = 'confluentinc/cp-server';
 const WURSTMEISTER_IMAGE = 'wurstmeister/kafka';
 
 const OTHER_BROKER_PATTERN = /(?:^|\/)(?:redpanda|blumfeld|cp-server|[\w-]*kafka(?:-native)?)$/;
 const BROKER_VARIABLE_PATTERN = /^KAFKA_(?:CFG_)?(?:ADVERTISED_)?LISTENERS$/;
 
-/** The release of Apache Kafka in the first release of each major version of Confluent's. */
+/** For each major version of Confluent Platform, the release of Apache Kafka in its version X.0. */
 const KAFKA_BY_CONFLUENT_MAJOR = new Map([
   [3, { major: 0, minor: 8 }],
   [4, { major: 1, minor: 0 }],
@@ -42,7 +48,10 @@ function parseImageName(image: string): { readonly repository: string; readonly 
   return { repository: name.slice(0, colonIndex), tag: name.slice(colonIndex + 1) };
 }
 
-/** A company's registry puts a prefix before the names. */
+/**
+ * Compares only the end of the repository's name, because a company's registry puts a prefix before
+ * it.
+ */
 function isOneOf(image: string, names: readonly string[]): boolean {
   const path = `/${parseImageName(image).repository}`;
   return names.some((name) => path.endsWith(`/${parseImageName(name).repository}`));
@@ -54,7 +63,10 @@ export const findImageFamily = (image: string): ImageFamily | undefined =>
     isOneOf(image, IMAGES_BY_FAMILY[family]),
   );
 
-/** Whose scripts read the variables; undefined for an image that only its user has named. */
+/**
+ * Which image's start scripts read the variables. Undefined for an unknown image, such as one from
+ * `--testcontainers=IMAGE`.
+ */
 export function findImageScripts(image: string): KafkaImage | undefined {
   const family = findImageFamily(image);
   return family === 'confluent-local' ? 'confluent' : family;
@@ -78,7 +90,10 @@ export const looksLikeBroker = (image: string, variableNames: readonly string[])
   OTHER_BROKER_PATTERN.test(parseImageName(image).repository) ||
   variableNames.some((name) => BROKER_VARIABLE_PATTERN.test(name));
 
-/** What to do without an engine. Undefined if the image does not look like a broker's. */
+/**
+ * Advice for a broker's image that Blumfeld does not serve, if no engine can run it. Undefined if
+ * the image does not look like a broker's.
+ */
 export function findBrokerImageAdvice(image: string): string | undefined {
   if (isOneOf(image, ['redpanda'])) {
     return 'Blumfeld does not imitate Redpanda; use the Kafka module of Testcontainers, with apache/kafka, or that image in a Compose file';
@@ -110,7 +125,10 @@ export async function selectRelease(
   return undefined;
 }
 
-/** Empty if the tag has no version, or if only the image's owner knows what it means. */
+/**
+ * Returns Kafka's `major.minor` for the tag. Empty if the tag has no version, or if the image's
+ * numbering is unknown.
+ */
 function readKafkaVersion(image: string, tag: string): string {
   // A tag such as 2.13-2.8.1 begins with the version of Scala.
   const kafkaTag = isOneOf(image, [WURSTMEISTER_IMAGE])

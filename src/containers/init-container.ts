@@ -1,4 +1,6 @@
-/** Serves a container whose command starts no server, but creates topics, for example. */
+/**
+ * Serves an init container: one whose command starts no server, but creates topics, for example.
+ */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { ServerContext } from './container-broker.ts';
 import { CommandMachine } from './command-machine.ts';

@@ -77,7 +77,8 @@ export function parseEngineRequest(http: ProxyRequest): EngineRequest {
   const [, minor, path] = /^(?:\/v1\.(\d+))?(.*)/s.exec(decodeURIComponent(pathname)) ?? [];
   const isBeforeApi = (otherMinor: number): boolean => Number(minor) < otherMinor;
 
-  // A container's name may keep the slash that its description has.
+  // `//` becomes `/`, because clients may send a container's name with the leading slash that
+  // Docker's descriptions give it.
   return {
     route: `${http.method} ${path?.replace('//', '/')}`,
     query: searchParams,
@@ -102,7 +103,7 @@ export async function readJson(request: EngineRequest): Promise<object> {
 export const isEnabled = ({ query }: EngineRequest, name: string): boolean =>
   !/^(?:0|no|false|none)?$/i.test(query.get(name)?.trim() ?? '');
 
-/** Docker answers other text with 500. */
+/** Reads a numeric query parameter. Other text gets status 500, as in Docker. */
 export function readNumber({ query }: EngineRequest, name: string): number | undefined {
   const text = query.get(name);
   if (!text) return undefined;

@@ -1,4 +1,7 @@
-/** Without a real engine, this answers what the libraries ask before and after their containers. */
+/**
+ * Stands in if there is no real container engine. Answers the general requests that the
+ * Testcontainers libraries send before and after they use their containers.
+ */
 import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { ARCHITECTURE } from './descriptions.ts';
 import { EngineError, NOT_SUPPORTED_STATUS } from './failures.ts';
@@ -33,13 +36,16 @@ const INFO = {
   NCPU: 1,
   Labels: [],
   Runtimes: {},
-  // Compose would otherwise take a missing external network for one of a swarm.
+  // Without this member, Compose would assume that a missing external network belongs to a swarm.
   Swarm: { LocalNodeState: 'inactive' },
 };
 
 export class MissingEngine implements Engine {
   readonly canRunContainers = false;
-  /** Ryuk and the checks of older libraries need containers of their own. */
+  /**
+   * Turns off Ryuk (the cleanup of Testcontainers) and the startup checks of older libraries,
+   * because both need containers of their own.
+   */
   readonly variables = {
     TESTCONTAINERS_RYUK_DISABLED: 'true',
     TESTCONTAINERS_CHECKS_DISABLE: 'true',
@@ -107,7 +113,8 @@ export class MissingEngine implements Engine {
     if (collection === 'volumes') return this.#volumes.answer(request);
     if (route === `POST /${collection}/prune`) return toJsonResponse({ SpaceReclaimed: 0 });
 
-    // After "no such image", libraries would repeat a failed pull for minutes.
+    // An image gets this error and not 404, because after "no such image" libraries would retry a
+    // failing pull for minutes.
     const image = /^GET \/images\/(.+)\/json$/.exec(route)?.[1];
     if (image !== undefined) throw this.#createImageError(image);
 

@@ -6,7 +6,7 @@ export interface NetworkName {
   readonly Name: string;
 }
 
-/** Containers cannot reach each other by name in these. */
+/** Docker's built-in networks, in which containers cannot reach each other by name. */
 export const BUILT_IN_NETWORKS = ['bridge', 'default', 'host', 'none'];
 
 interface Endpoint {
@@ -43,7 +43,10 @@ export class NetworkMember {
     );
   }
 
-  /** The name by which this container, or a command in it, addresses the other one. */
+  /**
+   * Returns the host name of `other` that appears in this container's variables or command, or in
+   * `command` if that is given. Undefined if there is none, or if the two share no network.
+   */
   findNeededName(other: NetworkMember, command?: ContainerConfig): string | undefined {
     if (!this.sharesNetworkWith(other)) return undefined;
 

@@ -50,7 +50,7 @@ export class Output {
     const bytes = Buffer.from(this.isTruncated ? notice : content);
     const timeMs = this.#clock.now();
 
-    // A terminal has one stream, and its own line ends.
+    // With a TTY, all output goes to stdout, and lines end with CRLF.
     const parts = this.split(this.#isTerminal ? withCarriageReturns(bytes) : bytes);
     for (const part of parts) {
       this.#pieces.push({ stream: this.#isTerminal ? 'stdout' : stream, bytes: part, timeMs });
@@ -76,7 +76,10 @@ export class Output {
   }
 }
 
-/** `tail` counts lines, and each line gets its own frame and time. */
+/**
+ * A container's log. It is stored line by line, because the parameter `tail` counts lines, and each
+ * line gets its own frame and timestamp.
+ */
 export class Log extends Output {
   protected override split(bytes: Buffer): Buffer[] {
     return bytes
@@ -89,7 +92,7 @@ export class Log extends Output {
 const withCarriageReturns = (bytes: Buffer): Buffer =>
   Buffer.from(bytes.toString('latin1').replaceAll('\n', '\r\n'), 'latin1');
 
-/** No output depends on the size. */
+/** Only validates the request, because no output depends on the terminal's size. */
 export function resizeTerminal({ query }: EngineRequest): ProxyResponse {
   if (['h', 'w'].every((name) => /^\d+$/.test(query.get(name) ?? ''))) return { status: 200 };
   throw new EngineError(400, 'the parameters h and w must be numbers');
@@ -109,7 +112,8 @@ export function toStreamResponse(
     }
   }
 
-  // Docker calls the other streams raw, even if they have frames.
+  // Docker uses the content type `multiplexed` only since API 1.42, and only for logs and upgraded
+  // connections. It calls all other streams `raw`, even if they have frames.
   const namesFrames = !isRaw && !isBeforeApi(42) && (http.isUpgrade || route.endsWith('/logs'));
   const contentType = `application/vnd.docker.${namesFrames ? 'multiplexed' : 'raw'}-stream`;
   return { status: 200, headers: { 'Content-Type': contentType }, stream: encode() };

@@ -21,8 +21,8 @@ const PROBE_SYNTAX_PATTERN =
   /while true; do|exit 0 \|\| sleep [\d.]+; done|\|\| exit 1|true +&&|&&|\|\||[()\s]/g;
 
 /**
- * Empty unless the script consists of probes of `ownHosts`, and passes only if all its ports are
- * open.
+ * Returns the ports that the script probes. Empty unless the script consists only of probes of
+ * `ownHosts`, and needs all these ports to be open in order to succeed.
  */
 export function findProbedPorts(script: string, ownHosts: readonly string[]): number[] {
   if (script.length > MAX_PROBE_LENGTH) return [];

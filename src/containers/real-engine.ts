@@ -16,12 +16,16 @@ const SOCKET_VARIABLE = 'TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE';
 const HOST_VARIABLE = 'TESTCONTAINERS_HOST_OVERRIDE';
 const TIMEOUT_MS = 10_000;
 
-/** An engine that the tests could not reach beside Blumfeld counts as a missing one. */
+/**
+ * Returns a MissingEngine also if there is an engine, but the tests could not use it together with
+ * Blumfeld's containers.
+ */
 export async function findEngine(environment: Environment): Promise<Engine> {
   const propertiesFile = join(environment['HOME'] ?? '', '.testcontainers.properties');
   const properties = parseProperties(readTextIfPresent(propertiesFile), propertiesFile);
 
-  // The libraries prefer it to DOCKER_HOST, so they would never ask Blumfeld.
+  // The libraries prefer `tc.host` to DOCKER_HOST, so they would never connect to Blumfeld's
+  // socket.
   if (properties.get('tc.host')?.trim()) {
     throw new Error(
       `--testcontainers has no effect while tc.host is set in ${propertiesFile}; move its value to DOCKER_HOST`,
@@ -117,7 +121,8 @@ function parseEngineUrl(url: string, environment: Environment): UpstreamAddress 
 }
 
 function connectEngine(address: UpstreamAddress, environment: Environment): Engine {
-  // Ryuk mounts the socket. An engine in a virtual machine has it at the default path.
+  // Ryuk, the cleanup container of Testcontainers, mounts the engine's socket, and so needs its
+  // path on the engine's machine. An engine in a virtual machine has it at the default path.
   const isMountable =
     'path' in address &&
     process.platform === 'linux' &&
@@ -129,7 +134,8 @@ function connectEngine(address: UpstreamAddress, environment: Environment): Engi
     const { status, body } = await getFromUpstream(address, path, TIMEOUT_MS);
     if (status === 200) return JSON.parse(body) as T;
 
-    // A volume that seems to be missing counts as the run's own, and may be removed.
+    // For a volume, only 404 means missing. A volume that wrongly seemed missing would count as
+    // created by this run, and could be removed.
     if (status === 404 || collection !== 'volumes') return undefined;
     throw new Error(`the engine has answered GET ${path} with ${status}`);
   }

@@ -34,7 +34,7 @@ export class RoutedNetwork extends NodeNetwork {
       throw Object.assign(error, { code: 'ECONNREFUSED' });
     }
 
-    // The host stays, because a certificate has to match it.
+    // Connect to loopback, but keep the host name, because a TLS certificate has to match it.
     return super.connectTo(host, routedPort, tls, signal, await this.lookUp());
   }
 }

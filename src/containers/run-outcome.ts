@@ -1,4 +1,7 @@
-/** What the socket could not do. The run ends with it, since test runners often hide it. */
+/**
+ * Collects what `--testcontainers` has refused or could not serve. `blumfeld run` prints it at the
+ * end, since test runners often hide such errors.
+ */
 
 const MAX_NOTED_MESSAGES = 100;
 const MAX_LISTED_MESSAGES = 5;
@@ -41,7 +44,7 @@ export class RunOutcome {
     addUpToLimit(this.#imagesWithUnknownHealthCheck, image);
   }
 
-  /** The most certain cause comes last. */
+  /** Lists the possible causes of a failed run, ordered from the least to the most certain. */
   listFailureCauses(): string[] {
     const healthChecks = [...this.#imagesWithUnknownHealthCheck].map(
       (image) =>

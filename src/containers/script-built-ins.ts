@@ -118,7 +118,7 @@ function createJump(
   return isKnown ? new Jump(keyword, Number(code) & 0xff) : undefined;
 }
 
-/** Returns whether the form is known. */
+/** Runs `export` or `local`. Returns false if the arguments have a form that is not supported. */
 function declare(
   keyword: string,
   args: readonly string[],

@@ -53,21 +53,25 @@ export function requireProgram(words: readonly string[], machine: ScriptMachine)
   const [program = ''] = words;
   if (BUILT_INS.includes(withoutFolder(program)) || machine.hasProgram(program)) return;
 
-  // Compose drops a backslash at the end of a line if the command is one string.
+  // An option in place of a program gets its own message. It occurs because Compose drops a
+  // backslash at the end of a line if the command is one string.
   const place = program.startsWith('--')
     ? 'as a program, at the start of a line'
     : `in ${machine.image}`;
   throw createUnknownStatementError(words, place);
 }
 
-/** `texts` has undefined for each word with a `$`. */
+/**
+ * Throws for a file test, and for an unsupported form of `grep`. `texts` has the literal text of
+ * each word, or undefined for a word with a `$`.
+ */
 function requireKnownForm(words: readonly Word[], texts: readonly (string | undefined)[]): void {
   const [program = '', ...args] = texts;
   const name = withoutFolder(program);
   const isTest = name === '[' || name === 'test';
   const testsFile = isTest && /^-[^nz]$/.test(args.find((arg) => arg !== '!') ?? '');
 
-  // A letter stands for each value that is not known yet.
+  // For the check of `grep`, `x` stands in for each expansion, whose value is not known yet.
   const sketches = words.map((word) =>
     word.map((part) => ('text' in part ? part.text : 'x')).join(''),
   );

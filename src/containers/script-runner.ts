@@ -1,6 +1,7 @@
 /**
- * Follows a container's script as bash would. It starts no program: each one is a function here, or
- * of the `ScriptMachine`. A refusal ends the whole script, so that no `|| true` hides it.
+ * Interprets a container's script as bash would. It starts no real program: each command is a
+ * built-in here, or a method of the `ScriptMachine`. An unsupported command ends the whole script,
+ * so that no `|| true` hides the refusal.
  */
 import type { Environment } from '../basics/environment.ts';
 import { addPlace, createUnsupportedError } from './failures.ts';
@@ -77,7 +78,8 @@ async function runScript(script: Script, shell: Shell, context: Context): Promis
     if (pipeline.isNegated) exitCode = Number(exitCode === 0);
     shell.lastExitCode = exitCode;
 
-    // The commands inside a loop, a branch or a group have had their own check.
+    // `set -e` does not look at the exit code of a whole loop, branch or group, because it has
+    // already applied to the commands inside.
     const isChecked = pipeline.commands.some(
       ({ type }, position) => position > 0 || ['simple', '[[', 'read'].includes(type),
     );
@@ -257,7 +259,8 @@ function runLoop(
       exitCode = await catchJump('continue', () =>
         runScript(body, shell, { ...context, isInLoop: true }),
       );
-      // The brokers share this thread, and an endless loop must not stop them.
+      // Yield after each round: the brokers share this thread, and an endless loop must not block
+      // them.
       await shell.machine.sleep(1);
     }
     return exitCode;

@@ -8,7 +8,10 @@ export type Write = (content: Buffer | string) => void;
 
 export interface Streams extends Readonly<Record<StreamName, Write>> {
   readonly stdin?: Buffer;
-  /** The next command of a pipe starts only when this one has ended. */
+  /**
+   * True if the output goes into a pipe. Unlike in a real shell, the next command starts only when
+   * this one has ended.
+   */
   readonly isPiped?: boolean;
 }
 
@@ -17,9 +20,12 @@ export interface ScriptMachine {
   readonly hasDashAsSh: boolean;
   readonly isInit: boolean;
   hasProgram(name: string): boolean;
-  /** Where the real image has a served program. */
+  /** The path at which the real image has a program that Blumfeld serves. */
   findImagePath(name: string): string;
-  /** Undefined if the real image's shell would not find the served program in this way. */
+  /**
+   * Resolves `name` as the real image's shell would, with `searchPath` as PATH. Undefined if that
+   * would not find the program.
+   */
   locateProgram(name: string, searchPath?: string): string | undefined;
   statFile(path: string): { readonly mode: number } | undefined;
   /** Returns false on a read-only mount. */
@@ -51,10 +57,13 @@ export interface Context extends Streams {
   /** Set inside `$(…)`. */
   readonly isSubstituted?: boolean;
   readonly depth: number;
-  /** In a condition, `set -e` has no effect. */
+  /** True inside a condition, where `set -e` has no effect. */
   readonly isTested?: boolean;
   readonly isInLoop?: boolean;
-  /** Set in a function: what its `local` variables hide. */
+  /**
+   * Set inside a function: the outer values of its `local` variables, which are restored when it
+   * returns.
+   */
   readonly hiddenValues?: Map<string, readonly string[] | undefined>;
 }
 
@@ -68,7 +77,10 @@ export class Jump extends Error {
   }
 }
 
-/** Returns the other arguments. A login, a trace and `-E` change no result. */
+/**
+ * Applies the leading shell options to `options`, and returns the remaining arguments. `-l`, `-x`
+ * and `-E` are accepted, but have no effect.
+ */
 export function applyOptions(givenArgs: readonly string[], options: Set<string>): string[] {
   const args = [...givenArgs];
   while (/^[-+]/.test(args[0] ?? '')) {

@@ -1,4 +1,7 @@
-/** Reads a container's script. The grammar is closed: any other syntax of a shell is refused. */
+/**
+ * Parses a container's script. Only a fixed subset of the shell's syntax is supported, and all else
+ * is refused.
+ */
 import { addPlace, createUnsupportedError, type Place } from './failures.ts';
 import {
   createSyntaxError,
@@ -65,7 +68,10 @@ const KEYWORD_PATTERN =
   /(?:if|then|elif|else|fi|while|until|for|do|done|case|select|function|\[\[|[{}])(?=[\s;&|<>()]|$)|\(\(|[()]/y;
 const CLOSING_KEYWORDS = ['then', 'elif', 'else', 'fi', 'do', 'done', '}', ')'];
 const READ_PATTERN = /(?:IFS=(?:([:,])|(['"])([:,| ])\2) +)?read +(-r +)?(\w+(?: +\w+)*) *<<</y;
-/** Wait loops put this probe in parentheses, to hide its error message. */
+/**
+ * Matches the `(` before a `/dev/tcp` probe. Wait loops put the probe in parentheses, to hide its
+ * error message.
+ */
 const ENCLOSED_PROBE_PATTERN = /\((?= *(?:echo *)?[<>] *"?\/dev\/tcp\/)/y;
 
 export function parseScript(text: string, name?: string): Script {
@@ -81,7 +87,9 @@ export function parseScript(text: string, name?: string): Script {
   }
 }
 
-/** Also those inside loops, branches, functions and `$(…)`. */
+/**
+ * Lists all commands of the script, including those inside loops, branches, functions and `$(…)`.
+ */
 export function* listCommands(script: Script): Iterable<Command> {
   for (const command of script.flatMap(({ commands }) => commands)) {
     yield command;
@@ -297,7 +305,8 @@ class ScriptParser {
     const words: Word[] = [];
     while (!this.#take(/\]\]/y)) words.push(this.#readWord() ?? this.#refuseNextToken());
 
-    // Without quotes, the right side of a comparison of texts is a pattern.
+    // Without quotes, bash reads the right side of `==` or `!=` as a pattern. Patterns are not
+    // supported, so they are refused.
     const [operator = [], right = []] = words.slice(-2);
     const mayBePattern = right.some(
       (part) => !part.isQuoted && (!('text' in part) || /[*?[]/.test(part.text)),
@@ -325,7 +334,10 @@ class ScriptParser {
   }
 }
 
-/** Blumfeld does not know the files of an image. */
+/**
+ * Refuses `*` and `?`, which cannot be expanded, because Blumfeld does not know the files of an
+ * image.
+ */
 function refuseWildcards(words: readonly Word[]): void {
   const wildcard = /[*?]/.exec(words.map(getUnquotedText).join(''))?.[0];
   if (wildcard !== undefined) throw createSyntaxError(wildcard);

@@ -1,4 +1,4 @@
-/** `echo`, `printf`, `test` and `read`, in the forms that scripts for topics have. */
+/** `echo`, `printf`, `test` and `read`, in the forms that occur in scripts that create topics. */
 import { createUnsupportedError } from './failures.ts';
 
 const CHARACTER_BY_ESCAPE: Record<string, string> = { n: '\n', t: '\t', r: '\r', '\\': '\\' };
@@ -12,7 +12,10 @@ const COMPARE_BY_OPERATOR = new Map<string, (left: number, right: number) => boo
   ['-ge', (left, right) => left >= right],
 ]);
 
-/** Scripts color their messages with the escape character. */
+/**
+ * Resolves backslash escapes. `\033` and `\e` are supported, because scripts color their messages
+ * with them.
+ */
 const replaceEscapes = (text: string): string =>
   text.replaceAll(/\\(033|e(?=\[)|.)/gs, (escape, name: string) => {
     if (name === '033' || escape === '\\e') return '\u001B';
@@ -61,7 +64,10 @@ export function evaluateTest(args: readonly string[]): boolean {
   throw createUnsupportedError('run a "test" that compares no texts or numbers');
 }
 
-/** The last variable gets the rest of the line. */
+/**
+ * Splits a line for `read`, into at most `maxCount` fields. The last field gets the rest of the
+ * line.
+ */
 export function splitFields(
   line: string,
   separator: string | undefined,

@@ -23,7 +23,10 @@ const DOLLAR_PATTERN =
 const VARIABLE_PATTERN = /^(?:\w+|\?)$/;
 const LIST_PATTERN = /^(?:(\w+)\[@\]|@)$/;
 const DEFAULT_PATTERN = /^(\w+)(:?)([-?])([^'"`\\]*|"[^'"`\\\s]+")$/;
-/** Takes a part of a pair such as `orders:3`. */
+/**
+ * These two match `${pair%%:*}` and `${pair#*:}`, with which scripts split a pair such as
+ * `orders:3`.
+ */
 const SUFFIX_PATTERN = /^(\w+)(%%?)([:,=|])\*$/;
 const PREFIX_PATTERN = /^(\w+)(##?)\*([:,=|])$/;
 const EXPRESSION_PATTERNS = [
@@ -34,7 +37,9 @@ const EXPRESSION_PATTERNS = [
   PREFIX_PATTERN,
   ARITHMETIC_PATTERN,
 ];
-/** A shell sets these by itself. */
+/**
+ * Variables that a real shell sets by itself. Blumfeld has no values for them, so it refuses them.
+ */
 const SHELL_VARIABLE_PATTERN = /^(?:0|_|RANDOM|SECONDS|LINENO|PWD|HOME|E?UID|PIPESTATUS|BASH\w*)$/;
 const RANGE_PATTERN = /^\{(0|[1-9]\d*)\.\.([1-9]\d*)\}$/;
 
@@ -47,7 +52,10 @@ export const toLiteralWord = (text: string): Word => [{ text, isQuoted: true }];
 export const findLiteralText = (word: Word): string | undefined =>
   word.every((part) => 'text' in part) ? word.map((part) => part.text).join('') : undefined;
 
-/** Each character in quotes and each expression becomes a NUL, which has no meaning. */
+/**
+ * The word's text with a NUL in place of each quoted part and each expansion, so that patterns
+ * match only unquoted text.
+ */
 export const getUnquotedText = (word: Word): string =>
   word.map((part) => ('text' in part && !part.isQuoted ? part.text : '\0')).join('');
 
@@ -108,12 +116,13 @@ function readExpression(script: string, index: number) {
 
   const isKnown = EXPRESSION_PATTERNS.some((pattern) => pattern.test(expression));
   if (isKnown) {
-    // Reading a default refuses its unknown forms before the script runs.
+    // The default value in `${name:-default}` is parsed here only to refuse unsupported syntax
+    // before the script runs.
     readWord(DEFAULT_PATTERN.exec(expression)?.[4] ?? '', 0);
     return { expression, end };
   }
 
-  // The rest may be a secret.
+  // The error shows only the start of the expression, because the rest may be a secret.
   throw createSyntaxError(`${/^\$(?:[({]+[#!]?[\w-]{0,40}|.)/.exec(script.slice(index))?.[0]}…`);
 }
 
@@ -159,7 +168,7 @@ function listValues(part: WordPart, read: ReadVariable): readonly string[] {
   return list === null ? [evaluate(part.expression, read)] : (read(list[1] ?? '@', false) ?? []);
 }
 
-/** As in an assignment, where blanks part nothing. */
+/** Expands a word without splitting it at blanks, as in an assignment. */
 export function expandToText(word: Word, read: ReadVariable): string {
   const text = word.map((part) => listValues(part, read).join(' ')).join('');
   if (text.length <= MAX_SCRIPT_LENGTH) return text;

@@ -95,7 +95,8 @@ export class ServedContainers {
       this.#context.warn(`the volume ${volumeName} starts empty, and is not kept after this run`);
     }
 
-    // ZooKeeper's container says that it runs nothing at all.
+    // ZooKeeper's container needs no such warning, since its own notice says that it runs nothing
+    // at all.
     const settings = kind === 'zookeeper' ? '' : [...listUnappliedSettings(container)].join(', ');
     if (settings !== '') {
       this.#context.warn(
@@ -119,7 +120,8 @@ export class ServedContainers {
       if (!isServed) outcome.noteUnservedPort(member.image, port);
     }
 
-    // The known images have no health check.
+    // Only an unknown image may have a built-in health check, which Blumfeld cannot run. The known
+    // images have none.
     const isKnownImage = findImageKind(member.image, []) !== undefined;
     if (!isKnownImage && !config.Healthcheck?.Test?.length) {
       outcome.noteUnknownHealthCheck(member.image);
@@ -228,14 +230,16 @@ export class ServedContainers {
   }
 }
 
-/** Libraries that reuse containers compare these words. */
+/** The message is Docker's, because libraries that reuse containers match its text. */
 export const createNameConflict = (name: string, id: string): EngineError =>
   new EngineError(
     409,
     `Conflict. The container name "/${name}" is already in use by container "${id}".`,
   );
 
-/** Undefined for a signal that a JVM ignores. */
+/**
+ * The exit code of a container that gets this signal. Undefined for a signal that a JVM ignores.
+ */
 function findExitCodeAfter(signal: string): number | undefined {
   if (/^(?:(?:SIG)?KILL|9)$/i.test(signal)) return EXIT_CODE_AFTER.kill;
   if (/^(?:(?:SIG)?(?:TERM|INT)|15|2)$/i.test(signal)) return EXIT_CODE_AFTER.stop;
@@ -244,7 +248,11 @@ function findExitCodeAfter(signal: string): number | undefined {
   throw new EngineError(400, `invalid signal: ${signal}`);
 }
 
-/** dockertest lets a container expire with a signal that has no effect, and a long timeout. */
+/**
+ * Stops the container with the requested signal and timeout. If the JVM would ignore the signal,
+ * the container runs until the timeout and is then killed. The library dockertest uses this to let
+ * containers expire.
+ */
 async function stopOnRequest(container: Container, request: EngineRequest): Promise<void> {
   const { config, finishedAtMs } = container;
   const timeoutSeconds =

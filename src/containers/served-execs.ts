@@ -16,7 +16,10 @@ import {
 } from './messages.ts';
 import { type OutputPiece, resizeTerminal, toStreamResponse } from './output.ts';
 
-/** Docker's client for Python loses output that arrives together with the head of the response. */
+/**
+ * The first output is delayed, because Docker's client for Python loses output that arrives
+ * together with the response headers.
+ */
 const FIRST_OUTPUT_DELAY_MS = 100;
 
 export class ServedExecs {
@@ -54,7 +57,8 @@ export class ServedExecs {
     if (action === 'POST resize') return resizeTerminal(request);
     if (action !== 'POST start') throw createUnsupportedError(`answer ${action} for a command`);
 
-    // This Tty decides on the frames. That of the creation decides on the line ends.
+    // `Tty` in this start request decides whether the output has frames. `Tty` in the request that
+    // created the exec decides the line ends.
     const { Detach, Tty }: { Detach?: boolean; Tty?: boolean } = await readJson(request);
     exec.container.requireRunning();
     exec.container.requireUnpaused();

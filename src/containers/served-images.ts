@@ -9,7 +9,9 @@ import { type EngineRequest, toJsonResponse } from './messages.ts';
 const LIST_FILTERS = ['before', 'dangling', 'label', 'reference', 'since', 'until'];
 
 export class ServedImages {
-  /** Those that a client has named in this run. A list can have no others. */
+  /**
+   * The served images that a client has named in this run. Only these appear in the list of images.
+   */
   readonly #names = new Set<string>();
   readonly #engine: Engine;
   readonly #findKind: (image: string) => ImageKind | undefined;
@@ -73,7 +75,10 @@ function readPulledName(query: URLSearchParams): string {
   return `${repository}${tag.includes(':') ? '@' : ':'}${tag}`;
 }
 
-/** The tag may be left out. */
+/**
+ * Whether an image's name matches the pattern of the filter `reference`, which may leave out the
+ * tag.
+ */
 function matchesGlob(name: string, glob: string): boolean {
   const pattern = glob
     .replaceAll(/[^\w*?]/g, '\\$&')

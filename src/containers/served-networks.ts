@@ -55,7 +55,7 @@ export class ServedNetworks {
 
   async requireNetworks({ member }: Container): Promise<void> {
     for (const [name, { aliases }] of [...member.endpointByNetworkName]) {
-      // Podman has other names for the built-in networks.
+      // A built-in network need not be found, because Podman has other names for them.
       const network = await this.#engine.findNetwork(name);
       if (network !== undefined) member.join({ Id: network.Id, Name: name }, aliases);
       else if (!BUILT_IN_NETWORKS.includes(name)) throw createNotFoundError(name);
@@ -86,7 +86,10 @@ export class ServedNetworks {
     return this.#engine.forward(request);
   }
 
-  /** The engine takes these networks for unused ones. */
+  /**
+   * Refuses a prune that would remove a network of Blumfeld's containers. The engine does not know
+   * these containers, so it considers their networks unused.
+   */
   async #refusePrune(usedNames: ReadonlySet<string>, request: EngineRequest): Promise<void> {
     const filters = new Filters(request, PRUNE_FILTERS);
 

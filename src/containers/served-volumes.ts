@@ -26,7 +26,7 @@ export class ServedVolumes {
   readonly #served: ServedContainers;
   readonly #engine: Engine;
   readonly #volumeByName = new Map<string, Volume>();
-  /** Those that did not exist in the engine before this run. */
+  /** The names of the volumes that were created in the engine during this run. */
   readonly #createdNames = new Set<string>();
   readonly #namesOfRealContainers = new Set<string>();
 
@@ -71,7 +71,10 @@ export class ServedVolumes {
     return volume === undefined ? this.#engine.forward(request) : toJsonResponse(volume);
   }
 
-  /** The engine gets it, because nothing shows yet whether a real container will mount it. */
+  /**
+   * Creates the volume in the engine, because it is not known yet whether a real container will
+   * mount it.
+   */
   async #create(request: EngineRequest): Answer {
     const { Name }: { readonly Name?: string } = await readJson(request);
     if (Name && !(await this.#engine.findVolume(Name))) this.#createdNames.add(Name);
@@ -80,7 +83,8 @@ export class ServedVolumes {
 
   #list(request: EngineRequest): Answer {
     const filters = readVolumeFilters(request);
-    // The engine takes Kafka's volumes for unused ones.
+    // The filter `dangling` is refused, because the engine considers the volumes of Blumfeld's
+    // containers unused.
     filters.refuse('dangling');
 
     return amendAnswer(this.#engine, request, (list: { Volumes?: Volume[] | null }) => {
@@ -101,7 +105,8 @@ export class ServedVolumes {
     await new NodeFiles().removeLater(join(this.#served.volumesFolder, name));
     if (this.#createdNames.delete(name)) return this.#engine.forward(request);
 
-    // An earlier volume of the engine may have the data of a real Kafka.
+    // Report success, but leave a volume in the engine that this run has not created. It may have
+    // the data of a real Kafka.
     if (hasExisted || (await this.#engine.findVolume(name))) return NO_CONTENT;
     return this.#engine.forward(request);
   }

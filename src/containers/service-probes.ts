@@ -14,7 +14,7 @@ interface ProbeMachine {
 
 const CURL_EXIT_CODE = { noConnection: 7, httpError: 22, timeout: 28 };
 const DEFAULT_CURL_TIMEOUT_SECONDS = 300;
-/** After these, only the URL is left. */
+/** The supported options of curl. Once they are removed, only the URL must be left. */
 const CURL_OPTION_PATTERN =
   / (?:-[fsSLk]+|--(?:fail|silent|show-error|location|insecure)|(?:-[fsSLk]*o|--output) \/dev\/null|(?:-m|--max-time|--connect-timeout) [\d.]+|-X ?GET)(?= )/g;
 
@@ -77,7 +77,10 @@ export async function runCurl(
   }
 }
 
-/** It waits for the port, and so checks no login. */
+/**
+ * Confluent's `cub`, which waits for a service. This version waits only for the port, and so checks
+ * no login.
+ */
 export async function runCub(
   args: readonly string[],
   machine: ProbeMachine,

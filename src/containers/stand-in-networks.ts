@@ -1,4 +1,7 @@
-/** The networks of a missing engine. They only say which containers know each other's names. */
+/**
+ * Stands in for Docker's networks if there is no engine. A network only determines which containers
+ * can reach each other by name.
+ */
 import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { createId } from './container.ts';
 import { formatNow } from './descriptions.ts';

@@ -1,4 +1,7 @@
-/** The volumes of a missing engine. They have no data. */
+/**
+ * Stands in for Docker's volumes if there is no engine. Only their descriptions are kept here, and
+ * no data.
+ */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { VOLUME_NAME_PATTERN } from './container-mounts.ts';
@@ -37,7 +40,7 @@ export const buildVolume = ({ Name, Labels, Driver, DriverOpts }: VolumeConfig) 
 export const readVolumeFilters = (request: EngineRequest): Filters =>
   new Filters(request, ['dangling', 'driver', 'label', 'name']);
 
-/** Takes each volume for an unused one. */
+/** Applies the filters. For the filter `dangling`, every volume counts as unused. */
 export const selectVolumes = (volumes: Iterable<Volume>, filters: Filters): Volume[] =>
   (filters.readBoolean('dangling') === false ? [] : [...volumes]).filter(
     ({ Name, Driver, Labels }) =>

@@ -22,9 +22,12 @@ export interface StartPlan {
   readonly echoedLines: string[];
   /** Set if the script starts ZooKeeper in the container. */
   zooKeeperPort?: number;
-  /** True if the script calls the image's last step itself, and not its whole start. */
+  /**
+   * True if the script calls the image's `launch` directly, and so skips the step of `run` that
+   * sets default variables.
+   */
   skipsPresets?: boolean;
-  /** Undefined until the script reaches either of the two. */
+  /** Undefined until the script waits for a missing file or launches the server. */
   outcome?: 'waits-for-file' | 'launches';
 }
 
@@ -32,20 +35,29 @@ const MAX_SCRIPT_COUNT = 16;
 const DEFAULT_ZOOKEEPER_PORT = 2181;
 const ZOOKEEPER_FILE = 'zookeeper.properties';
 const CONFIGURE_SCRIPT = '/etc/confluent/docker/configure';
-/** Has the lines that commands have appended to that script, which only the real image has. */
+/**
+ * Collects the lines that commands append to `CONFIGURE_SCRIPT`, since that script exists only in
+ * the real image.
+ */
 const CONFIGURE_ADDITIONS = `${CONFIGURE_SCRIPT}.additions`;
 const INIT_SCRIPTS_FOLDER = '/docker-entrypoint-initdb.d';
 
 const WAIT_LOOP_PATTERN =
   /while \[ +! +-[efrsx] +(\S+) +\] *[;\n]\s*do\s+sleep [\d.]+ *[;\n]\s*done/g;
-/** Stands for that loop among the statements. */
+/** A pseudo-command that replaces each match of `WAIT_LOOP_PATTERN` before the script is parsed. */
 const WAIT_STATEMENT = 'wait-for-file';
-/** A script for both of Apache's images takes the branch of the one with a JVM. */
+/**
+ * Matches the `if` with which a script chooses between apache/kafka-native and apache/kafka. It
+ * captures the `else` branch, for the image with a JVM, which is the one that is followed.
+ */
 const NATIVE_BRANCH_PATTERN =
   /^if \[ -[efx] \/opt\/kafka\/kafka\.Kafka \]; then\n(?:[ \t].*\n)+else\n((?:[ \t].*\n)+)fi$/m;
 const OWN_ADDRESS_PATTERN = /\$\(hostname(?: -[iI])?(?: \| cut -d' ' -f1)?\)/g;
 
-/** With either, the broker takes the container's variable, or else a random id. */
+/**
+ * Matches a cluster id that is generated or read from `CLUSTER_ID`. It is dropped, because the
+ * broker takes `CLUSTER_ID` anyway, or else a random id.
+ */
 const CLUSTER_ID_PATTERN =
   /"?(?:\$\(kafka-storage random-uuid\)|\$CLUSTER_ID\b|\$\{CLUSTER_ID\})"?/;
 
@@ -55,7 +67,10 @@ const LAUNCH_PATTERN =
 const SERVER_SCRIPT_PATTERN =
   /\/docker\/(?:run|launch)\b|(?:^|[\s'";&]|\/scripts\/kafka)\/run\.sh|-server-start|while \[ +! +-[efrsx] /m;
 
-/** Steps that the broker of Blumfeld does by itself, or does not need. */
+/**
+ * Statements that are skipped, because Blumfeld's broker does these steps by itself, or does not
+ * need them.
+ */
 const PREPARATION_PATTERNS = [
   /^(?:(?:\.|source) )?\/etc\/(?:kafka|confluent)\/docker\/(?:bash-config|configure|ensure)$/,
   /^sed -i \/KAFKA_ZOOKEEPER_CONNECT\/d \/etc\/confluent\/docker\/configure$/,
@@ -211,7 +226,10 @@ function applyWrittenLine(line: string, path: string, plan: StartPlan): boolean 
   return others.length === 0;
 }
 
-/** The images have variables for the same options. */
+/**
+ * Turns the arguments of `kafka-storage format` into the variables that the images have for the
+ * same options.
+ */
 function applyFormatArgs(args: string[], { variables }: StartPlan): void {
   for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
     if (arg === '-t' || arg === '--cluster-id') {

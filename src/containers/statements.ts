@@ -23,7 +23,7 @@ export function findInlineScript([program = '', option = '', script]: readonly s
   return SHELL_PATTERN.test(program) && /^-[lx]*c$/.test(option) ? script : undefined;
 }
 
-/** It names only the program, because arguments may be secrets. */
+/** The message names only the program, because arguments may be secrets. */
 export function createUnknownStatementError(words: readonly string[], place: string): EngineError {
   const program = truncateText(words[0]?.split(/[=\s]/)[0] ?? '', MAX_SHOWN_NAME_LENGTH);
   return createUnsupportedError(`run "${program}" ${place}`);

@@ -24,7 +24,7 @@ import { ServedContainers } from './served-containers.ts';
 interface SocketOptions {
   /** The images of brokers besides the known ones. */
   readonly furtherImages: readonly string[];
-  /** The options of the broker of `run`. */
+  /** The options of the broker that `blumfeld run` starts. */
   readonly runBroker: BrokerSources;
   /** Whether a container's initial rebalance delay wins over the profile and the worst case. */
   readonly keepsRebalanceDelay: boolean;
@@ -32,7 +32,7 @@ interface SocketOptions {
 }
 
 export interface TestcontainersSocket {
-  /** For the command. */
+  /** The environment variables for the command under test, such as DOCKER_HOST. */
   readonly variables: Environment;
   /** The initial rebalance delays that containers have kept, as `name=value`. */
   readonly keptDelays: ReadonlySet<string>;
@@ -44,16 +44,25 @@ export interface TestcontainersSocket {
 export interface EndOfContainers {
   /** What the run has not checked. */
   readonly warnings: readonly string[];
-  /** The last lines of the run. One that has passed has only its refusals here. */
+  /**
+   * The lines to print at the end of the run: the possible causes of its failure, or only the
+   * refusals if it has passed.
+   */
   readonly failureCauses: readonly string[];
-  /** Whether the socket has refused something of a failed run, so that no guess is needed. */
+  /**
+   * True if the run has failed and a request was refused. Guesses at other causes are then left
+   * out.
+   */
   readonly hasKnownCause: boolean;
 }
 
 /** The limit of macOS. Node.js would cut a longer path, which then leaves the private folder. */
 const MAX_SOCKET_PATH_BYTES = 103;
 const MAX_PRINTED_MESSAGES = 100;
-/** Libraries expect these, for example if they remove a container twice. */
+/**
+ * Errors with these statuses do not count as refusals. Libraries expect them, for example if they
+ * remove a container twice.
+ */
 const ROUTINE_STATUSES = [404, 409];
 
 const UNUSED_WARNING =
@@ -65,7 +74,8 @@ const LIBRARY_VARIABLES: Environment = {
   DOCKER_TLS_VERIFY: undefined,
   DOCKER_CERT_PATH: undefined,
   TC_HOST: undefined,
-  // Inside a container, the libraries would look for the ports at its gateway.
+  // Make the libraries connect to localhost. If they run inside a container, they would otherwise
+  // look for the ports at its gateway.
   TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
   TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
 };
@@ -103,7 +113,8 @@ export async function openTestcontainersSocket({
     try {
       return await dispatcher.dispatch(parseEngineRequest(request));
     } catch (error) {
-      // Test runners often hide the cause of a failed start.
+      // Blumfeld also prints the error itself, because test runners often hide why a container did
+      // not start.
       const status = error instanceof EngineError ? error.status : 500;
       const message = getErrorMessage(error);
       if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted) {
@@ -132,7 +143,8 @@ export async function openTestcontainersSocket({
 }
 
 function createPrivateFolder(): { readonly folder: string; readonly socketPath: string } {
-  // After `kill -9`, such a folder stays, with the key stores that the tests have copied.
+  // Remove the folders that runs have left after `kill -9`, since they contain the key stores that
+  // the tests have copied.
   removeDirectoriesOfDeadProcesses();
 
   const folder = reserveTemporaryPath(basename(createProcessDirectory()));
@@ -144,7 +156,10 @@ function createPrivateFolder(): { readonly folder: string; readonly socketPath: 
   return { folder, socketPath };
 }
 
-/** A suite may start hundreds of equal containers. */
+/**
+ * Returns a function that prints each message only once, because a suite may start hundreds of
+ * equal containers.
+ */
 function createWarningPrinter(): (message: string) => void {
   const printedMessages = new Set<string>();
 

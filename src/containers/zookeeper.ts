@@ -1,4 +1,7 @@
-/** What tests do with a container only because its broker has ZooKeeper. */
+/**
+ * Imitates what tests expect of a broker with ZooKeeper: its log lines, the tools' `--zookeeper`,
+ * and changing `advertised.listeners` with kafka-configs.
+ */
 import { createUnsupportedError } from './failures.ts';
 
 export interface ZooKeeperBroker {
@@ -12,7 +15,10 @@ export const ZOOKEEPER_READY_LINE =
 export const LISTENERS_CHANGED_LINE =
   'advertised.listeners has changed; a controller would log "Checking need to trigger auto leader balancing"\n';
 
-/** The new value, if these arguments of kafka-configs change nothing else. */
+/**
+ * Returns the new `advertised.listeners`, if these arguments of kafka-configs change only that
+ * config of this broker.
+ */
 export function findNewAdvertisedListeners(
   args: readonly string[],
   nodeId: number,
@@ -25,7 +31,10 @@ export function findNewAdvertisedListeners(
   return / --add-config advertised\.listeners=\[([^\]]+)\] /.exec(line)?.[1];
 }
 
-/** A tool that asks ZooKeeper has no login for the broker. */
+/**
+ * Replaces `--zookeeper` by `--bootstrap-server` with the broker's PLAINTEXT listener. Only that
+ * listener will do, because a tool that asks ZooKeeper has no login for the broker.
+ */
 export function replaceZooKeeperFlag(
   args: readonly string[],
   broker: ZooKeeperBroker | undefined,
