@@ -129,7 +129,7 @@ function resolveUndefinedConfig(name: string, layers: ConfigLayers): EffectiveCo
 
   // An unknown config may hold a plug-in's password, so its value is hidden too.
   const isSensitive = isUnknown || baseDefinition.type === 'PASSWORD';
-  const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive);
+  const synonyms = listBrokerConfigSynonyms(layers, name, { isSensitive });
   const value = isSensitive ? null : (getExplicitBrokerConfig(layers, name) ?? null);
 
   return {
@@ -148,7 +148,7 @@ function resolveEffectiveConfig(
   layers: ConfigLayers,
 ): EffectiveConfig {
   const isSensitive = definition.type === 'PASSWORD';
-  const synonyms = listBrokerConfigSynonyms(layers, definition.name, isSensitive);
+  const synonyms = listBrokerConfigSynonyms(layers, definition.name, { isSensitive });
   const source = synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG;
 
   return {
@@ -171,7 +171,7 @@ export function resolveClusterDefaultConfigs(layers: ConfigLayers): readonly Eff
     const { definition, isUnknown } = resolvedConfig;
 
     const isSensitive = definition.type === 'PASSWORD' || definition.sensitive === true;
-    const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive).filter(
+    const synonyms = listBrokerConfigSynonyms(layers, name, { isSensitive }).filter(
       (synonym) => synonym.source === ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
     );
     const source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;

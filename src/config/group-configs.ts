@@ -224,10 +224,9 @@ export function resolveEffectiveGroupConfigs(
     const builtInSynonyms =
       definition.default === undefined || definition.default === null ? [] : [defaultSynonym];
 
-    // `false`: no group config is sensitive.
     const inheritedSynonyms =
       typeof definition.broker === 'string'
-        ? listBrokerConfigSynonyms(layers, definition.broker, false)
+        ? listBrokerConfigSynonyms(layers, definition.broker, { isSensitive: false })
         : builtInSynonyms;
     const synonyms = overrides.has(name)
       ? [{ name, value, source: ConfigSource.GROUP_CONFIG }, ...inheritedSynonyms]

@@ -104,7 +104,7 @@ export function getExplicitBrokerConfig(layers: ConfigLayers, name: string): str
 export function listBrokerConfigSynonyms(
   layers: ConfigLayers,
   name: string,
-  isSensitive: boolean,
+  { isSensitive }: { readonly isSensitive: boolean },
 ): readonly ConfigSynonym[] {
   const names = listSynonymNames(name);
   const layersWithDefaults = [

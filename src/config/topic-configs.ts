@@ -64,11 +64,10 @@ function resolveEffectiveTopicConfig(
   const value = resolveTopicConfigValue(name, overrides, layers);
 
   const primaryFallback = listBrokerFallbacks(definition)[0];
-  // `false`: the config is not sensitive.
   const inheritedSynonyms: readonly ConfigSynonym[] =
     primaryFallback === undefined
       ? []
-      : listBrokerConfigSynonyms(layers, primaryFallback.name, false);
+      : listBrokerConfigSynonyms(layers, primaryFallback.name, { isSensitive: false });
   const synonyms = overrides.has(name)
     ? [{ name, value, source: ConfigSource.DYNAMIC_TOPIC_CONFIG }, ...inheritedSynonyms]
     : inheritedSynonyms;

@@ -398,7 +398,7 @@ export interface AuthorizerSettings {
 /** `hasZooKeeper` is true if the broker imitates a release with ZooKeeper. Throws SettingsError. */
 export function readAuthorizerSettings(
   settings: Pick<BrokerConfigs, 'explicit'>,
-  hasZooKeeper: boolean,
+  { hasZooKeeper }: { readonly hasZooKeeper: boolean },
 ): AuthorizerSettings {
   const explicitConfigs = settings.explicit();
   const allowEveryoneText = explicitConfigs.get('allow.everyone.if.no.acl.found');

@@ -255,7 +255,7 @@ describe('StandardAuthorizer', () => {
               ['super.users', superUsers],
             ]),
         },
-        true,
+        { hasZooKeeper: true },
       );
 
     expect(read('kafka.security.authorizer.AclAuthorizer', 'User:a').superUsers).to.deep.equal(new Set(['User:a']));

@@ -136,7 +136,9 @@ describe('The error for a custom class', () => {
 
   it("says what Kafka's authorizer allows", () => {
     const read = (configs: Record<string, string>) => () =>
-      readAuthorizerSettings(createBrokerConfigs({ 'authorizer.class.name': 'com.example.Authorizer', ...configs }), false);
+      readAuthorizerSettings(createBrokerConfigs({ 'authorizer.class.name': 'com.example.Authorizer', ...configs }), {
+        hasZooKeeper: false,
+      });
 
     expect(read({})).to.throw('applies only ACLs and super.users, or remove it to allow all requests');
     expect(read({ 'allow.everyone.if.no.acl.found': 'true' })).to.throw('allows all requests for resources without an ACL');

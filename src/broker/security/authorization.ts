@@ -39,7 +39,7 @@ export function createAuthorizerFactory(
   hasZooKeeper: boolean,
   restrictAuthorizer: AuthorizerRestriction = (authorizer) => authorizer,
 ): AuthorizerFactory {
-  const authorizerConfig = readAuthorizerSettings(settings, hasZooKeeper);
+  const authorizerConfig = readAuthorizerSettings(settings, { hasZooKeeper });
   const log = {
     ...loggers.getLogger(LOGGER_NAME),
     isLevelEnabled: (level: 'INFO' | 'DEBUG' | 'TRACE') =>

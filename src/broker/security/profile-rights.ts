@@ -47,8 +47,8 @@ export function* generateAclWarnings(
     yield `the ACLs for ${nameList} match only names that contain the * itself; for a prefix, leave out the * and set "patternType" to "PREFIXED"`;
   }
 
-  // `true` reads the settings by the rules of a release with ZooKeeper.
-  const { superUsers } = readAuthorizerSettings(settings, true);
+  // Only `super.users` is needed here, so ZooKeeper's authorizer classes are accepted too.
+  const { superUsers } = readAuthorizerSettings(settings, { hasZooKeeper: true });
   const users = listClientUsers(settings).map((name) => `User:${name}`);
   const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
   const principalsText =
