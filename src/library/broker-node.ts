@@ -122,7 +122,7 @@ function findContainerAddress({
   return endpoint === undefined ? {} : { containerBootstrapServers: formatHostAndPort(endpoint) };
 }
 
-/** A node, or the stand-in for another Kafka. */
+/** What a `Broker` delegates to: a node in this process, or the stand-in for an external Kafka. */
 export interface BrokerTarget
   extends TestTarget,
     Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
@@ -147,7 +147,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   #stopPromise: Promise<void> | undefined;
   #laboratory: Promise<Laboratory> | undefined;
   #faults: Faults | undefined;
-  /** Removes the faults from the running broker. */
+  /** For each attached set of faults, the function that removes it from the running broker. */
   readonly #detachByFaults = new Map<Faults, () => void>();
   #virtualClock: VirtualClock | undefined;
   /** Set only under `blumfeld run`. */
@@ -304,8 +304,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         });
       }
 
-      // The log has the reason, and the program gets a failure of the shutdown from its own call of
-      // `stop`.
+      // Without `onFatal`, the broker stops itself after any fatal error other than a storage
+      // failure. Nothing is reported here: the reason is in the log, and the program sees a failed
+      // shutdown when it calls `stop` itself.
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
@@ -338,7 +339,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           isTemporaryPath: options.isTemporaryPath,
         });
 
-      // Loaded before the listeners open, so that the summary lacks no request.
+      // The summary writer of `blumfeld run` is loaded before the listeners open, so that its
+      // summary misses no request.
       const runDirectory = process.env['BLUMFELD_REPORT_DIR'] ?? '';
       const summaryModule =
         runDirectory === '' ? undefined : await import('./run/summary-writer.ts');
@@ -363,7 +365,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
       const summaryWriter = createSummaryWriter?.(broker);
       broker.#summaryWriter = summaryWriter;
-      // A cluster in this process kills its nodes without stopping them.
+      // Also finish the summary if the node is killed, since a cluster in this process kills its
+      // nodes without calling `stop`.
       const killableWorld = options.world as Partial<KillableWorld> | undefined;
       void killableWorld?.whenKilled?.then(() => summaryWriter?.finish());
 
@@ -379,7 +382,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       await servers.registry?.registerSchemas();
       return broker;
     } catch (error) {
-      // Clients of the registry may be waiting for the broker.
+      // Reject `startPromise`, because clients of the registry may be waiting for the broker.
       onFailure(error);
       await broker?.stop();
       await closeHttpServers(servers);
@@ -398,7 +401,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     return this.#laboratory;
   }
 
-  /** The laboratory, once the broker shows all that its clients have been told is done. */
+  /**
+   * Returns the laboratory once every change that was acknowledged to a client is visible on this
+   * broker.
+   */
   async settle(topic?: string): Promise<Laboratory> {
     if (this.#stopPromise !== undefined) {
       throw new Error('the broker has been stopped; start another one');
@@ -526,7 +532,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     laboratory.onReset(() => this.#virtualClock?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
 
-    // Released programs know `snapshotStore` by this name.
+    // `copies` is an alias of `snapshotStore`, for programs that were written against an earlier
+    // release.
     return Object.defineProperty(laboratory, 'copies', { get: () => laboratory.snapshotStore });
   }
 
@@ -617,12 +624,13 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     const { clock, world, ownsProcess } = this.#options;
     const reporter = new SlowStopReporter({
       subject: 'node',
-      // A test's clock may stand still, or jump.
+      // A clock that the test has supplied may stand still or jump, so real time is used in its
+      // place.
       clock: clock === undefined ? this.#world.clock : new NodeClock(),
       log: this.#log,
       ownsProcess,
     });
-    // The stop of a killed node never ends.
+    // End the reporter if the node is killed, because its stop then never resolves.
     void (world as Partial<KillableWorld> | undefined)?.whenKilled?.then(() => reporter.end());
 
     try {

@@ -12,7 +12,7 @@ export type KafkaAddresses = Pick<Broker, 'bootstrapServers'> &
 
 export const isVariableName = (name: string): boolean => /^[^=\s\0]+$/.test(name);
 
-/** Adds the variables to `environment`. */
+/** Returns a copy of `environment` with the variables added. */
 export function buildClientVariables(
   broker: KafkaAddresses,
   addressVariables: readonly string[],
@@ -20,7 +20,8 @@ export function buildClientVariables(
   environment: Environment = {},
 ): Environment {
   return {
-    // A registry that the user has already chosen keeps its address.
+    // This comes before `environment`, so that a SCHEMA_REGISTRY_URL that the user has set takes
+    // precedence.
     ...buildRegistryVariables(broker),
     ...environment,
     ...Object.fromEntries(addressVariables.map((name) => [name, broker.bootstrapServers])),

@@ -58,7 +58,7 @@ export class Cluster extends TestKafka {
       throw new NeedsBlumfeld('a cluster');
     }
 
-    // A single broker does not need this code.
+    // Loaded lazily, because a program with a single broker does not need the cluster's code.
     const { startCluster } = await import('./cluster/cluster-start.ts');
     return new Cluster(await startCluster(options));
   }

@@ -1,6 +1,7 @@
 /**
- * The listener of `--for-containers`. Containers need a port of their own: those of Docker Desktop
- * arrive from loopback, like the host's clients, but have to get another address.
+ * The listener of `--for-containers`. Containers need a port of their own: under Docker Desktop
+ * their connections come from loopback, like those of the host's clients, but the broker has to
+ * advertise another address to them.
  */
 import type { SettingsSource } from '../broker/settings/settings.ts';
 import { splitCommaList } from '../config/list.ts';
@@ -47,7 +48,8 @@ export function buildContainerListenerSettings(
   settings: SettingValues,
   port: number,
 ): SettingValues {
-  // Without a host, a listener advertises what it does without the setting.
+  // If `advertised.listeners` is not set, list the existing listeners without a host, which keeps
+  // what they advertise.
   const advertisedListeners =
     settings.get('advertised.listeners') ||
     listClientListeners(settings).map((listener) => `${listener.name}://:${listener.port}`);
@@ -104,7 +106,8 @@ export function createContainerListenerSource(
     );
   }
 
-  // A listener without security would let containers around the login.
+  // Refuse if the first listener is secured: the added listener would be PLAINTEXT, and would let
+  // containers bypass the login.
   const protocol = resolveListenerProtocols(settings).get(firstListener.name) ?? '';
   if (/^SASL_|^SSL$/.test(protocol)) {
     throw new SettingsError(

@@ -20,7 +20,8 @@ export function createIpv6LoopbackOption(
   const listenersSource = sources.findLast(({ values }) => values.has('listeners'));
   if (!hasDefaultHost && listenersSource?.origin !== 'default') return undefined;
 
-  // A node of a cluster opens its port twice: to check it, and when it is ready.
+  // Warn only once for each port, since a node of a cluster opens its port twice: to check it, and
+  // when it is ready.
   const reportedPorts = new Set<number>();
   return {
     onPortInUse: (port) => {

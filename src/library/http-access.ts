@@ -1,7 +1,7 @@
 /**
- * Decides what the schema registry, the console and the metrics ask of a client: at least what a
- * Kafka listener on the same address asks. In a container, their ports are open on all addresses,
- * whichever the listeners have.
+ * Decides which authentication the schema registry, the console and the metrics require of a
+ * client: at least that of a Kafka listener on the same address. This matters in a container, where
+ * these HTTP ports are open on all addresses, even if the listeners are not.
  */
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
@@ -53,7 +53,8 @@ export function decideHttpAccess(
     listeners.some(({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT) ||
     settings.string('authorizer.class.name') !== '';
 
-  // A registry with the address of a listener has further ones only on the bridges of containers.
+  // A registry without its own `host` listens on a listener's address, and otherwise only on the
+  // bridge networks of containers. So an address that no listener has must be that of a bridge.
   const isBridge = reachableListeners.length === 0 && registry.host === undefined;
   const portListener = selectRegistryPortListener(settings, registry);
   const isUsable = (listener: Listener): boolean =>
@@ -62,7 +63,8 @@ export function decideHttpAccess(
     isBridge ? listeners.filter(({ name }) => name === CONTAINER_LISTENER_NAME) : reachableListeners
   ).filter(isUsable);
 
-  // Where Kafka admits everyone, the logins of the first listener ask no less.
+  // If a usable listener needs no login, prefer the node's first listener. Its logins cannot be
+  // less strict than none.
   const admitsEveryone = usableListeners.some((listener) => !demandsLogin(listener, settings));
   const firstListeners = admitsEveryone ? listeners.slice(0, 1).filter(isUsable) : [];
   const registryListener = [...firstListeners, ...usableListeners].find(
@@ -72,7 +74,10 @@ export function decideHttpAccess(
   return { needsToken, registryListener };
 }
 
-/** The console shows what its registry's login may read, so it then needs the token everywhere. */
+/**
+ * Whether the registry's URL contains a login. The console shows whatever that login may read, so
+ * it then requires its token on every address.
+ */
 export const hasRegistryLogin = ({ schemaRegistry }: RegistryConfig): boolean =>
   schemaRegistry !== undefined &&
   URL.canParse(schemaRegistry) &&
@@ -103,8 +108,9 @@ export async function loadHttpAccess(
 }
 
 /**
- * The listener whose TLS the port of the registry has on all its addresses. That is the first one,
- * unless its TLS suffices for no listener that other machines reach.
+ * Selects the listener whose TLS settings the registry's port uses, on all its addresses. That is
+ * the first listener, unless its TLS is weaker than that of every listener that other machines can
+ * reach. Then it is the first of those.
  */
 export function selectRegistryPortListener(
   settings: BrokerConfigs,

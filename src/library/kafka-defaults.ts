@@ -1,5 +1,8 @@
 import type { BrokerSources } from './options.ts';
 
-/** The option has two names, and `Broker.startFrom` gets them without a parser. */
+/**
+ * Reads `kafkaDefaults` or its alias `likeProduction`. Both are checked here, because the options
+ * of `Broker.startFrom` pass no parser.
+ */
 export const usesKafkaDefaults = ({ kafkaDefaults, likeProduction }: BrokerSources): boolean =>
   (kafkaDefaults ?? likeProduction) === true;

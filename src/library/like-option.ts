@@ -24,7 +24,8 @@ export async function withLoadedClusterProfile<
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   if (!isProfilePath(options.like)) return options;
 
-  // With a virtual clock, a new group would wait forever.
+  // With a virtual clock, the profile's initial rebalance delay is dropped, because a new group
+  // would wait forever.
   const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock);
   const { loadProfile } = await import('../broker/like/imitation.ts');
   const isChecked = options.like.split(/[\\/]/).at(-2) === CHECKED_PROFILE_FOLDER;

@@ -156,9 +156,11 @@ export interface BrokerSources
   readonly port?: number;
   /** The layers of settings. */
   readonly sources: readonly SettingsSource[];
-  /** @internal Settings that yield to a profile and to the worst case, unlike `sources`. */
+  /**
+   * @internal Settings that a profile and `worstCase` override, which they do not do to `sources`.
+   */
   readonly baseSources?: readonly SettingsSource[];
-  /** @internal Has the files that settings name, if these are not the machine's. */
+  /** @internal The file system with the files that settings name, if it is not this machine's. */
   readonly configuredFiles?: World['files'];
   /** @internal True if a fixture or `blumfeld run` has set the listeners' host, and not the user. */
   readonly hasDefaultHost?: boolean;
@@ -184,8 +186,8 @@ export interface BrokerSources
   /** @internal The profile that `like` has named. */
   readonly imitation?: LoadedProfile | undefined;
   /**
-   * @internal For a node of a cluster that one program starts: the brokers that start with it; 0 if
-   * it restarts.
+   * @internal For a node of a cluster that one program starts: the number of brokers that start
+   * together, or 0 if this node restarts.
    */
   readonly brokersOfCluster?: number | undefined;
   /** For a node of a cluster: the faults injected in this node, which survive a restart. */
@@ -453,8 +455,8 @@ export function parseBrokerOptions(
 }
 
 /**
- * Returns the known options. Unknown ones cause a warning, since existing programs pass them.
- * `ownerName`: their owner.
+ * Returns the known options. Unknown ones cause only a warning, since existing programs pass them.
+ * `ownerName` says in messages whose options these are, such as `Broker.start`.
  */
 export function validateOptions(
   ownerName: string,

@@ -1,6 +1,6 @@
 /**
- * One node of a cluster in this process. Each start gets a new `World`, from which `kill`
- * disconnects the node.
+ * One node of a cluster in this process. Each start gets a new `World` (its files, network and
+ * clock), and `kill` cuts the node off from it.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -27,7 +27,10 @@ export interface ClusterBrokerOptions {
    * that port.
    */
   readonly address: string;
-  /** Set only for one of several controllers. */
+  /**
+   * Whether a majority of the controllers runs. Set only if this node is one of several
+   * controllers.
+   */
   readonly isMajorityRunning: (() => boolean) | undefined;
   buildSources(address: string): BrokerSources;
   /** Faults of the whole cluster. */
@@ -70,7 +73,10 @@ export class ClusterBroker {
     return this.#address;
   }
 
-  /** One of several controllers also runs while it waits for the others. */
+  /**
+   * True while the node serves. One of several controllers also counts as running while it starts
+   * and waits for the others.
+   */
   get isRunning(): boolean {
     return this.isReady || this.#isWaitingVoter;
   }
@@ -130,7 +136,8 @@ export class ClusterBroker {
 
   /** Shuts down cleanly: the leaderships of this broker first move to other brokers. */
   stop(): Promise<void> {
-    // Nothing else ends the wait for a leader.
+    // A controller that still waits for a leader is killed, because a clean stop cannot interrupt
+    // that wait.
     if (this.#isWaitingVoter) return this.kill();
 
     const incarnation = this.#incarnation;

@@ -47,13 +47,15 @@ export async function inspectClusterDirectory(
     );
   }
 
-  // In FAULT_COUNTERS_FOLDER, the brokers jointly count the requests for injected faults.
+  // FAULT_COUNTERS_FOLDER is no node's folder, and is skipped. The brokers count the requests for
+  // injected faults in it.
   const folders = files
     .list(path)
     .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
   const unexpectedFolder = folders.find(({ name }) => !NODE_FOLDER_PATTERN.test(name));
   if (unexpectedFolder !== undefined) {
-    // Only the command has a default directory, which its user has not named.
+    // Name the option only for the command line, whose user may have got the default directory
+    // without knowing `--data-dir`.
     const option = optionName === '--data-dir' ? ` with ${optionName}` : '';
     throw new SettingsError(
       `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory${option}`,
@@ -80,7 +82,8 @@ export async function inspectClusterDirectory(
     checkControllers(files, path, nodeIds.filter(isController), counts);
   }
 
-  // A majority without data would elect a leader that has no metadata.
+  // If the brokers have data, a majority of the controllers must have data too. Otherwise they
+  // would elect a leader that has no metadata.
   const hasBrokerData = storedBrokerCount > 0 && isFormatted(storedBrokerCount);
   const hasFormattedMajority = 2 * formattedControllerIds.length > counts.controllers;
   if (hasBrokerData && !hasFormattedMajority) {
@@ -104,8 +107,9 @@ export async function inspectClusterDirectory(
 }
 
 /**
- * Another set of voters could lose committed metadata. The stored voters also count controllers
- * whose folders are lost.
+ * Throws SettingsError if the number of controllers differs from the stored one, since another set
+ * of voters could lose committed metadata. The stored number includes voters whose folders are
+ * lost.
  */
 function checkControllers(
   files: Files,
@@ -129,8 +133,8 @@ function checkControllers(
 }
 
 /**
- * Creates and locks the directory. Nodes lock only their own folders, and only after the cluster
- * has written their settings.
+ * Creates and locks the directory. The locks of the nodes are not enough: they cover only the
+ * nodes' own folders, and are taken only after the cluster has written their settings.
  */
 export async function lockClusterDirectory(files: Files, path: string): Promise<() => void> {
   createIgnoredDirectory(files, path, isTemporaryPath(path));

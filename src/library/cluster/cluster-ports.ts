@@ -3,8 +3,8 @@ import type { ListeningSocket, Network } from '../../world/network.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 
 /**
- * The nodes open these ports a moment later. Operating systems give higher ports to outgoing
- * connections, which could take them in the meantime.
+ * Ports are chosen below the range that operating systems use for outgoing connections. The nodes
+ * open them only a moment later, and such a connection could take one in the meantime.
  */
 const LOWEST_PORT = 20_000;
 const PORT_RANGE_SIZE = 12_000;

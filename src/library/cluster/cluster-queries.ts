@@ -1,4 +1,7 @@
-/** Queries of a whole cluster: coordinators and partition leaders return explanations. */
+/**
+ * Routes questions about a whole cluster, such as `explain`, to the responsible coordinator or
+ * partition leaders.
+ */
 import {
   explainErrorsSentToClients,
   type Explanation,

@@ -39,7 +39,7 @@ export interface ClusterLocation {
   /** Folder of the whole cluster, where the certificates are stored. */
   readonly folder: string;
   readonly host: string;
-  /** Another name for the certificate. */
+  /** The host name by which containers reach the cluster. It is added to the certificate. */
   readonly containerHost?: string | undefined;
 }
 

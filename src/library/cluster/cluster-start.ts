@@ -101,8 +101,8 @@ interface ClusterComponents {
 }
 
 /**
- * The session timeout is short because tests wait for it. A process that stalls for longer stalls
- * all nodes alike.
+ * The broker session timeout. It is short because tests wait for it after a kill. That is safe,
+ * since all nodes share this process and stall together.
  */
 const SESSION_TIMEOUT_MS = 1000;
 const HOST = '127.0.0.1';
@@ -161,7 +161,8 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     sharedSources.clusterId ??
     randomUuid(random);
 
-  // Git ignores each node's folder, but the keys are stored beside these folders.
+  // The cluster's directory needs its own .gitignore, because the TLS keys are stored there,
+  // outside the nodes' ignored folders.
   if (tls !== undefined) {
     createIgnoredDirectory(files, directory.path, isTemporaryPath(directory.path));
   }
@@ -359,7 +360,7 @@ export class RunningCluster implements RestorableKafka {
   control: ControlServer | undefined;
   registry: EmbeddedRegistry | undefined;
   readonly #realClock: Clock = new NodeClock();
-  /** Nodes that are restarted wait for these. */
+  /** The pauses of the restarts in progress, which `stop` ends early. */
   readonly #restartPauses = new Set<CancellableDelay>();
   readonly #stopController = new AbortController();
   #inspectionSource: InspectionSource | undefined;
@@ -401,7 +402,7 @@ export class RunningCluster implements RestorableKafka {
   }
 
   async clear(): Promise<void> {
-    // Faults could keep the followers from replicating the deletion.
+    // Clear the faults first, because they could keep the followers from replicating the deletion.
     this.components.faults.clear();
     const snapshotStore = await this.#openSnapshotStore();
     await this.advanceClockDuring(snapshotStore.clear());
@@ -480,7 +481,8 @@ export class RunningCluster implements RestorableKafka {
   }
 
   async activeController(): Promise<ControllerState> {
-    // A virtual clock advances only if there is an election to wait for.
+    // Look for an active controller first, so that a virtual clock is advanced only if there is an
+    // election to wait for.
     const states = await this.controllers();
     const activeState = states.find(({ isActive }) => isActive);
     if (activeState !== undefined) return activeState;
@@ -605,7 +607,8 @@ export class RunningCluster implements RestorableKafka {
     const [{ kafka, services }] = await getRunningLaboratories(this.components.brokers);
     if (this.components.controllers.length > 1) await this.activeController();
 
-    // A client may have created the topic through another broker.
+    // Wait for this broker's metadata, because a client may just have created the topic through
+    // another broker.
     await this.advanceClockDuring(Promise.resolve(waitForMetadataCatchUp(services)));
     const topic = await this.advanceClockDuring(move(admin, kafka));
     await this.waitForTopicLeaders(topic);
@@ -619,7 +622,10 @@ export class RunningCluster implements RestorableKafka {
     while (!this.#areLeadersPropagated(topic)) await this.#sleepPollInterval();
   }
 
-  /** A broker that is ready lists itself, but may not have read yet that the others are ready. */
+  /**
+   * Waits until every broker's metadata lists all brokers as unfenced. A broker that is ready lists
+   * itself, but may not have read yet that the others are ready.
+   */
   async waitForBrokerLists(): Promise<void> {
     const { brokers } = this.components;
     const catchUpPromises = brokers.flatMap(({ services }) => {
@@ -630,8 +636,8 @@ export class RunningCluster implements RestorableKafka {
   }
 
   /**
-   * After a restart, a leader shows its newest records and accepts new ones only when its followers
-   * are in sync again.
+   * Waits until all followers are in sync, or warns after a timeout. After a restart, a leader
+   * shows its newest records and accepts new ones only when its followers are in sync again.
    */
   async waitForReplication(): Promise<void> {
     const { clock, brokers } = this.components;

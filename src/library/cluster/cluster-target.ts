@@ -41,7 +41,7 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
     getInspectionSource: async () => {
       const { getRunningLaboratories } = await importClusterQueries();
-      // This rejects if no broker runs.
+      // `getRunningLaboratories` is called only so that the result rejects if no broker runs.
       return getRunningLaboratories(brokers).then(() => cluster.getInspectionSource());
     },
     explain: (question) =>

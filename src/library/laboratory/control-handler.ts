@@ -1,4 +1,4 @@
-/** Assembles the handler of the control interface, with its first connection. */
+/** Creates the HTTP handler of the control interface, when its first connection arrives. */
 import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { SharedControlOptions, ControlledCluster } from '../../control/control.ts';
 import type { AccessPolicy } from '../../control/guard.ts';
@@ -32,7 +32,10 @@ export interface BrokerControlTarget extends ControlTargetBase {
   readonly getEmbeddedRegistryClient?: () => Promise<SchemaRegistry | undefined>;
 }
 
-/** Clusters of other brokers. The handler is created with the first request. */
+/**
+ * The target of a control interface for external Kafka clusters. The handler is created with the
+ * first request.
+ */
 export interface ExternalControlTarget extends ControlTargetBase {
   createHandler(commonOptions: SharedControlOptions): Promise<HttpHandler>;
 }

@@ -63,7 +63,8 @@ function inheritSources(
   clock: Clock,
   { settings = {}, ...overrides }: Omit<ForkOptions, 'port'>,
 ): BrokerSources {
-  // Callbacks and the process belong to the original broker alone.
+  // A fork inherits neither the callbacks nor `ownsProcess`, which apply only to the original
+  // broker.
   const {
     onFatal: _fatal,
     onTransactionStep: _step,

@@ -9,8 +9,9 @@ import {
 const WORST_CASE_ENV_VAR = 'BLUMFELD_WORST_CASE';
 
 /**
- * The variable applies only if the option is not given. The result has the scale for the usual
- * delays, a text for other delays, and nothing without the mode.
+ * Resolves the option, or else the variable BLUMFELD_WORST_CASE. In the result, `worstCase` is a
+ * number (the scale) for the default delays, a text for any other selection, and absent if the mode
+ * is off.
  */
 export function resolveWorstCaseOption(
   option: WorstCaseOption | undefined,

@@ -49,7 +49,10 @@ export function createWorstCaseSetup(
   };
 }
 
-/** One delay of such a pair gives the slower side of the other one's race the time that it needs. */
+/**
+ * Pairs of delays that cause a warning if both are selected. One delay of a pair provokes a race,
+ * and the other gives the slower side of that race enough time, so that it does not show.
+ */
 const HIDING_DELAY_PAIRS = [
   ['list-offsets', 'produce'],
   ['acknowledgement', 'fetch'],
@@ -66,7 +69,10 @@ function findHiddenRaceWarnings({ delays }: DelaySelection): string[] {
   ];
 }
 
-/** The mode never shortens the wait that a profile or Apache Kafka's defaults would give. */
+/**
+ * Returns the initial rebalance delays of the worst case. A delay is left out if a profile or
+ * Apache Kafka's defaults give one that is at least as long.
+ */
 function buildRebalanceSettings(
   options: BrokerSources,
   scale: number,

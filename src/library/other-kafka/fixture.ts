@@ -33,7 +33,7 @@ export interface ExternalKafkaFixture {
   readonly cluster: OtherKafka;
   readonly bootstrapServers: string;
   readonly clusterId: string;
-  /** That of the first broker. */
+  /** The id of the first broker. */
   readonly nodeId: number;
   readonly control: ControlServer | undefined;
   readonly schemaRegistryUrl: string | undefined;
@@ -46,7 +46,10 @@ export interface ExternalKafkaFixture {
 const TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 const DEFAULT_REPLICATION_FACTOR = -1;
-/** These sources only keep a broker for tests on the loopback address. */
+/**
+ * The settings from these sources are not checked against the external Kafka, because they only
+ * bind a test broker to loopback.
+ */
 const LOOPBACK_SOURCE_ORIGINS = ['default', '--host'];
 
 const connect = (brokers: readonly Address[]): KafkaClient =>
@@ -189,7 +192,10 @@ export async function openExternalKafkaFixture(
   }
 }
 
-/** `blumfeld run` would otherwise warn that the tests have used no fixture. */
+/**
+ * Leaves a marker file for `blumfeld run`, which would otherwise warn that the tests have used no
+ * fixture.
+ */
 function notifyRunCommand(): void {
   const runDirectory = process.env['BLUMFELD_REPORT_DIR'] ?? '';
   if (runDirectory === '') return;
@@ -197,12 +203,14 @@ function notifyRunCommand(): void {
   try {
     new NodeFiles().writeFile(`${runDirectory}/${OTHER_KAFKA_FILE}`, '');
   } catch {
-    // The daemon of a build tool keeps the variable of a run that has ended.
+    // The directory may be gone: the daemon of a build tool keeps the variable of a run that has
+    // ended.
   }
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
-  // Fixtures fail if this option comes from BLUMFELD_LIKE, so their error has to name it.
+  // `like` is checked before the other options. Fixtures fail if it comes from BLUMFELD_LIKE, so
+  // the error has to name this option.
   if (options.like) throw new NeedsBlumfeld('the option like');
 
   const optionValues: Record<string, unknown> = {

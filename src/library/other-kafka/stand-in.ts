@@ -12,9 +12,15 @@ import { type ExternalKafkaFixture, openExternalKafkaFixture } from './fixture.t
 import type { BrokerTarget } from '../broker-node.ts';
 import { buildBrokersReport, buildExternalClusterReport } from '../../lab/failure-report.ts';
 
-/** Each thread loads this file once. */
+/**
+ * Identifies this thread in the lock on the external Kafka. Each thread loads this file once, and
+ * so gets its own id.
+ */
 const THREAD_ID = new NodeRandom().bytes(8).toString('hex');
-/** Jest loads this file for each test file, but gives all of them the same stream. */
+/**
+ * The key under which `process.stderr` remembers the last notice, so that it is printed once. Jest
+ * loads this file again for each test file, but gives all of them the same stream.
+ */
 const LAST_ANNOUNCEMENT_KEY = Symbol.for('blumfeld.announced');
 
 const printNotice = (message: string): void =>
@@ -24,7 +30,10 @@ function throwNeedsBlumfeld(feature: string, requiredCapability?: string): never
   throw new NeedsBlumfeld(feature, undefined, requiredCapability);
 }
 
-/** The calls with which tests clean up succeed, since there is nothing to undo. */
+/**
+ * Only adding a fault throws. The calls with which tests clean up succeed, since there is nothing
+ * to undo.
+ */
 class UnsupportedFaults extends Faults {
   override on = (): never => throwNeedsBlumfeld('a fault', 'faults');
 }

@@ -131,7 +131,8 @@ export async function openEmbeddedRegistry(
     const registerSchemas = async (): Promise<void> => {
       if (schemaRegistrar === undefined) return;
 
-      // This is the last step of a reset, so the registry must not wait for its end.
+      // A reset holds back the registry's requests until it ends. Registering the schemas is the
+      // reset's last step, so release them first.
       const { endTopicReplacement } = await import('../../lab/snapshots/replacing.ts');
       const getHost = await context.hostBrokerReady;
       endTopicReplacement(getHost());

@@ -94,8 +94,8 @@ export function createRegistryAuthenticator(
 
   return {
     async authenticate(request) {
-      // Once a client has disconnected, its address is unknown, and an ACL that denies this address
-      // would not apply.
+      // Refuse a client that has already disconnected. Its address is unknown, so an ACL that
+      // denies this address would not apply.
       const { remoteHost = '' } = request;
       if (remoteHost === '') throw unauthorizedError();
 
