@@ -64,8 +64,8 @@ export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): L
 }
 
 /**
- * Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts
- * all connections.
+ * Creates the broker's network. Kafka's default of `socket.listen.backlog.size` is not applied:
+ * Node.js's longer default is kept, because a single thread accepts all connections.
  */
 export function createNetwork(settings: Settings, options: BrokerSources, log: Logger): Network {
   const { world, published: publishedAddress } = options;
@@ -87,12 +87,14 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
     : adaptCustomClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
 
-  // Nodes of a cluster in this process use the machine's files directly.
+  // `time` is set only for the nodes of a cluster in this process. Their `files` are Blumfeld's
+  // own, and need no adapter.
   const files =
     world.files && time === undefined
       ? adaptCustomFiles(world.files)
       : (world.files as World['files'] | undefined);
-  // Other threads cannot access files that exist only in this thread.
+  // With custom `files`, worker jobs run in this thread, because other threads cannot access that
+  // object.
   const threads =
     files === undefined
       ? createWorkerThreads()

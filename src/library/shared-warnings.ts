@@ -11,7 +11,8 @@ export function createWarningClaimer(
   runDirectory: string,
   profilePath: string,
 ): (message: string) => boolean {
-  // Fixtures have a directory beside that of the run's own brokers.
+  // The marks go into the directory of the run's own brokers. Fixtures get a sibling of it as
+  // `runDirectory`, so this path is the same for all.
   const directory = new SharedDirectory(resolve(runDirectory, '../brokers'));
 
   return (message) => {

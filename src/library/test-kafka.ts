@@ -39,7 +39,10 @@ export interface TestTarget
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
   /** The running brokers in this process. */
   listRunningBrokers(): readonly RunningBroker[];
-  /** Another Kafka throws NeedsBlumfeld with these arguments. */
+  /**
+   * Returns the functions that need a broker in this process. For an external Kafka, throws
+   * NeedsBlumfeld with these arguments.
+   */
   requireInProcess(feature: string, requiredCapability?: string): InProcessTarget;
 }
 
@@ -291,7 +294,10 @@ export abstract class TestKafka {
     return this.#target.time;
   }
 
-  /** @internal A runner may have replaced the clock of the tests. */
+  /**
+   * @internal The real time. It is read on the broker's side, because a runner may have replaced
+   * the clock of the tests.
+   */
   getMachineTimeMs(): number {
     return new NodeClock().now();
   }
@@ -311,7 +317,8 @@ export abstract class TestKafka {
 
   /** @internal */
   async restoreSetUpData(): Promise<void> {
-    // A held request would write to the restored topics, and an advanced clock would expire them.
+    // Undo faults and the clock first. A request that a fault holds would write to the restored
+    // topics, and an advanced clock would expire their records.
     await this.undoTestControls();
     await (this.#target.setUpStore ?? this).restore(SET_UP_SNAPSHOT_NAME);
   }

@@ -21,7 +21,10 @@ export function readPackageVersion(): string {
   return 'unknown';
 }
 
-/** The bundler defines it. It is empty in a release. */
+/**
+ * Says where a development build comes from. The bundler defines this constant, and leaves it empty
+ * in a release.
+ */
 declare const buildOrigin: string | undefined;
 
 export function formatVersionLine(): string {

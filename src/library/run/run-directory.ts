@@ -8,25 +8,43 @@ import type { ReviewNotes } from '../../lab/needs-and-risks/review-observer.ts';
 
 /** A fixture creates this file if it uses the Kafka in BLUMFELD_KAFKA. */
 export const OTHER_KAFKA_FILE = 'other-kafka';
-/** Asks the nodes to note ACLs and risks, too. */
+/**
+ * If this file exists, the nodes also record which ACLs their clients need, and which risks they
+ * take.
+ */
 export const REVIEW_REQUESTED_FILE = 'review';
-/** Asks the nodes that still run for their final summary. */
+/**
+ * `blumfeld run` creates this file when its command has ended. Nodes that still run then write
+ * their final summary.
+ */
 export const COMMAND_ENDED_FILE = 'ended';
 
 export const SUMMARY_SUFFIX = '.json';
-/** The command and a fixture may come from different releases. Only new optional members keep it. */
+/**
+ * The version of the summary's format, since `blumfeld run` and a fixture may come from different
+ * releases. Raise it for any change other than a new optional member.
+ */
 export const SUMMARY_FORMAT = 1;
 
 export interface NodeSetup {
-  /** `checked` is the profile of `blumfeld check`. Any other one refuses what its cluster would. */
+  /**
+   * `checked`: the profile of `blumfeld check`, under which the broker refuses nothing. `strict`:
+   * any other profile, under which the broker refuses what the profile's cluster would.
+   */
   readonly profile: 'checked' | 'strict' | 'none';
-  /** Those of the options. */
+  /** The names of the topics that the broker's options create. */
   readonly topics: readonly string[];
-  /** The same topics in full. A fixture of release 1.3 leaves them out, as it does `like`. */
+  /**
+   * The same topics with their partitions and configs. A fixture of release 1.3 omits this member
+   * and `like`.
+   */
   readonly requestedTopics?: readonly RequestedTopic[];
   /** The imitated release. */
   readonly like?: string | undefined;
-  /** A fixture of a release before 1.5 leaves it out, and ignores `--test-name`. */
+  /**
+   * True if the node applies `--test-name`. A fixture of a release before 1.5 omits this member,
+   * and ignores that flag.
+   */
   readonly appliesTestNames?: boolean;
 }
 
@@ -45,7 +63,10 @@ export interface NodeSummary {
   readonly reviewNotes?: ReviewNotes | undefined;
 }
 
-/** The brokers of a cluster are judged together: one may store what another has refused. */
+/**
+ * The file name begins with a key of the cluster, because the summaries of its brokers are
+ * evaluated together: one broker may store what another has refused.
+ */
 export const buildSummaryFileName = (clusterKey: string, nodeKey: string): string =>
   `${clusterKey}-${nodeKey}${SUMMARY_SUFFIX}`;
 

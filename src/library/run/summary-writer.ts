@@ -1,6 +1,7 @@
 /**
- * Keeps the summary of one node for `blumfeld run`. The file exists from the node's start, and says
- * whether it is final. So a killed node leaves most of what it saw, and the loss of the rest shows.
+ * Keeps the summary of one node for `blumfeld run`. The file is written from the node's start on,
+ * and says whether it is final. So a killed node leaves most of what it saw, and the reader can
+ * tell that the rest is missing.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
@@ -24,7 +25,10 @@ import {
 const POLL_INTERVAL_MS = 500;
 /** A large summary is saved less often, so that saving takes at most this share of the time. */
 const MAX_SAVING_TIME_SHARE = 0.005;
-/** On a busy machine, a save seems far more costly than it is. */
+/**
+ * Caps the interval between saves, because on a busy machine the measured duration of a save is far
+ * too high.
+ */
 const MAX_SAVE_INTERVAL_MS = 10_000;
 /** Keeps the names of files within the limits of file systems. */
 const MAX_CLUSTER_KEY_BYTES = 40;
@@ -36,7 +40,10 @@ interface SummarizedNode {
 
 type SummaryWriterFactory = (node: SummarizedNode) => NodeSummaryWriter | undefined;
 
-/** Returns undefined if the variable has outlived its run, as in the daemon of a build tool. */
+/**
+ * Returns undefined if the run's directory is gone. BLUMFELD_REPORT_DIR can outlive its run, as in
+ * the daemon of a build tool.
+ */
 export async function loadSummaryWriterFactory(
   path: string,
   options?: BrokerSources,
@@ -50,7 +57,8 @@ export async function loadSummaryWriterFactory(
 
   return (node) => {
     const { image, nodeId } = node.runningBroker.services;
-    // A dedicated controller gets only what the brokers have seen before.
+    // A dedicated controller writes no summary, because it gets only requests that the brokers have
+    // already seen.
     if (!image.brokers.has(nodeId)) return undefined;
 
     const reviewObserver = reviewModule && new reviewModule.ReviewObserver(new NodeClock());
@@ -78,7 +86,8 @@ function describeSetup(options: BrokerSources): NodeSetup {
 
 function chooseFileName({ services, remoteBrokers }: RunningBroker): string {
   const nodeKey = new NodeRandom().bytes(8).toString('hex');
-  // Single brokers are unrelated even if their tests give them the same cluster id.
+  // A single broker gets a cluster key of its own, because single brokers are unrelated even if
+  // their tests give them the same cluster id.
   if (remoteBrokers === undefined) return buildSummaryFileName(nodeKey, nodeKey);
 
   const clusterKey = Buffer.from(services.clusterId).toString('hex', 0, MAX_CLUSTER_KEY_BYTES);
@@ -142,7 +151,10 @@ export class NodeSummaryWriter {
     this.#isUsed = true;
   }
 
-  /** Call it before the node stops: the errors of a shutdown are not the command's. */
+  /**
+   * Saves the final summary. Call it before the node stops, so that errors of the shutdown are not
+   * blamed on the command under test.
+   */
   finish(): void {
     if (this.#isFinal) return;
 

@@ -52,7 +52,10 @@ const FIXTURE_OPTION_NAMES = Object.keys({
 
 /** A set-up file and a test file may each get their own copy of this module. */
 const DECLARED_FIXTURES_KEY = Symbol.for('blumfeld.declaredFixtures');
-/** The message, two frames of this file, and two of the caller. */
+/**
+ * How many lines of a stack trace identify a call site: the message, two frames of this file, and
+ * two of the caller.
+ */
 const CALL_SITE_LINE_COUNT = 5;
 
 interface DeclaredFixture {
@@ -61,8 +64,9 @@ interface DeclaredFixture {
 }
 
 /**
- * In the order of their declaration, until they stop. The key is the call site, so a set-up file
- * that runs again replaces the fixture of a skipped file, which no hook has stopped.
+ * Returns the fixtures that have not stopped yet, in the order of their declaration. The key is the
+ * call site. So if a set-up file runs again, its fixture replaces the one of a skipped test file,
+ * which no hook has stopped.
  */
 function getDeclaredFixtures(): Map<string, DeclaredFixture> {
   const globals = globalThis as { [DECLARED_FIXTURES_KEY]?: Map<string, DeclaredFixture> };
@@ -82,8 +86,9 @@ function getDeclaredKafka(className: KafkaClassName): Broker | Cluster {
 }
 
 /**
- * The broker does not know the options of fixtures. It also warns only at its start, which never
- * comes if the file cannot load without the option.
+ * Warns of options that look like misspelled fixture options, and removes them. The broker cannot
+ * do this: it does not know the options of fixtures, and it warns only when it starts, which never
+ * happens if the test file cannot load without the option.
  */
 function dropMisspelledOptions(className: KafkaClassName, startOptions: object): void {
   for (const [name, value] of Object.entries(startOptions)) {
@@ -115,11 +120,12 @@ function createSuiteFixture(
   dropMisspelledOptions(className, startOptions);
 
   const defaultLike = startOptions.like === undefined && process.env['BLUMFELD_LIKE']?.trim();
-  // The variable applies to all fixtures, so the run would pass without any test. Clusters are
-  // skipped without it, too.
+  // With BLUMFELD_LIKE on an external Kafka, fail the tests instead of skipping them. The variable
+  // applies to all fixtures, so the run would pass without any test. Clusters are exempt, since
+  // they are skipped there anyway.
   if (defaultLike && className === 'Broker') rules.skipOnOtherKafka ??= false;
 
-  // The report contains the errors of recorded requests.
+  // Record requests by default, because the report of a failed test lists their errors.
   const options = { requests: true, ...startOptions, ...(defaultLike && { like: defaultLike }) };
   if (thread === true || addressVariables.length > 0) {
     return new OwnThreadFixture(className, options, rules, addressVariables);
@@ -137,8 +143,8 @@ export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtu
   ): Broker | Cluster {
     const fixture = createSuiteFixture(className, options);
 
-    // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the
-    // later broker.
+    // CommonJS and `describe` cannot await the start, so tests get a proxy that forwards to the
+    // broker once it runs.
     const kafka = new Proxy(Object.create(KAFKA_CLASSES[className].prototype) as Broker | Cluster, {
       get: (_target, name) => (name === 'then' ? undefined : fixture.getMember(name)),
     });

@@ -74,8 +74,8 @@ export function fixturesOf(jest: Jest) {
     jest.afterEach(endTest, timeoutMs);
     jest.afterAll(stop, timeoutMs);
 
-    // The file has declared its hooks by then. They close the clients, which need the broker for
-    // that.
+    // Move `stop` behind the other hooks, once the test file has declared them. Those hooks close
+    // the clients, which need a running broker for that.
     const hooks = getJestState().currentDescribeBlock?.hooks;
     void Promise.resolve().then(() =>
       hooks?.sort((a, b) => Number(a.fn === stop) - Number(b.fn === stop)),

@@ -48,7 +48,10 @@ function takeFailedHook(hooks: Set<Test>): Test | undefined {
   return failedHooks[0];
 }
 
-/** Mocha can skip a test only from within. */
+/**
+ * Wraps the test so that a NeedsBlumfeld error skips it. Mocha can skip a running test only from
+ * within its function.
+ */
 function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
   const { fn } = test;
   if (fn.length > 0) return;
@@ -104,8 +107,8 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
 
     const afterAllHook = createHook(() => reportFailedSetUp().then(() => fixture.stop()));
     const beforeAllHook = createHook((context) => {
-      // The suite has declared its hooks by now. They close the clients, which need the broker for
-      // that.
+      // Register the stop only now, so that it runs after the suite's own hooks. Those hooks close
+      // the clients, which need a running broker for that.
       context.test.parent.afterAll(HOOK_TITLE, afterAllHook);
       beforeAllHooks = new Set(listHooks(context.test.parent, 'beforeAll'));
       beforeEachHooks = new Set(listHooks(context.test.parent, 'beforeEach'));

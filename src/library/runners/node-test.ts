@@ -1,5 +1,6 @@
 /**
- * The fixtures of `blumfeld/node-test`, with the functions of `node:test` that have to know them.
+ * The fixtures of `blumfeld/node-test`, and wrappers of `test` and `before` from `node:test` that
+ * cooperate with them.
  */
 import { AsyncResource } from 'node:async_hooks';
 import type * as NodeTest from 'node:test';
@@ -27,7 +28,10 @@ const findSkipError = () =>
 /** A function with a second parameter ends with that callback, and must not return a promise. */
 const hasCallback = (run: TestFunction): boolean => run.length > 1;
 
-/** `node:test` can skip a test only from within. */
+/**
+ * Wraps a test so that a NeedsBlumfeld error skips it. `node:test` can skip a running test only
+ * from within its function.
+ */
 function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
   if (hasCallback(run)) return run;
 
@@ -47,13 +51,13 @@ function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
     }
   };
 
-  // A test without a title has the name of its function.
+  // Keep the function's name, because it is the title of a test that has no other.
   return Object.defineProperty(wrappedTest, 'name', { value: run.name });
 }
 
 /**
- * At the top level of a file, `node:test` runs each `before` at once, without waiting for the
- * previous one.
+ * Wraps a `before` hook so that it waits for the fixtures to start. At the top level of a file,
+ * `node:test` runs each `before` at once, without waiting for the previous one.
  */
 function withFixturesStarted(run: TestFunction): TestFunction {
   return async function (context) {
@@ -94,7 +98,8 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   const options = { timeout: fixture.timeoutMs };
   const stop = (): Promise<void> => {
     activeFixtures.delete(fixture);
-    // Nothing else shows that a hook has timed out, or that the runner's own `before` has failed.
+    // If no test has begun, print the report on the set-up. That is the only sign that a hook has
+    // timed out, or that an unwrapped `before` has failed.
     if (!fixturesInSetUp.delete(fixture)) return fixture.stop();
     return fixture.printSetUpReport().then(() => fixture.stop());
   };
@@ -114,13 +119,14 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   }, options);
   runner.beforeEach(async (hookContext) => {
     const context = hookContext as Context;
-    // The suite has declared its hooks by now. They close the clients, which need the broker for
-    // that.
+    // Register the stop only now, so that it runs after the suite's own hooks. Those hooks close
+    // the clients, which need a running broker for that.
     if (!hasFinalStopHook) registerFinalStopHook();
     hasFinalStopHook = true;
     fixturesInSetUp.delete(fixture);
 
-    // `afterEach` does not run for a test that skips itself, or if another hook has failed.
+    // Also end the test in `context.after`, because `afterEach` does not run for a test that skips
+    // itself, or if another hook has failed.
     context.after(() =>
       context.passed === false ? endTest(context) : fixture.endTest(context, 'skipped'),
     );
@@ -132,7 +138,8 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
 
 export function fixturesOf(runner: typeof NodeTest) {
   const { describe, beforeEach, afterEach, after } = runner;
-  // The runner reports the place of the call, which a wrapper would hide.
+  // Wrap `test` only for an external Kafka, because the runner reports where `test` was called, and
+  // a wrapper would hide that place.
   const test =
     getExternalKafkaAddress() === ''
       ? runner.test

@@ -29,11 +29,17 @@ export interface FixtureRules {
   readonly skipOnOtherKafka?: boolean | undefined;
 }
 
-/** `skipped`: by the test itself. */
+/**
+ * `skipped` means that the test has skipped itself. NeedsBlumfeld means that it cannot run on the
+ * external Kafka.
+ */
 export type TestOutcome = 'passed' | 'failed' | 'skipped' | NeedsBlumfeld;
 
 const HOOK_TIMEOUT_MS = 120_000;
-/** The longest timer. The wait for other files has its own limit. */
+/**
+ * The longest possible timer, for hooks on an external Kafka. They wait there for the fixtures of
+ * other files, and that wait has its own limit.
+ */
 const NO_TIMEOUT_MS = 2 ** 31 - 2;
 /** An explanation may take seconds. When many tests fail, only the first ones get one. */
 const MAX_EXPLAINED_FAILURES = 10;
@@ -54,7 +60,10 @@ export function splitFixtureRules<Options extends FixtureRules>(options: Options
   return { rules: { beforeEach, endWaits, skipOnOtherKafka }, startOptions };
 }
 
-/** Settings usually apply to all fixtures, so the run would pass without any test. */
+/**
+ * A mismatch of settings fails the tests by default. Settings usually apply to all fixtures, so
+ * skipping would let the run pass without any test.
+ */
 const isSkippedByDefault = (error: NeedsBlumfeld): boolean => !('settings' in error);
 
 function validateRules({ beforeEach = 'reset', ...switches }: FixtureRules): void {
@@ -73,7 +82,8 @@ function validateRules({ beforeEach = 'reset', ...switches }: FixtureRules): voi
 export class SuiteFixture {
   readonly timeoutMs = getExternalKafkaAddress() === '' ? HOOK_TIMEOUT_MS : NO_TIMEOUT_MS;
   /**
-   * After `start`: why another Kafka cannot have the options, so that all tests have to be skipped.
+   * Set by `start` if the external Kafka cannot provide the fixture's options. All tests then have
+   * to be skipped.
    */
   skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
@@ -87,7 +97,7 @@ export class SuiteFixture {
   #cleanupPromise: Promise<void> | undefined;
   #kafka: Broker | Cluster | undefined;
   #testData: TestData | undefined;
-  /** The end of the latest test or failed set-up. */
+  /** When the current set-up began: at the end of the latest test or failed set-up. */
   #setUpStartMs = 0;
   #executedCount = 0;
   #failureCount = 0;
@@ -152,7 +162,10 @@ export class SuiteFixture {
     }
   }
 
-  /** The runners give other hooks no common way to add to the error of a set-up. */
+  /**
+   * Prints the report on a failed set-up to standard error, because the runners have no common way
+   * to add it to the error of another hook.
+   */
   async printSetUpReport(): Promise<void> {
     try {
       const waitLines = await this.#waits.endSetUp();
@@ -160,7 +173,7 @@ export class SuiteFixture {
       if (report !== '') process.stderr.write(`Blumfeld's report on the set-up:\n${report}\n`);
       await this.#beginSetUp();
     } catch (error) {
-      // The broker's thread may have died. The hooks still have to stop the fixture.
+      // Only warn: the broker's thread may have died, and the hooks still have to stop the fixture.
       this.#warnOnce(`there is no report on the set-up: ${getErrorMessage(error)}`);
     }
   }
@@ -208,7 +221,8 @@ export class SuiteFixture {
       const likeHint = process.env['BLUMFELD_LIKE']?.trim()
         ? '. BLUMFELD_LIKE also sets the option like'
         : '';
-      // With the error as its cause, this one would skip the tests.
+      // The new error has no `cause`, because a NeedsBlumfeld among its causes would make the
+      // runner skip the tests.
       return Promise.reject(
         new Error(
           `${reason}\nNo test of this fixture can run. To skip them, set skipOnOtherKafka: true${likeHint}`,

@@ -11,7 +11,10 @@ const MAX_LISTED_LOSSES = 5;
 
 export class TestData {
   readonly #kafka: Broker | Cluster;
-  /** Undefined for the default: a reset that the user may not know of. */
+  /**
+   * Undefined if the user has not set `beforeEach`. The data is then reset, with a warning if that
+   * deletes what a set-up has prepared.
+   */
   readonly #mode: CleanupMode | undefined;
   readonly #warn: (message: string) => void;
   #isBeforeFirstTest = true;
@@ -38,7 +41,8 @@ export class TestData {
     const kafka = this.#kafka;
     if (this.#mode === 'keep') return;
 
-    // A broker cannot start without an active controller.
+    // Restart the controllers before the brokers, because a broker cannot start without an active
+    // controller.
     if (kafka instanceof Cluster) {
       for (const node of [...kafka.controllers, ...kafka.brokers]) {
         if (!node.isRunning) await node.restart();

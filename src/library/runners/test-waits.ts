@@ -37,11 +37,12 @@ export class TestWaits {
   }
 
   waitFor(kafka: TestKafka, condition: Condition, options: WaitOptions = {}): Promise<unknown> {
-    // The broker warns of such an argument.
+    // Pass invalid options on unchanged, so that the broker warns of them.
     if (typeof options !== 'object' || options === null) return kafka.waitFor(condition, options);
 
     const wait = this.#begin(options.signal, async () => {
-      // This also marks the rejection as handled, since the test may never await it.
+      // Awaiting `resultPromise` here also marks its rejection as handled, since the test may never
+      // await it.
       if (wait.isEnded) return describeFailure(resultPromise);
 
       const isAboutState = 'messages' in condition || 'group' in condition;
@@ -112,7 +113,10 @@ export class TestWaits {
     return this.endTest(SET_UP, true);
   }
 
-  /** The waits of a set-up that has succeeded may serve all tests. */
+  /**
+   * Stops tracking the waits of a set-up that has succeeded, so that they continue through all
+   * tests.
+   */
   keepSetUpWaits(): void {
     for (const wait of this.#pendingWaits) {
       if (wait.runningOwners.has(SET_UP)) this.#pendingWaits.delete(wait);
@@ -124,7 +128,7 @@ export class TestWaits {
   }
 
   #begin(callerSignal: AbortSignal | undefined, describe: PendingWait['describe']): PendingWait {
-    // jsdom may lack `AbortSignal.any`.
+    // The caller's signal is forwarded by hand, because jsdom may lack `AbortSignal.any`.
     const abortController = new AbortController();
     const abort = (): void => abortController.abort();
     callerSignal?.addEventListener('abort', abort);

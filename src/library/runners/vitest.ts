@@ -6,7 +6,7 @@ interface Context {
   readonly task: {
     readonly result?: { readonly state: string; readonly errors?: readonly { message: string }[] };
   };
-  /** Throws. */
+  /** Skips the test by throwing. */
   readonly skip: (note: string) => never;
   readonly onTestFinished: Hook;
 }
@@ -14,7 +14,7 @@ interface Context {
 type Hook = (run: (context: Context) => Promise<void>, timeoutMs: number) => void;
 
 interface Task {
-  /** Only a file or suite has them. */
+  /** The children. Only a file or a suite has them, and not a test. */
   readonly tasks?: readonly Task[];
   readonly result?: { readonly state: string; readonly hooks?: { readonly beforeAll?: string } };
 }
@@ -26,7 +26,7 @@ const OUTCOME_BY_STATE: Readonly<Record<string, TestOutcome>> = { pass: 'passed'
 const listSuites = (task: Task): readonly Task[] =>
   task.tasks === undefined ? [] : [task, ...task.tasks.flatMap(listSuites)];
 
-/** Vitest leaves this state if the hook throws or times out. */
+/** The state of `beforeAll` stays `run` in Vitest if the hook throws or times out. */
 const hasUnfinishedSetUp = ({ result }: Task): boolean => result?.hooks?.beforeAll === 'run';
 
 export const fixturesOf = (vitest: Vitest): Fixtures =>
@@ -45,7 +45,8 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
       await fixture.printSetUpReport();
     };
 
-    // The suite is the last argument. Some releases pass a context first, and refuse to name it.
+    // The suite is the hook's last argument. It is read from `arguments`, because some releases of
+    // Vitest pass a context first, and reject a plain parameter for it.
     vitest.beforeAll(function () {
       unreportedSuites = listSuites(arguments[arguments.length - 1] as Task);
       return fixture.start();
@@ -63,7 +64,8 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
         if (error !== undefined && report !== '') error.message += `\n\n${report}\n`;
       }, timeoutMs);
 
-      // The set-up of a concurrent suite may still run.
+      // Report only suites that have failed, because the set-up of a concurrent suite may be
+      // unfinished just because it still runs.
       await reportFailedSetUp(
         (suite) => hasUnfinishedSetUp(suite) && suite.result?.state === 'fail',
       );

@@ -152,7 +152,7 @@ export class BrokerThread {
     return toReference({ kind: 'opaque', id: this.#testObjects.add(value), error });
   }
 
-  /** The fields of a logger, such as its stream, cannot be copied. */
+  /** Sends only the logger's methods, because its fields, such as its stream, cannot be copied. */
   #encodeLogger(logger: Logger): Encoded<TestReference> {
     return {
       kind: 'object',
@@ -241,6 +241,7 @@ export class BrokerThread {
   }
 
   #handleEnd(cause: Error): void {
+    // Hide the properties of the stand-ins, since reading them throws once the thread has ended.
     // Runners serialize the values of a failed assertion later, which must not throw.
     for (const standIn of this.#brokerObjects.listStandIns()) {
       for (const name of Object.keys(standIn)) {
@@ -248,7 +249,8 @@ export class BrokerThread {
       }
     }
 
-    // After the last test, nobody would handle a rejection.
+    // Pending promises are rejected only if the thread has died. At a regular end, after the last
+    // test, nobody would handle the rejection.
     if (!this.#isEnding) {
       this.#deathCause = cause;
       for (const resolvers of this.#resolversByPromiseId.values()) {

@@ -2,7 +2,10 @@
 import type { Environment } from '../../basics/environment.ts';
 import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../client-variables.ts';
 
-/** Suites nest, and all are declared before the first one starts. The last entry wins. */
+/**
+ * The variables of each fixture. There may be several at once, because suites nest, and all are
+ * declared before the first one starts. The last entry wins.
+ */
 const variablesByFixture = new Map<object, Environment>();
 const originalValueByName = new Map<string, string | undefined>();
 
@@ -17,7 +20,8 @@ export function parseEnvOption(option: unknown): readonly string[] {
       typeof item === 'string' ? item.split(',').map((name) => name.trim()) : '',
     );
   if (!names.every(isVariableName)) {
-    // A mistaken value, such as `process.env`, may contain secrets.
+    // The message does not show the value, because a mistaken one, such as `process.env`, may
+    // contain secrets.
     throw new TypeError(
       "the option env takes true, or the names of the variables for the broker's address, such as 'KAFKA_BROKERS', without values",
     );
@@ -42,7 +46,8 @@ function replaceVariables(changeFixtures: () => void): void {
   const variables = mergeVariables();
 
   for (const name of Object.keys({ ...previousVariables, ...variables })) {
-    // The test may have set its own value in the meantime.
+    // Leave an unchanged variable alone, because the test may have set its own value in the
+    // meantime.
     if (variables[name] === previousVariables[name]) continue;
     if (previousVariables[name] === undefined) originalValueByName.set(name, process.env[name]);
 
@@ -53,7 +58,8 @@ function replaceVariables(changeFixtures: () => void): void {
 }
 
 /**
- * Earlier fixtures keep only their address variables: their login would not fit the last broker.
+ * Merges the variables of all fixtures. Of the earlier ones, only the variables with the address
+ * remain, because their login would not fit the last fixture's broker.
  */
 function mergeVariables(): Environment {
   const environments = [...variablesByFixture.values()];

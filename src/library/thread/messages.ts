@@ -14,7 +14,10 @@ export type BrokerReference =
   | { readonly kind: 'function' | 'promise'; readonly id: number }
   | { readonly kind: 'object'; readonly id: number; readonly shape: ObjectShape };
 
-/** The broker only passes on an `opaque` object, such as the result of a condition. */
+/**
+ * An `opaque` reference is an object of the test that the broker only hands back without reading
+ * it, such as the result of a condition.
+ */
 export type TestReference =
   | ReturnedReference
   | { readonly kind: 'function'; readonly id: number }

@@ -10,7 +10,10 @@ interface OpenThread {
   end(): Promise<void>;
 }
 
-/** Jest loads this file again for each test file. */
+/**
+ * The key under which the open threads are kept on `process`. A variable of this module would not
+ * do, since Jest loads it again for each test file.
+ */
 const OPEN_THREADS_KEY = Symbol.for('blumfeld.openThreads');
 
 /** Returns the function to call when the thread has ended. */
@@ -27,7 +30,8 @@ export function trackOpenThread(thread: OpenThread): () => void {
     });
   }
 
-  // A process runs one sandbox at a time.
+  // End the threads of earlier test files. A process runs one Jest sandbox at a time, so those with
+  // another `globalThis` are abandoned.
   for (const [earlierThread, sandbox] of sandboxByThread) {
     if (sandbox !== globalThis) void earlierThread.end();
   }

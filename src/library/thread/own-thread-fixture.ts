@@ -19,7 +19,10 @@ export class OwnThreadFixture extends SuiteFixture {
   readonly #className: KafkaClassName;
   readonly #options: BrokerOptions;
   readonly #addressVariables: readonly string[];
-  /** Fixtures take turns on another Kafka, so there, each starts only with its suite. */
+  /**
+   * Set if the tests use an external Kafka. Fixtures take turns on it, so this one then starts with
+   * its suite, and not while the file loads.
+   */
   readonly #externalAddress = getExternalKafkaAddress();
   #thread: BrokerThread | undefined;
   #standIn: Broker | Cluster | undefined;
@@ -103,7 +106,10 @@ export class OwnThreadFixture extends SuiteFixture {
 export const isClockObject = (option: unknown): boolean =>
   isObjectOrFunction(option) && 'now' in option;
 
-/** The broker would have to wait for the test's thread, which may be waiting for the broker. */
+/**
+ * Rejects options with functions that the broker calls synchronously. The broker would have to wait
+ * for the test's thread, which may itself be waiting for the broker.
+ */
 function rejectSynchronousOptions({ clock, world, onTransactionStep }: BrokerOptions): void {
   const clockObject = isClockObject(clock) ? clock : undefined;
 

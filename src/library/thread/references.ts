@@ -1,7 +1,7 @@
 /**
- * The objects that one thread has lent to the other by id. An object is kept until the other thread
- * has collected its stand-in. Both sides count the transfers, because a release may cross a new
- * one.
+ * The objects that one thread has lent to the other by id. An object is kept until the other
+ * thread's stand-in for it has been garbage-collected. Both sides count how often an id was sent,
+ * because the object may be sent again while its release is on the way.
  */
 
 export interface ReferenceRelease {

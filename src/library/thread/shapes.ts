@@ -87,7 +87,10 @@ export function createStandInFactory(
 ): (shape: ObjectShape) => object {
   const prototypeByShapeId = new Map<number, object>();
 
-  /** The members of an `owner` also work without it, as in `after(fault.remove)`. */
+  /**
+   * Defines forwarding members on `object`. With an `owner`, they are bound to it, and so also work
+   * without `this`, as in `after(fault.remove)`.
+   */
   function defineMembers(object: object, members: readonly Member[], owner?: object): object {
     for (const { key, kind, isEnumerable } of members) {
       const get = function (this: object): unknown {
@@ -124,7 +127,10 @@ export function createStandInFactory(
   };
 }
 
-/** `console.log` would show `[Getter]` for each field. */
+/**
+ * Gives `console.log` the values of a stand-in's fields. It would otherwise show `[Getter]` for
+ * each.
+ */
 function readFields(this: object): object {
   return { ...this };
 }

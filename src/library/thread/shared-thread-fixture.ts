@@ -1,4 +1,7 @@
-/** A fixture whose broker runs in the test's thread. It says when the broker needs its own. */
+/**
+ * A fixture whose broker runs in the test's thread. It tells the user if the broker needs a thread
+ * of its own.
+ */
 import {
   nameTemporaryPathsAfterProcess,
   removeDirectoriesOfDeadProcesses,
@@ -12,7 +15,10 @@ import {
   SuiteFixture,
 } from '../runners/suite-fixture.ts';
 
-/** A busy machine causes shorter blocks, and clients wait longer. */
+/**
+ * A block of the event loop is reported from this duration on. Blocks that a busy machine causes
+ * are shorter, and those of a client that waits for the broker are longer.
+ */
 const MIN_REPORTED_BLOCK_MS = 4000;
 const REMEDY = 'give the fixture the option thread: true';
 

@@ -25,7 +25,8 @@ import {
   toReference,
 } from './values.ts';
 
-// The library loads afterwards, so that the blocked parent learns of a failure to load it.
+// Connect before the library is imported, so that the blocked parent thread learns of a failure to
+// load it.
 const parent = connectToBlockingParent<
   MessageToBroker,
   CallResult<BrokerReference>,
@@ -140,14 +141,16 @@ parent.onRequest((message) => {
   }
 });
 
-// A listener that throws is the test's failure, which the broker has to survive.
+// An exception from a listener of the test is passed to the test's thread. It is the test's
+// failure, and must not end the broker's thread.
 process.on('unhandledRejection', (reason, promise) => {
   const isFromTest = isObjectOrFunction(reason) && testObjects.findId(reason) !== undefined;
   if (!isFromTest && !callbackPromises.has(promise)) throw reason;
   parent.emit({ kind: 'listenerError', value: encode(reason) });
 });
 
-// These then reach the test's listeners, and do so before the result of the call that caused them.
+// Warnings and standard error are sent as messages. They thus reach the test's listeners, and
+// arrive before the result of the call that caused them.
 process.emitWarning = (...args: unknown[]) => parent.emit({ kind: 'warning', value: encode(args) });
 
 process.stderr.write = (text: unknown) => {

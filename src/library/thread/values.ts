@@ -72,7 +72,7 @@ export function encodeValue<Reference>(
 
   function encodeBuiltIn(value: object): Encoded<Reference> {
     if (Array.isArray(value)) return { kind: 'array', items: Array.from(value, encode) };
-    // A view would be cloned with all the memory behind it.
+    // Copy the bytes, because cloning a view would also clone the whole ArrayBuffer behind it.
     if (types.isUint8Array(value)) return { kind: 'bytes', bytes: new Uint8Array(value) };
     if (types.isDate(value)) return { kind: 'date', timeMs: value.getTime() };
     if (types.isRegExp(value)) return { kind: 'regexp', source: value.source, flags: value.flags };
@@ -95,7 +95,7 @@ export function encodeValue<Reference>(
     );
 
     if (isErrorObject(value)) {
-      // A DOMException inherits its message.
+      // `message` is added explicitly, because it is no own property of a DOMException.
       return {
         kind: 'error',
         name: value.name,
@@ -108,7 +108,10 @@ export function encodeValue<Reference>(
   return encode(rootValue);
 }
 
-/** Unlike `isError`, this is false for a decoded record that has the fields of an error. */
+/**
+ * Whether the value is a real Error or DOMException. Unlike `isError`, this is false for plain data
+ * that merely has the fields of an error, such as a decoded Kafka record.
+ */
 export const isErrorObject = (value: unknown): value is Error =>
   ['[object Error]', '[object DOMException]'].includes(Object.prototype.toString.call(value));
 
