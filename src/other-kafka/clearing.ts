@@ -19,7 +19,10 @@ interface PartitionEnd extends TopicPartition {
   readonly hasRecords: boolean;
 }
 
-/** Consumers commit every five seconds by default. */
+/**
+ * How long a group with members gets to commit the end offsets. Consumers commit every five seconds
+ * by default.
+ */
 const COMMIT_WAIT_TIMEOUT_MS = 7000;
 
 /** Returns the sum of the new start offsets of each topic. */
@@ -31,7 +34,7 @@ export async function clearExternalKafka(kafka: Kafka): Promise<ReadonlyMap<stri
     groupIds.map((groupId) => waitForGroupToCatchUp(groupId, clearedPartitionKeys, kafka)),
   );
 
-  // The consumers may have written records meanwhile.
+  // Fetch the ends again, because the consumers may have produced further records meanwhile.
   const partitionEnds = await fetchClearablePartitionEnds(kafka);
   const nonEmptyTopics = groupByTopic(partitionEnds.filter(({ hasRecords }) => hasRecords));
   await Promise.all(
@@ -72,8 +75,8 @@ async function fetchClearableEndsOfTopic(
 
   const policy = configs[0]?.value ?? '';
   const isChangelog = topic.endsWith('-changelog') && policy.includes('compact');
-  // Running clients keep their schema ids and state stores, which would no longer match these
-  // topics.
+  // The schemas and the changelogs of Kafka Streams are not cleared. Running clients keep their
+  // schema ids and state stores, which would no longer match these topics.
   if (topic === SCHEMAS_TOPIC || isChangelog) return [];
 
   const partitions = await fetchReadablePartitions(kafka, topic);
@@ -96,7 +99,10 @@ async function fetchClearableEndsOfTopic(
   return partitionEnds;
 }
 
-/** Kafka does not move a group with members, so they have to reach the end themselves. */
+/**
+ * Waits until a group with members has committed the end of the cleared partitions. Kafka does not
+ * allow changing the offsets of such a group, so its members have to get there themselves.
+ */
 async function waitForGroupToCatchUp(
   groupId: string,
   clearedPartitionKeys: ReadonlySet<string>,
@@ -125,7 +131,10 @@ async function waitForGroupToCatchUp(
   }
 }
 
-/** An offset among the deleted records would be out of range for the group's next consumer. */
+/**
+ * Moves the offsets of a group without members to the end. An offset among the deleted records
+ * would be out of range for the group's next consumer.
+ */
 async function advanceEmptyGroupOffsets(
   groupId: string,
   endOffsetByPartition: ReadonlyMap<string, number>,

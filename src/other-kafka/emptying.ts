@@ -19,13 +19,19 @@ import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 const RETRY_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 5;
 
-/** A member has joined again, or the group has expired. */
+/**
+ * Errors after which the deletion of a group is tried again: a member has joined again, or the
+ * group has expired.
+ */
 const RETRIABLE_DELETE_GROUP_ERRORS: readonly number[] = [
   ErrorCode.NON_EMPTY_GROUP,
   ErrorCode.GROUP_ID_NOT_FOUND,
 ];
 
-/** The client has been told the result, but the markers are not written yet. */
+/**
+ * The states of a transaction whose client has been told the result, but whose markers are not
+ * written yet.
+ */
 const PREPARED_TRANSACTION_STATES = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
 export const listNonInternalTopics = async (kafka: Kafka): Promise<readonly Topic[]> =>
@@ -71,22 +77,23 @@ export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
 }
 
 /**
- * Afterwards, the `topicsToCreate` topics are new, and everything else is gone. Returns the clients
- * that were still at work, in words: Kafka does not help them to recover.
+ * Deletes all topics and groups, and creates `topicsToCreate` anew. Returns descriptions of the
+ * clients that were still active, for a warning, since Kafka does not help them to recover.
  */
 export async function wipeCluster(
   topicsToCreate: readonly NewTopic[],
   kafka: Kafka,
 ): Promise<readonly string[]> {
-  // Kafka aborts a transaction only by fencing its producer. Otherwise, the next test would see
-  // half of it.
+  // Abort open transactions, or the next test would see half of one. Kafka can do that only by
+  // fencing the producer.
   const openTransactionalIds = await listTransactionalIds(['Ongoing'], kafka);
   for (const transactionalId of openTransactionalIds) {
     await abortTransaction(transactionalId, kafka);
   }
   await waitForTransactionMarkers(kafka);
 
-  // Kafka deletes the state of a share group only while its topics exist.
+  // Share groups go before the topics, because Kafka deletes the state of a share group only while
+  // its topics exist.
   const activeShareGroupIds = await removeGroups(kafka, 'share');
   await replaceTopics(topicsToCreate, kafka);
   // The other groups come last, so that no member commits its position in a deleted topic
@@ -138,8 +145,8 @@ async function removeTopics(names: readonly string[], kafka: Kafka): Promise<voi
 }
 
 /**
- * Returns the groups that had members. Those that still run create their group anew. Default:
- * groups of all types.
+ * Deletes the groups of `type`, or all groups. Returns those that had members. A member that still
+ * runs will create its group again.
  */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
   const groups = await new RetryBackoff(kafka, RETRY_TIMEOUT_MS).run(() => listGroups(kafka));
@@ -176,7 +183,10 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   }
 }
 
-/** Leaves in the name of the member. The deletion of the group shows whether this has worked. */
+/**
+ * Sends the member's own request to leave the group. The response is not checked, since the
+ * deletion of the group shows whether it has worked.
+ */
 function removeMember(
   { groupId, type }: GroupDescription,
   { memberId, groupInstanceId, isClassic }: GroupMemberDescription,

@@ -1,8 +1,8 @@
 /**
- * Decides whether a fixture may queue for a cluster: one without topics and groups, or one that
- * fixtures have used before. The guard only reads, and refuses a cluster that it cannot see
- * completely. The contents of a used cluster may be those of a running test, so `inventory.ts`
- * examines them once the fixture has the lock.
+ * Decides whether a fixture may use an external cluster, and so wait for its lock. The cluster must
+ * have no topics and groups, or must have been used by fixtures before. This check only reads, and
+ * refuses a cluster that it cannot see completely. The contents of a used cluster may be those of a
+ * running test, so `inventory.ts` examines them once the fixture has the lock.
  */
 import { escapeControlCharacters } from '../basics/control-characters.ts';
 import { listAcls } from '../admin/acls.ts';
@@ -30,23 +30,30 @@ export interface VerifiedThrowawayCluster {
 interface ClusterInspection extends Omit<VerifiedThrowawayCluster, 'bootstrapServers'> {
   readonly address: string;
   readonly hasFixtureMarker: boolean;
-  /** What makes the cluster more than an empty one, in words. */
+  /**
+   * Descriptions of the cluster's topics, groups and ACLs, for the error message. Empty for an
+   * empty cluster.
+   */
   readonly contents: readonly string[];
 }
 
 const MAX_LISTED_NAMES = 3;
-/** A broker that has just started may still be loading its groups. */
+/**
+ * How long ListGroups is retried, since a broker that has just started may still be loading its
+ * groups.
+ */
 const GROUP_LOADING_TIMEOUT_MS = 10_000;
 
 export const ACLS_PRESENT_REASON = 'ACLs, which may hide topics and groups';
 
 /**
- * The note of a used cluster, which permits no deletion. With the cluster id in it, a copy of the
- * quotas marks no other one.
+ * The name of the note (see `notes.ts`) that marks a cluster as used by fixtures. The note alone
+ * permits no deletion. It contains the cluster id, so that quotas that are copied to another
+ * cluster do not mark that one.
  */
 export const buildClusterMarkerName = (clusterId: string): string => `used-${clusterId}`;
 
-/** The fixtures of 1.0.0 delete everything in a cluster with this note. */
+/** The marker note of release 1.0.0, whose fixtures delete everything in a cluster that has it. */
 export const buildLegacyClusterMarkerName = (clusterId: string): string => `mark-${clusterId}`;
 
 /**
@@ -67,7 +74,7 @@ export async function verifyThrowawayCluster(
     result.status === 'rejected' ? [result.reason] : [],
   );
 
-  // Clients also leave out a bootstrap server that does not run.
+  // A bootstrap server that is down is skipped, as clients do. Any other failure is an error.
   const isDown = (error: unknown): boolean =>
     error instanceof Refusal && error.kind === 'unavailable';
   const [primaryInspection] = bootstrapInspections;

@@ -1,11 +1,12 @@
 /**
- * Tells what tests wrote from the data of people. A fixture that has the lock notes digests of the
- * cluster's contents, each second. The next fixture may delete only:
+ * Distinguishes what tests have written to an external Kafka from data that people have put there.
+ * Each second, the fixture that has the lock stores digests of the cluster's contents in notes
+ * (quotas of unused client ids). The next fixture may delete only:
  *
- * - a topic or group that is still in a noted state. A clean end removes the states, so a killed
- *   run has left it;
- * - an empty topic or group with a noted name, which an unclosed client has created again. The
- *   latest names stay.
+ * - a topic or group whose state still matches a stored digest. A clean end removes these digests,
+ *   so a killed run has left it;
+ * - an empty topic or group whose name matches a stored digest, which an unclosed client has
+ *   created again. The digests of the latest names are kept after a clean end.
  *
  * A note that is late or missing leads to a refusal, and never to a deletion.
  */
@@ -31,7 +32,7 @@ type DigestKind = 'names' | 'states';
 const UPDATE_INTERVAL_MS = 1000;
 const LISTING_TIMEOUT_MS = 30_000;
 const DIGEST_LENGTH = 8;
-/** A client id has at most 32,767 bytes. */
+/** The digests are part of a note's client id, which has at most 32,767 bytes. */
 const DIGESTS_PER_NOTE = 500;
 const MAX_RETAINED_NAMES = DIGESTS_PER_NOTE;
 const MAX_LISTED_RESOURCES = 20;
@@ -51,7 +52,10 @@ const formatList = (descriptions: readonly string[]): string =>
 export class TestDataInventory {
   readonly #kafka: Kafka;
   readonly #lock: ClusterLock;
-  /** The notes in the cluster. A broker may show older ones. */
+  /**
+   * The names of the notes in the cluster. They are tracked here, because a broker may still show
+   * older ones.
+   */
   readonly #notes: Readonly<Record<DigestKind, Set<string>>>;
   #pendingUpdate: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -112,7 +116,10 @@ export class TestDataInventory {
     );
   }
 
-  /** Never rejects, because a test may delete a topic or stop a leader at any moment. */
+  /**
+   * Stores the digests of the current contents. Failures are ignored, because a test may delete a
+   * topic or stop a leader at any moment.
+   */
   update(): Promise<void> {
     this.#pendingUpdate = this.#pendingUpdate
       .then(() => this.#recordContents())
@@ -126,7 +133,7 @@ export class TestDataInventory {
     await this.#pendingUpdate;
   }
 
-  /** Gives the emptied cluster back. */
+  /** Stops, and removes the digests of the states. Call it when the cluster has been emptied. */
   async close(): Promise<void> {
     await this.stop();
     await this.#replaceNotes('states', []);
@@ -155,7 +162,8 @@ export class TestDataInventory {
   async #recordContents(): Promise<void> {
     if (this.#isStopped) return;
     const contents = await listClusterResources(this.#kafka);
-    // A lost lock never comes back, so this fixture had it while it read.
+    // Check the lock after the read. A lost lock is never regained, so holding it now proves that
+    // it was held during the read.
     await this.#lock.assertHeld();
 
     const nameDigests = new Set([

@@ -1,8 +1,9 @@
 /**
  * Lets fixtures use a cluster one after another, in the order of their arrival, from any process or
- * machine. This is Lamport's bakery algorithm with a note for each fixture: its value is the
- * ticket, which is missing while the fixture chooses one. A fixture decides only on notes that
- * include its own latest change, and so all earlier changes of the others.
+ * machine. This is Lamport's bakery algorithm. Each fixture stores a note in the cluster, as the
+ * quota of an unused client id. The note's value is the fixture's ticket, and is missing while the
+ * fixture chooses one. A fixture decides only on a list of notes that includes its own latest
+ * change, and so also all earlier changes of the others.
  */
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -19,11 +20,14 @@ import {
 
 /** A test fixture. It stores its note in the cluster, as the quota of an unused client id. */
 export interface LockRequester {
-  /** One word. Fixtures with the same one were opened by the same thread. */
+  /**
+   * Identifies the thread that has opened the fixture. It must be one word, since it becomes part
+   * of the note's name.
+   */
   readonly threadId: string;
   /** For the messages of other fixtures, such as `process 12 on laptop`. */
   readonly label: string;
-  /** Tells the person who runs the tests. */
+  /** Prints a message for the person who runs the tests. */
   readonly log: (message: string) => void;
   readonly signal?: AbortSignal | undefined;
 }
@@ -34,8 +38,8 @@ const HEARTBEAT_INTERVAL_MS = 1000;
 const PROPAGATION_POLL_INTERVAL_MS = 2;
 const PROPAGATION_TIMEOUT_MS = 30_000;
 /**
- * Waiting is counted in polls and not by a clock, so that a machine that stands still takes the
- * lock from no one.
+ * Waiting is counted in polls and not by a clock, so that a fixture does not consider the others
+ * dead after its machine was suspended.
  */
 const POLL_INTERVAL_MS = 100;
 /** Polls until the wait is logged, a silent fixture counts as dead, and the wait times out. */
@@ -49,7 +53,10 @@ export class ClusterLock {
   readonly #requester: LockRequester;
   readonly #ticketNoteName: string;
   #heartbeatCount = 0;
-  /** Changes of the note are sent one after another, so that its heartbeat only rises. */
+  /**
+   * The latest write of the note. Writes are sent one after another, so that the stored heartbeat
+   * never decreases.
+   */
   #pendingWrite: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
   #isReleased = false;
@@ -72,8 +79,8 @@ export class ClusterLock {
 
     let hasLock = false;
     while (!hasLock) {
-      // A note without a ticket makes the others wait. One of them could otherwise take the lock
-      // before this fixture has published a lower ticket.
+      // First publish the note without a ticket, which makes the other fixtures wait. One of them
+      // could otherwise take the lock before this fixture has published a lower ticket.
       const notesOfBrokers = await this.#publishNote();
       const tickets = notesOfBrokers.flatMap((notes) =>
         filterLockTickets(notes).map(([, { value = 0 }]) => value),
@@ -90,7 +97,8 @@ export class ClusterLock {
    * broker also knows all changes of the metadata from before the call.
    */
   async assertHeldOnAllBrokers(): Promise<void> {
-    // A heartbeat must not be written to a cluster that has replaced the marked one at its address.
+    // Check by reading first, because `#publishNote` writes, and another cluster may have replaced
+    // the marked one at this address.
     await this.assertHeld();
     for (const notes of await this.#publishNote()) this.#assertHeldInNotes(notes);
   }
@@ -162,8 +170,8 @@ export class ClusterLock {
   }
 
   /**
-   * In the order of their turns. Names break ties, and a fixture that is still choosing counts as
-   * earlier.
+   * Returns the notes of the fixtures that come before `ticket`, in the order of their turns. Names
+   * break ties, and a fixture that is still choosing its ticket counts as earlier.
    */
   #findEarlierTickets(notes: FixtureNotesByName, ticket: number): [string, FixtureNote][] {
     const earlierTickets = filterLockTickets(notes).filter(
@@ -215,7 +223,8 @@ export class ClusterLock {
     };
 
     this.#timer = this.#kafka.clock.after(HEARTBEAT_INTERVAL_MS, () => {
-      // The next call of a test reports a cluster that does not respond.
+      // A failed heartbeat is ignored. If the cluster does not respond, the test's next call
+      // reports that.
       void sendHeartbeat()
         .catch(() => undefined)
         .then(() => this.#keepAlive());
@@ -223,8 +232,8 @@ export class ClusterLock {
   }
 
   /**
-   * Returns the heartbeat. A heartbeat alone never brings back a ticket that another fixture has
-   * removed.
+   * Writes the note with the next heartbeat number, and returns that number. Without `ticket`, only
+   * the heartbeat is written, so a ticket that another fixture has removed does not come back.
    */
   #writeNote(ticket?: number): Promise<number> {
     const writePromise = this.#pendingWrite.then(async () => {

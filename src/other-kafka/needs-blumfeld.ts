@@ -17,11 +17,11 @@ export class NeedsBlumfeld extends Error {
 }
 
 /**
- * If the settings are those of all tests, fixtures fail instead, so that a run without tests does
- * not succeed.
+ * The external Kafka lacks settings that the fixture needs. If they are the settings of all tests,
+ * the fixture fails instead of skipping, so that a run without any test does not succeed.
  */
 export class NeedsSettings extends NeedsBlumfeld {
-  /** The message of that failure, by the name of each setting. */
+  /** For each setting by name, the message with which the fixture fails. */
   readonly settings: Readonly<Record<string, string>>;
 
   constructor(feature: string, hint: string, settings: Readonly<Record<string, string>>) {

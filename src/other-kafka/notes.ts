@@ -6,7 +6,7 @@
 import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../client/kafka.ts';
 
-/** Whole numbers above 0. */
+/** Both members are whole numbers above 0, since they are stored as quota values. */
 export interface FixtureNote {
   readonly value?: number | undefined;
   readonly heartbeat?: number | undefined;
@@ -47,7 +47,10 @@ const pinToBroker = (kafka: Kafka, nodeId: number): Kafka => ({
   supportsApi: (name, version) => kafka.supportsApi(name, version),
 });
 
-/** Leaves the notes out of the lists of quotas, so that no explanation suspects them. */
+/**
+ * Removes the notes from DescribeClientQuotas responses, so that `explain` does not report them as
+ * quotas that throttle clients.
+ */
 export const withoutFixtureNotes =
   (sendRequest: SendRequest): SendRequest =>
   async (name, request) => {

@@ -1,7 +1,7 @@
 /**
- * The functions of a fixture for another Kafka, only with Kafka's protocol. An object exists only
- * after the guard has accepted the cluster, and each function first checks that the cluster is
- * still marked, and that this fixture has the lock.
+ * Implements the functions of a fixture on an external Kafka, using only Kafka's protocol. An
+ * instance exists only after `guard.ts` has accepted the cluster. Each function first checks that
+ * the cluster still has the marker of fixtures, and that this fixture has the lock.
  */
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -75,7 +75,10 @@ export class OtherKafka {
   interruptedClientsWarning = '';
   /** Replaced when a reset or restore begins to delete the topics, and when it has created them. */
   resetInfo = { resetNumber: 0, isBeingReplaced: false };
-  /** The time of the latest reset or clear. Kafka keeps the history of deleted groups. */
+  /**
+   * The time of the latest reset or clear. `explain` ignores what happened before it, since Kafka
+   * keeps the history of deleted groups.
+   */
   #lastResetAtMs = 0;
   #clearedRecordCountByTopic: ReadonlyMap<string, number> = new Map();
 
@@ -124,12 +127,14 @@ export class OtherKafka {
 
       const notes = await fetchFixtureNotes(kafka);
       const legacyMarkerName = buildLegacyClusterMarkerName(clusterId);
-      // A waiting fixture of 1.0.0 would fail without its mark.
+      // Remove the marker of release 1.0.0 only if no other fixture is waiting, because a fixture
+      // of that release would fail without it.
       if (notes.has(legacyMarkerName) && filterLockTickets(notes).length === 1) {
         await removeFixtureNote(legacyMarkerName, kafka);
       }
 
-      // Also before a refusal, because the short retention of a test would delete other data.
+      // Remove leftover settings before the data is examined, even if the cluster is then refused.
+      // A test's short retention would otherwise delete other people's data.
       const removedSettings = await removeLeftoverSettings(kafka);
       if (removedSettings.length > 0) {
         requester.log(`removing what earlier tests have set: ${removedSettings.join(', ')}`);
@@ -183,8 +188,8 @@ export class OtherKafka {
    * not be changed any more.
    */
   async waitUntilChangesVisible(): Promise<void> {
-    // A broker shows a change in its metadata first, and has opened the new partitions when it
-    // shows the next one.
+    // Two round trips are needed. A broker shows a change in its metadata before it has opened the
+    // new partitions, but has opened them by the time it shows the next change.
     await this.#lock.assertHeldOnAllBrokers();
     await this.#lock.assertHeldOnAllBrokers();
     await waitForTransactionMarkers(this.kafka);
@@ -264,7 +269,8 @@ export class OtherKafka {
   async #restoreState(state: ClusterSnapshot): Promise<void> {
     const { kafka } = this;
     const createRegistry = () => new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
-    // Serializers cache the ids of schemas.
+    // Save the ids of the schemas, and write them back after the wipe, because running serializers
+    // cache them.
     const previousSchemaRecords = buildIdPreservingRecords(await createRegistry().readState());
 
     await restoreAdminResources(state.adminResources, kafka);

@@ -34,7 +34,8 @@ export interface SeedData {
     readonly offsets: readonly NewOffset[];
   }[];
   /**
-   * Why the records cannot be written again at the same offsets. The first test does not need that.
+   * Why the records cannot be written again at the same offsets, if so. It becomes an error only at
+   * a restore, because the first test needs none.
    */
   readonly unrestorableReason?: string | undefined;
 }
@@ -110,7 +111,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
 export const createSeedRestoreError = (reason: string): NeedsBlumfeld =>
   new NeedsBlumfeld('returning to the data of the test class', reason, 'snapshots');
 
-/** The topics of the seed have to be new. */
+/** Writes the seed's records and offsets. Its topics must have just been created, and be empty. */
 export async function writeSeedData({ batches, groups }: SeedData, kafka: Kafka): Promise<void> {
   for (const { topic, partition, records } of batches) {
     const { partitions } = await fetchTopic(kafka, topic);

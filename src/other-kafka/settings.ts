@@ -16,9 +16,12 @@ import {
   writeFixtureNote,
 } from './notes.ts';
 
-/** A note names each setting, so that the next fixture removes those of a killed one. */
+/**
+ * For each changed setting, a fixture leaves a note with this prefix in the cluster. If it is
+ * killed, the next fixture finds the notes and removes the settings.
+ */
 const SETTING_NOTE_PREFIX = 'setting ';
-/** The notes of 1.0.0 have no checksum. */
+/** The value of the notes that release 1.0.0 writes, which have no checksum. */
 const NO_CHECKSUM = 1;
 const APPLY_TIMEOUT_MS = 30_000;
 const ALL_BROKERS = { type: ConfigResourceType.BROKER, name: '' };
@@ -28,13 +31,19 @@ const DYNAMIC_CONFIG_SOURCES: readonly number[] = [
   ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
 ];
 
-/** A change of these could cut off all fixtures, which then cannot undo it. */
+/**
+ * Settings that are never changed, because a change could cut off all fixtures, which then could
+ * not undo it.
+ */
 const CONNECTION_SETTING_PATTERN = /listener|^(?:ssl|sasl|principal)\.|^max\.connection/;
 
 const normalizeValue = (value: string | null | undefined): string | undefined =>
   value?.replaceAll(/\s/g, '').toLowerCase();
 
-/** The value of a setting's note, which has to be a positive int32. */
+/**
+ * The checksum of a setting's value. It is stored in the setting's note, so it has to be a positive
+ * int32 other than `NO_CHECKSUM`.
+ */
 const computeChecksum = (value: string | null): number =>
   (crc32c(Buffer.from(normalizeValue(value) ?? '')) >>> 2) + NO_CHECKSUM + 1;
 
@@ -75,7 +84,8 @@ export async function applyFixtureBrokerSettings(
   settings: ReadonlyMap<string, string>,
   kafka: Kafka,
 ): Promise<void> {
-  // Only the variant in milliseconds can be changed, and it overrides the others.
+  // Convert hours and minutes to the settings in milliseconds. Only those can be changed at run
+  // time, and they override the others.
   const requiredSettings = normalizeTimeSettingsToMs(settings, 'first');
   if (requiredSettings.size === 0) return;
 
@@ -183,7 +193,10 @@ async function alterBrokerDefaults(changes: ConfigChanges, kafka: Kafka): Promis
   for (const nodeId of await kafka.listBrokerIds()) await waitUntilApplied(changes, nodeId, kafka);
 }
 
-/** With ZooKeeper, a broker may show later notes before it has applied a change of its settings. */
+/**
+ * Polls the broker until it has applied the changes. Waiting for a later note is not enough: with
+ * ZooKeeper, a broker may show that note first.
+ */
 async function waitUntilApplied(
   { added = [], deleted = [] }: ConfigChanges,
   nodeId: number,

@@ -35,7 +35,8 @@ export function createExternalKafkaSource(
 
   return {
     ...source,
-    // Before Apache Kafka 2.8, no topic id shows a `tail` that a reset has replaced its topic.
+    // Before Apache Kafka 2.8, topics have no id by which `tail` could notice that a reset has
+    // replaced its topic. So the fixture's own count of resets is added.
     getTopicWithResetInfo: async (name, indexes) => {
       const { resetInfo } = cluster;
       const topic = await source.getTopic(name, indexes);

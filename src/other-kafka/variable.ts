@@ -6,7 +6,7 @@ import { SettingsError } from '../config/settings-error.ts';
 const SECURE_LISTENER_PATTERN = /ssl|sasl|tls/i;
 const ADDRESS_FORMAT_HINT = 'write HOST:PORT, such as localhost:9092';
 
-/** Throws SettingsError. Files with variables often keep their quotes. */
+/** Throws SettingsError. Quotes are ignored, since values from `.env` files often keep them. */
 export function parseKafkaAddresses(variableValue: string): readonly Address[] {
   if (variableValue.includes('@')) {
     throw new SettingsError(
@@ -23,7 +23,8 @@ export function parseKafkaAddresses(variableValue: string): readonly Address[] {
 
   return addressTexts.map((addressText) => {
     const address = parseAddress(addressText.replace(/\/$/, ''));
-    // A default port would lead to a broker that nobody has named.
+    // An address without a port is an error, because a default port could lead to a broker that the
+    // user never meant.
     if (address === undefined) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, which is not the address of a broker; ${ADDRESS_FORMAT_HINT}`,
