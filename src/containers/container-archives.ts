@@ -16,7 +16,9 @@ const MAX_ARCHIVE_BYTES = 64 * MIB;
 const MAX_ARCHIVE_ENTRIES = 10_000;
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
 const FILE_MODE = 0o644;
-/** Go marks a folder with the highest bit. */
+/**
+ * The mode of a folder in Docker's API, which uses Go's `FileMode`: the highest bit marks a folder.
+ */
 const FOLDER_MODE = 2 ** 31 + 0o755;
 
 /**
@@ -164,7 +166,8 @@ async function readEntries(archive: Buffer): Promise<Entry[]> {
       ? gunzipSync(archive, { maxOutputLength: MAX_ARCHIVE_BYTES })
       : archive;
 
-    // Some clients leave out the blocks that end an archive, and engines accept that.
+    // Append the zero blocks that end a tar archive. Some clients leave them out, and real engines
+    // accept that.
     const entries = await unpackTar(Buffer.concat([tar, Buffer.alloc(1024)]), { strict: true });
     if (entries.length > MAX_ARCHIVE_ENTRIES) throw new Error(`it has ${entries.length} entries`);
     return entries;

@@ -34,7 +34,7 @@ export interface ServerContext {
    * delays that were kept are added to this set, as `name=value`.
    */
   readonly keptDelays?: Set<string>;
-  /** The images in `--testcontainers=IMAGE`. */
+  /** The further images to serve as brokers, from `--testcontainers=IMAGE`. */
   readonly furtherImages: readonly string[];
   readonly commandLine: CommandLine;
   readonly listContainers: () => readonly Container[];

@@ -10,7 +10,7 @@ export interface ContainerMount extends Mount {
   /** Set for a named volume, whose source is a folder of the run. */
   readonly volumeName?: string;
   readonly isReadOnly: boolean;
-  /** What follows the target in `SOURCE:TARGET:ro,z`. */
+  /** The options after the target, such as `ro,z` in `SOURCE:TARGET:ro,z`. */
   readonly mode: string;
 }
 

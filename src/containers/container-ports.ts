@@ -1,6 +1,7 @@
 /**
- * The ports of a container. Each has a relay on loopback, because libraries need a published port
- * before the broker starts, and because many containers use the same ports inside.
+ * The ports of a container. Each has a TCP relay on loopback in front of the broker's real port,
+ * because libraries need a published port before the broker starts, and because many containers use
+ * the same ports inside.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { GivenNetwork } from '../world/network.ts';

@@ -57,7 +57,7 @@ export const summarizeImage = (image: string) => ({
 const hasAddressIn = ({ isRunning }: Container, network: string | null | undefined): boolean =>
   isRunning && network !== 'host' && network !== 'none';
 
-/** A port that is only exposed has no public one. */
+/** Lists the container's ports. One that is exposed but not published has no `PublicPort`. */
 export function summarizePorts(container: Container) {
   const { ports, config } = container;
   if (!hasAddressIn(container, config.HostConfig?.NetworkMode)) return [];

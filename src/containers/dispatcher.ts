@@ -24,7 +24,10 @@ type Answer = Promise<ProxyResponse | undefined>;
 
 export class Dispatcher {
   hasServedBroker = false;
-  /** The images of brokers that the real engine has run. */
+  /**
+   * The images of brokers that the real engine has run, so that Blumfeld has not checked their
+   * clients.
+   */
   readonly uncheckedImages = new Set<string>();
   /** The images of real containers in a network with one of Blumfeld's. */
   readonly neighbourImages = new Set<string>();

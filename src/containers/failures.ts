@@ -13,7 +13,7 @@ export class EngineError extends Error {
 /** Docker's status for a function that an engine lacks. */
 export const NOT_SUPPORTED_STATUS = 501;
 
-/** `action` follows the word "cannot". */
+/** `action` completes the message "--testcontainers cannot …". */
 export function createUnsupportedError(action: string): EngineError {
   return new EngineError(
     NOT_SUPPORTED_STATUS,

@@ -54,7 +54,10 @@ export class MissingEngine implements Engine {
   readonly #networks = new StandInNetworks();
   readonly #volumes = new StandInVolumes();
 
-  /** `reason` says why no engine can be used, and follows the word "and". */
+  /**
+   * `reason` says why no engine can be used. It completes the message "… needs a container engine,
+   * and …".
+   */
   constructor(reason: string) {
     this.#reason = reason;
   }

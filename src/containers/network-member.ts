@@ -55,7 +55,10 @@ export class NetworkMember {
   }
 }
 
-/** Only a name with a port counts, because "kafka" may just as well name a database or a user. */
+/**
+ * Finds the hosts that the variables and the command refer to. Only a name with a port counts,
+ * because "kafka" may just as well name a database or a user.
+ */
 function findNeededHosts(config: ContainerConfig): ReadonlySet<string> {
   const text = [...(config.Env ?? []), ...listCommandWords(config)].join(' ');
   return new Set(text.match(/(?<![\w.-])[\w.-]+(?=:\d+(?![\w@]))/g));

@@ -1,4 +1,7 @@
-/** The network as a process in a container sees it. It reaches nothing else on this machine. */
+/**
+ * The network as a process in a container sees it. It connects only to the addresses in its routes,
+ * and to nothing else on this machine.
+ */
 import type { Connection, TlsCaller } from '../world/network.ts';
 import { NodeNetwork } from '../world/node/node-network.ts';
 

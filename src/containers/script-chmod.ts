@@ -1,7 +1,7 @@
 /** `chmod` for copied and mounted files. */
 import type { Context, ScriptMachine } from './script-shell.ts';
 
-/** Returns undefined for an unknown form. */
+/** Returns the exit code of `chmod`, or undefined if its arguments are not supported. */
 export function changeModes(
   [change = '', ...paths]: readonly string[],
   machine: ScriptMachine,

@@ -1,6 +1,9 @@
 /** `grep` for a name in a tool's output. */
 
-/** Undefined for other options, a file, or a regular expression with more than `^`, `.` and `$`. */
+/**
+ * Parses the arguments of `grep`. Undefined if they have an option other than `-qiwxF`, a file, or
+ * a regular expression with more than `^`, `.` and `$`.
+ */
 export function parseGrep(args: readonly string[]) {
   const options = args
     .filter((arg) => arg.startsWith('-'))
@@ -22,7 +25,7 @@ export function parseGrep(args: readonly string[]) {
   };
 }
 
-/** Returns undefined for an unknown form. */
+/** Returns the exit code of `grep`, or undefined if its arguments are not supported. */
 export function runGrep(
   args: readonly string[],
   input: string,

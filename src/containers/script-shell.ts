@@ -52,7 +52,7 @@ export interface Shell {
 export interface Context extends Streams {
   readonly args: readonly string[];
   readonly scriptName: string;
-  /** What no command has read yet from a pipe or a file. */
+  /** The part of standard input, from a pipe or a file, that no command has read yet. */
   readonly input?: { rest: Buffer };
   /** Set inside `$(…)`. */
   readonly isSubstituted?: boolean;
@@ -67,7 +67,10 @@ export interface Context extends Streams {
   readonly hiddenValues?: Map<string, readonly string[] | undefined>;
 }
 
-/** `exit`, `return`, `break` or `continue`, on its way to the command that it ends. */
+/**
+ * Thrown for `exit`, `return`, `break` or `continue`, and caught by the script, function or loop
+ * that the keyword ends.
+ */
 export class Jump extends Error {
   readonly exitCode: number;
 

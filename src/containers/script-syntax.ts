@@ -129,7 +129,7 @@ class ScriptParser {
     return script;
   }
 
-  /** Skips blanks and a comment first. */
+  /** Skips blanks and a comment, and matches `pattern` there without consuming the match. */
   #peek(pattern: RegExp): RegExpExecArray | null {
     BLANKS_PATTERN.lastIndex = this.#index;
     this.#index += BLANKS_PATTERN.exec(this.#text)?.[0].length ?? 0;

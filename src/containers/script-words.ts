@@ -61,7 +61,10 @@ export const getUnquotedText = (word: Word): string =>
 
 export const isAssignment = (word: Word): boolean => /^[A-Za-z_]\w*=/.test(getUnquotedText(word));
 
-/** Reads up to the first blank or operator outside quotes. Without `findCommandEnd`, it reads all. */
+/**
+ * Reads one word, up to the first blank or operator outside quotes. Without `findCommandEnd`, the
+ * whole rest of `script` is one word.
+ */
 export function readWord(
   script: string,
   start: number,

@@ -21,7 +21,10 @@ export class ServedImages {
     this.#findKind = findKind;
   }
 
-  /** Undefined for an image of the engine. */
+  /**
+   * Returns the image if Blumfeld serves it, and undefined if the real engine is responsible for
+   * it.
+   */
   find(idOrName: string): { readonly name: string; readonly kind: ImageKind } | undefined {
     const digits = /^(?:sha256:)?([\da-f]{12,})$/.exec(idOrName)?.[1];
     const hasId = (known: string): boolean => imageIdOf(known).startsWith(`sha256:${digits}`);

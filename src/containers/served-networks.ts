@@ -31,7 +31,10 @@ export class ServedNetworks {
     this.#findRealMember = findRealMember;
   }
 
-  /** As in Docker, a network need not exist before the container starts. */
+  /**
+   * Resolves the networks that a new container asks for. As in Docker, a missing network is no
+   * error until the container starts.
+   */
   async findEndpoints({ HostConfig, NetworkingConfig }: ContainerConfig) {
     const configs = NetworkingConfig?.EndpointsConfig ?? {};
     const mode = HostConfig?.NetworkMode || 'default';

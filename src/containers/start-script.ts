@@ -77,7 +77,7 @@ const PREPARATION_PATTERNS = [
   /^(?:chmod|set) /,
 ];
 
-/** Whether the command is that of an init container. */
+/** Whether the command starts no server, so that the container is an init container. */
 export function startsNoServer(command: readonly string[], files: ContainerFiles): boolean {
   return command.length > 0 && !SERVER_SCRIPT_PATTERN.test(readAllScripts(command, files));
 }
@@ -185,7 +185,7 @@ function readScriptFile(words: readonly string[], files: ContainerFiles): string
   return args.length === 0 && files.isFile(path) ? files.readFile(path).toString() : undefined;
 }
 
-/** Returns whether the statement is known. */
+/** Applies a statement to `plan`. Returns false if the statement is not supported. */
 function applyStatement(statement: Statement, plan: StartPlan): boolean {
   const { words, redirection } = statement;
   const echoedText = findEchoedText(statement);

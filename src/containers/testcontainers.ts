@@ -22,7 +22,7 @@ import { RunOutcome } from './run-outcome.ts';
 import { ServedContainers } from './served-containers.ts';
 
 interface SocketOptions {
-  /** The images of brokers besides the known ones. */
+  /** Further images to serve as brokers, from `--testcontainers=IMAGE`. */
   readonly furtherImages: readonly string[];
   /** The options of the broker that `blumfeld run` starts. */
   readonly runBroker: BrokerSources;
@@ -42,7 +42,7 @@ export interface TestcontainersSocket {
 }
 
 export interface EndOfContainers {
-  /** What the run has not checked. */
+  /** Warnings about containers or clients that the run could not check. */
   readonly warnings: readonly string[];
   /**
    * The lines to print at the end of the run: the possible causes of its failure, or only the
@@ -56,7 +56,10 @@ export interface EndOfContainers {
   readonly hasKnownCause: boolean;
 }
 
-/** The limit of macOS. Node.js would cut a longer path, which then leaves the private folder. */
+/**
+ * The longest socket path on macOS. Node.js would truncate a longer one, which would put the socket
+ * outside the private folder.
+ */
 const MAX_SOCKET_PATH_BYTES = 103;
 const MAX_PRINTED_MESSAGES = 100;
 /**
