@@ -14,7 +14,6 @@ import type { Clock } from '../world/clock.ts';
 export interface LazyShareServicesOptions
   extends Pick<ShareCoordinatorOptions, 'createInternalTopic' | 'onLoadFailure'> {
   readonly clock: Clock;
-  /** Static configs. */
   readonly settings: ConfigReader;
   /** Effective configs, including dynamic ones. */
   readonly configs: ConfigReader;

@@ -80,7 +80,6 @@ export function readStoredLayers(
   };
 }
 
-/** The layers in order of precedence. */
 export const listLayersByPrecedence = ({ perBroker, clusterDefault, properties }: ConfigLayers) => [
   { values: perBroker, source: ConfigSource.DYNAMIC_BROKER_CONFIG },
   { values: clusterDefault, source: ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG },

@@ -94,7 +94,7 @@ async function closeHttpServers({ control, registry }: HttpServers): Promise<voi
   await registry?.close();
 }
 
-/** The topics that exist after a reset. */
+/** The topics that the broker creates at startup and again after each reset. */
 function listInitialTopics({
   topics,
   topicsOfCluster = [],
@@ -395,7 +395,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     return this.runningBroker.services;
   }
 
-  /** The test tools: resets, snapshots, recorded requests. The first call loads their code. */
+  /**
+   * The `Laboratory` has the tools for tests: resets, snapshots, recorded requests. The first
+   * access loads its code.
+   */
   get laboratory(): Promise<Laboratory> {
     this.#laboratory ??= this.#openLaboratory();
     return this.#laboratory;
@@ -615,7 +618,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     }
 
-    // Notifies the test tools that a new broker runs.
     await laboratory.restarted();
     this.#isDown = false;
   }

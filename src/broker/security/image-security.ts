@@ -84,7 +84,10 @@ function listUsedProtocols(settings: SettingValues): readonly (readonly [string,
   return [...resolveListenerProtocols(settings), ...calledProtocols];
 }
 
-/** The values may be meant for another release, so unknown names only cause warnings. */
+/**
+ * The source has `isFound`, so that unknown names only cause warnings: the values may be meant for
+ * another release.
+ */
 const toSource = (values: SettingValues): SettingsSource => ({
   origin: 'environment',
   values,

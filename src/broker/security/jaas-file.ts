@@ -31,7 +31,7 @@ const IMAGE_USER_PROPERTIES = [
   ['user.home', '/home/appuser'],
 ] as const;
 
-/** As in Java, the file is read only if a listener needs it. */
+/** As in Java, the file is read lazily, when a listener first needs it. */
 export function openJaasFile(
   path: string,
   systemProperties: SystemProperties,

@@ -33,7 +33,7 @@ export interface PeerSecurityState {
   readonly image?: ConfigsByResource;
 }
 
-/** Returns the security settings for connections to other nodes. Throws SettingsError. */
+/** Throws SettingsError. */
 export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,

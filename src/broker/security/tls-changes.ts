@@ -108,7 +108,7 @@ function wrapAlterHandler<R extends ConfigResource>(
 
   return async (request, context) => {
     const [brokerResource, duplicateResource] = request.resources.filter(isThisBroker);
-    // If one request names a resource twice, the handler refuses it.
+    // A request that names this broker twice goes to the handler unchecked, which refuses it.
     if (brokerResource === undefined || duplicateResource !== undefined) {
       return alter(request, context);
     }
@@ -124,7 +124,8 @@ function wrapAlterHandler<R extends ConfigResource>(
       context,
     );
 
-    // All other errors take precedence over errors of key stores.
+    // Let the handler validate the resource too, because all its errors take precedence over those
+    // of key stores.
     const validationResponse = await alter(
       { ...request, resources: [brokerResource], validateOnly: true },
       context,

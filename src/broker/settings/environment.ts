@@ -191,7 +191,8 @@ export function readEnvironmentSettings(
     warnings.push(...result.warnings);
   }
 
-  // Bitnami's image passes this variable to the server as one argument.
+  // Bitnami's image passes `KAFKA_EXTRA_FLAGS` to the server as one argument, so it can hold only
+  // one `--override`.
   const [, name, value] =
     /^--override=([^=]+)=(.*)$/.exec(environment['KAFKA_EXTRA_FLAGS'] ?? '') ?? [];
   if (rules.isBitnami && name !== undefined && value !== undefined) values.set(name, value);

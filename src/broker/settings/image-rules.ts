@@ -9,7 +9,10 @@ import { pluralize } from '../../basics/plural.ts';
 export type KafkaImage = 'apache' | 'confluent' | 'bitnami';
 
 export interface ImageRules {
-  /** False for the scripts of Apache Kafka and Confluent, which read variables in the same way. */
+  /**
+   * True for Bitnami's scripts. False for those of Apache Kafka and Confluent, which share one way
+   * of reading variables.
+   */
   readonly isBitnami: boolean;
   /**
    * Whether the scripts turn variables into settings. Bitnami's do not if a properties file is

@@ -40,7 +40,10 @@ export const isPath = (setting: string, text: string): boolean =>
  */
 const ONE_LINE_SETTING_PATTERN = /^super\.users$|principal\.mapping\.rules$/;
 
-/** Matches each escape, and captures the character if the escape only drops its backslash. */
+/**
+ * Matches each backslash escape. Captures the character if the escape has no meaning, so that it
+ * only loses its backslash.
+ */
 const ESCAPE_PATTERN = /\\(?:[\\tnrfu\s"'=:#!]|(.))/g;
 
 /**

@@ -49,7 +49,7 @@ const BROKER_FILES = new Set([
   'blumfeld.state',
 ]);
 
-/** A cluster counts the requests for its faults in `.faults`. */
+/** `.faults` is where the brokers of a cluster count the requests for injected faults. */
 const BROKER_FOLDERS = new Set([METADATA_DIRECTORY, REMOTE_INDEX_CACHE_DIRECTORY, '.faults']);
 
 /** Formatting writes bootstrap.checkpoint under the name of a snapshot, and then renames it. */

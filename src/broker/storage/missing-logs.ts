@@ -135,7 +135,8 @@ function mapLogFolders(
 
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatPartitionDirectoryName(topic, partition);
-      // A user's folder `2024-01` is not the partition `2024-1`.
+      // Compare the exact name, so that a user's folder `2024-01` is not taken for the partition
+      // `2024-1`.
       const isLog = name === key || (state === 'future' && directory === assignedDirectory);
       if (isLog && !folderByPartition.has(key)) {
         folderByPartition.set(key, `${directory.path}/${name}`);
@@ -146,7 +147,10 @@ function mapLogFolders(
   return folderByPartition;
 }
 
-/** Whether the checkpoints may name a deleted topic that had the name of this one. */
+/**
+ * Whether the checkpoints' entry for this partition may be left from a deleted topic of the same
+ * name.
+ */
 type DeletedNamesakeCheck = (topic: TopicImage, index: number) => boolean;
 
 /**

@@ -34,7 +34,6 @@ export interface ClusterOptions
 }
 
 export interface ClusterSources extends NodeCounts {
-  // The parsed start options that all nodes have in common.
   readonly sharedSources: BrokerSources;
 }
 

@@ -90,7 +90,6 @@ interface ClusterComponents {
   /** The cluster's `time`, with which tests advance the clock. */
   readonly time: VirtualClock;
   readonly certificates: StoredCertificates | undefined;
-  // The parsed options of `Cluster.start`.
   readonly sources: ClusterSources;
   readonly dataDir: string;
   readonly files: NodeFiles;

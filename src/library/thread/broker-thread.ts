@@ -1,7 +1,7 @@
 /**
- * Runs a `Broker` or `Cluster` in a worker thread, and gives the test a stand-in for it. Nothing
- * here knows their members: data is copied, and each object with methods gets a stand-in of its
- * own.
+ * Runs a `Broker` or `Cluster` in a worker thread, and gives the test a stand-in for it: an object
+ * that forwards each access to the thread. Nothing here knows their members: data is copied, and
+ * each object with methods gets a stand-in of its own.
  *
  * Every call blocks until the real function has returned, so a fault or a wait is in force when the
  * test goes on. A returned promise settles later, and the test's functions are called later.

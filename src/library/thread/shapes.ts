@@ -1,5 +1,6 @@
 /**
- * Lists the members of an object in the broker's thread, and builds its stand-in from that list.
+ * Lists the members of an object in the broker's thread (its shape). From that list, the test's
+ * thread builds a stand-in: an object that forwards each access to the original.
  */
 import { inspect, types } from 'node:util';
 
