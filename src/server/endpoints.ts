@@ -28,8 +28,8 @@ export function buildRegistrationEndpoints(
 ): ListenerEndpoint[] {
   return boundListeners.map(({ name, host, port, securityProtocol }) => {
     const advertisedAddress = advertisedByListener.get(name);
-    // For 0.0.0.0, register 127.0.0.1, not localhost, which may resolve to IPv6: a container may
-    // publish the ports of `cluster --host 0.0.0.0` only for IPv4.
+    // If the host is 0.0.0.0 and the advertised address has none, register 127.0.0.1, not
+    // localhost: a container may publish the ports of `cluster --host 0.0.0.0` only for IPv4.
     const loopback =
       host === '0.0.0.0' && advertisedAddress !== undefined ? '127.0.0.1' : 'localhost';
     return {
