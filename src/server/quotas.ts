@@ -46,7 +46,9 @@ export function createBrokerMutationQuota(
   clock: Clock,
 ): () => MutationQuotaCheck {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
-  // `true` makes the quota strict: it refuses changes once it is exhausted.
   return () =>
-    quotas.mutation.createRequestQuota(brokerAsClient, true, () => clock.monotonic()).tryConsume;
+    quotas.mutation.createRequestQuota(brokerAsClient, {
+      isStrict: true,
+      now: () => clock.monotonic(),
+    }).tryConsume;
 }

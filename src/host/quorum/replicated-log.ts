@@ -294,7 +294,7 @@ export class ReplicatedLog implements QuorumLog {
     // replace them.
     await Promise.all([
       // false: without the offset and time indexes.
-      log.segmentList().at(-1)?.sync(false),
+      log.segmentList().at(-1)?.sync({ withIndexes: false }),
       files.syncDirectory(log.directory),
       this.sync(),
     ]);

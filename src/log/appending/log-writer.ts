@@ -21,6 +21,9 @@ import type { Segment } from '../segments/segment.ts';
 
 const RECENT_WRITE_WINDOW_MS = 30_000;
 
+const WITH_INDEXES = { withIndexes: true } as const;
+const WITHOUT_INDEXES = { withIndexes: false } as const;
+
 export interface LogWriterOptions {
   readonly clock: Clock;
   readonly files: Files;
@@ -308,8 +311,7 @@ export class LogWriter {
 
       // Skip segments that were deleted meanwhile.
       for (const segment of rolledSegments) {
-        // `true`: also syncs the offset and time indexes.
-        if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
+        if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(WITH_INDEXES);
       }
 
       // If only a roll has requested the sync, the rolled segment needs it, but not the new active
@@ -319,7 +321,7 @@ export class LogWriter {
         this.#flushWaiters.length > 0 ||
         this.#hasUnsyncedTruncation;
       if (shouldSyncActiveSegment && activeSegment === this.#options.segments.active) {
-        await activeSegment.sync(false);
+        await activeSegment.sync(WITHOUT_INDEXES);
       }
       // If the segment was rolled during its sync, it does not count as synced: a roll writes the
       // transaction index without a sync, so the recovery point has to wait for the next round.

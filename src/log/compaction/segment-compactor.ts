@@ -172,8 +172,7 @@ export class SegmentCompactor {
       }
 
       cleanedSegment.indexes.finalizeAndUnload();
-      // `true`: also syncs the offset and time indexes.
-      await cleanedSegment.sync(true);
+      await cleanedSegment.sync({ withIndexes: true });
       // Keep the old modification time. Records without timestamps expire by that time, so a
       // compaction must not make them younger.
       files.setModified(cleanedSegment.path, job.modifiedMs);

@@ -71,7 +71,7 @@ export async function copyFileRange(
   startPosition: number,
   endPosition: number,
   path: string,
-  shouldSync = false,
+  { shouldSync = false } = {},
 ): Promise<void> {
   const target = files.open(path, 'create');
   try {

@@ -60,8 +60,7 @@ async function flushAndClose(log: LogState): Promise<void> {
   if (!needsSync) return;
 
   // After a clean shutdown, the next startup trusts these files without a scan of the segment.
-  // true: with the offset and time indexes.
-  await activeSegment.sync(true);
+  await activeSegment.sync({ withIndexes: true });
   if (snapshotPath !== undefined) {
     await handles.withFile(snapshotPath, (file) => file.sync());
     handles.closeFile(snapshotPath);

@@ -179,8 +179,8 @@ export function readQueuedBatches(
   if (offset < log.startOffset) return undefined;
 
   const { tailCache, writer, reader } = log;
-  // `true`: returns at least one batch, even if it exceeds `maxBytes`.
-  const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
+  const minOneBatch = true;
+  const tailRead = tailCache.read(offset, maxBytes, minOneBatch, writer.queuedEndOffset);
   if (tailRead !== undefined) return tailRead;
 
   return runDiskOperation(log, () => {

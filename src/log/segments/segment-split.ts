@@ -136,8 +136,9 @@ async function splitSegment(
     for (const part of parts) {
       const path = pathOf(part) + CLEANED_SUFFIX;
       files.remove(path);
-      // `true`: syncs the copy.
-      await copyFileRange(files, source, part.startPosition, part.endPosition, path, true);
+      await copyFileRange(files, source, part.startPosition, part.endPosition, path, {
+        shouldSync: true,
+      });
       files.setModified(path, modifiedMs);
     }
   } finally {

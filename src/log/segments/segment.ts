@@ -398,14 +398,17 @@ export class Segment {
     return ceilingEntry;
   }
 
-  /** Always syncs the transaction index, too, which cannot be rebuilt without scanning the log. */
-  async sync(shouldSyncIndexes: boolean): Promise<void> {
+  /**
+   * `withIndexes`: also syncs the offset and time indexes. The transaction index is always synced,
+   * because it cannot be rebuilt without scanning the log.
+   */
+  async sync({ withIndexes }: { readonly withIndexes: boolean }): Promise<void> {
     const logFileSync = this.handles.withFile(this.path, (file) => file.sync());
     // Concurrent syncs share the file system's journal writes.
-    const indexSync = shouldSyncIndexes ? this.indexes.sync(this.handles) : undefined;
+    const indexSync = withIndexes ? this.indexes.sync(this.handles) : undefined;
     await Promise.all([logFileSync, indexSync]);
 
-    if (!shouldSyncIndexes) await this.indexes.syncTransactionIndex();
+    if (!withIndexes) await this.indexes.syncTransactionIndex();
   }
 
   /**
@@ -424,9 +427,8 @@ export class Segment {
     const { files, handles, path } = this;
     const copyPath = path + COPY_SUFFIX;
     files.remove(copyPath);
-    // With `true`, the copy is synced.
     await handles.withFile(path, (file) =>
-      copyFileRange(files, file, 0, file.size(), copyPath, true),
+      copyFileRange(files, file, 0, file.size(), copyPath, { shouldSync: true }),
     );
 
     // Give up if the partition's folder was renamed meanwhile, as at the end of a move between log

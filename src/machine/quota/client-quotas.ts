@@ -131,6 +131,9 @@ export class RequestQuotaUsage {
   }
 
   createMutationQuota(rejectsWhenExceeded: boolean): RequestMutationQuota {
-    return this.#quotas.mutation.createRequestQuota(this.#client, rejectsWhenExceeded, this.#now);
+    return this.#quotas.mutation.createRequestQuota(this.#client, {
+      isStrict: rejectsWhenExceeded,
+      now: this.#now,
+    });
   }
 }

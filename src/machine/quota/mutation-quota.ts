@@ -22,11 +22,13 @@ export class MutationQuota {
     this.#meters.clear();
   }
 
-  /** The quota for one request. `now` is called on every change. */
+  /**
+   * The quota for one request. A strict quota refuses changes once it is exhausted.
+   * `now` is called on every change.
+   */
   createRequestQuota(
     client: QuotaClient,
-    isStrict: boolean,
-    now: () => number,
+    { isStrict, now }: { readonly isStrict: boolean; readonly now: () => number },
   ): RequestMutationQuota {
     if (this.limits.isEmpty) return UNLIMITED;
 

@@ -59,7 +59,7 @@ describe('The copy of a log', () => {
   it('syncs a copied part only on request', async () => {
     for (const isSynced of [false, true]) {
       const disk = watchDisk();
-      await copyFileRange(disk.files, fileWith(Buffer.alloc(9)), 0, 9, '/copy', isSynced);
+      await copyFileRange(disk.files, fileWith(Buffer.alloc(9)), 0, 9, '/copy', { shouldSync: isSynced });
       expect(disk.take()).to.deep.equal(['open copy', 'write copy', ...(isSynced ? ['sync copy'] : [])]);
     }
   });

@@ -123,7 +123,7 @@ describe('A segment with an index', () => {
   it('syncs its aborted transactions even without its other indexes', async () => {
     const segment = indexed(2);
     segment.indexes.addAbortedTransaction({ producerId: 1, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });
-    await segment.sync(false);
+    await segment.sync({ withIndexes: false });
     expect(listFileNames(segment.files, DIRECTORY).map((name) => name.slice(20))).to.deep.equal(['.log', '.txnindex']);
     expect(segment.isHardLinked).to.equal(false);
   });
