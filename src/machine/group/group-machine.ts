@@ -184,8 +184,7 @@ export class GroupMachine
   onLoaded(now: Instant): GroupStep {
     replayDeferredGroups(this.durable, (type) => requireGroupProtocol(this.protocols, type));
 
-    // `false`: the records of this step need not be appended as one atomic batch.
-    return this.#runStep(now, false, (context) => {
+    return this.#runStep(now, { isAtomic: false }, (context) => {
       scheduleExpiryCheck(context);
       removeOffsetsOfDeletedTopics(context);
       context.volatile.topics.lastTopicCreationVersion = context.topics.metadataRevision;
@@ -211,7 +210,7 @@ export class GroupMachine
   }
 
   step(requestId: number, input: GroupInput, now: Instant): GroupStep {
-    return this.#runStep(now, !BULK_INPUT_KINDS.has(input.kind), (context) => {
+    return this.#runStep(now, { isAtomic: !BULK_INPUT_KINDS.has(input.kind) }, (context) => {
       if (input.kind === 'share' || input.kind === 'streams') {
         const protocol = requireGroupProtocol(this.protocols, input.kind);
         return protocol.handleInput(context, requestId, input.input);
@@ -250,24 +249,20 @@ export class GroupMachine
    * Handles deadlines that have passed. If some are left, the host calls `onDeadline` again at once.
    */
   onDeadline(now: Instant): GroupStep {
-    let isAtomic = true;
+    const batching = { isAtomic: true };
 
-    return this.#runStep(
-      now,
-      () => isAtomic,
-      (context) => {
-        const epochAlarms = handleClassicDeadlines(context);
+    return this.#runStep(now, batching, (context) => {
+      const epochAlarms = handleClassicDeadlines(context);
 
-        if (context.records.length === 0) return this.#handleEpochDeadlines(context, epochAlarms);
+      if (context.records.length === 0) return this.#handleEpochDeadlines(context, epochAlarms);
 
-        // The records of classic deadlines and of the expiry are independent of each other, and may
-        // be split into several batches. So leave `epochAlarms` to the next step: the removal of a
-        // member must be in one batch with the group's next epoch, or nobody would get the member's
-        // partitions.
-        isAtomic = context.records.length === 1;
-        makeAlarmsDue(context, epochAlarms);
-      },
-    );
+      // The records of classic deadlines and of the expiry are independent of each other, and may
+      // be split into several batches. So leave `epochAlarms` to the next step: the removal of a
+      // member must be in one batch with the group's next epoch, or nobody would get the member's
+      // partitions.
+      batching.isAtomic = context.records.length === 1;
+      makeAlarmsDue(context, epochAlarms);
+    });
   }
 
   #handleEpochDeadlines(context: GroupStepContext, alarms: readonly EpochAlarm[]): void {
@@ -293,7 +288,7 @@ export class GroupMachine
   }
 
   onStored(followUp: GroupFollowUp, now: Instant): GroupStep {
-    return this.#runStep(now, true, (context) => {
+    return this.#runStep(now, { isAtomic: true }, (context) => {
       if (followUp.kind === 'assignment') onAssignmentStored(context, followUp);
       else if (followUp.kind === 'staticMember') onStaticMemberStored(context, followUp);
     });
@@ -301,7 +296,7 @@ export class GroupMachine
 
   /** The append failed and left none of the records in the log, so the decision is rolled back. */
   onNotStored(followUp: GroupFollowUp, error: ErrorCode, now: Instant): GroupStep {
-    return this.#runStep(now, true, (context) => {
+    return this.#runStep(now, { isAtomic: true }, (context) => {
       switch (followUp.kind) {
         case 'assignment':
           return onAssignmentNotStored(context, followUp, error);
@@ -331,9 +326,10 @@ export class GroupMachine
     }
   }
 
+  /** `run` may still change `batching`, which is read afterwards. */
   #runStep(
     now: Instant,
-    atomicity: boolean | (() => boolean),
+    batching: Pick<GroupStep, 'isAtomic'>,
     run: (context: GroupStepContext) => void,
   ): GroupStep {
     const { config, durable, volatile, topics } = this;
@@ -351,10 +347,9 @@ export class GroupMachine
     run(context);
 
     const { records, replies, followUps, effects } = context;
-    const isAtomic = typeof atomicity === 'boolean' ? atomicity : atomicity();
     return {
       records,
-      isAtomic,
+      isAtomic: batching.isAtomic,
       replies,
       followUps,
       effects,

@@ -30,8 +30,7 @@ export class ReplicationThrottle {
 
   constructor(options: ReplicationThrottleOptions) {
     this.#options = options;
-    // With `true`, the rate may be computed over as little as one window.
-    this.#rate = new WindowedRate(options.windows, true);
+    this.#rate = new WindowedRate(options.windows, { allowsSingleWindowSpan: true });
   }
 
   /** Whether this broker's replica of the partition is throttled. */

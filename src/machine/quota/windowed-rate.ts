@@ -30,9 +30,9 @@ export class WindowedRate {
   #currentSampleIndex = 0;
 
   /** If `allowsSingleWindowSpan` is true, the rate may be computed over as little as one window. */
-  constructor(windows: QuotaWindows, allowsSingleWindowSpan = false) {
+  constructor(windows: QuotaWindows, options?: { readonly allowsSingleWindowSpan: boolean }) {
     this.#windows = windows;
-    this.#allowsSingleWindowSpan = allowsSingleWindowSpan;
+    this.#allowsSingleWindowSpan = options?.allowsSingleWindowSpan ?? false;
   }
 
   record(value: number, nowMs: number): void {

@@ -14,7 +14,7 @@ describe('the rate over windows', () => {
   });
 
   it('is computed over at least one window for replicas, so that their bursts count', () => {
-    const rate = new WindowedRate(TEN_SECONDS, true);
+    const rate = new WindowedRate(TEN_SECONDS, { allowsSingleWindowSpan: true });
     rate.record(1000, 0);
     expect(rate.measureRatePerSecond(500)).to.equal(1000);
     expect(rate.measureRatePerSecond(4000)).to.equal(250);

@@ -120,9 +120,10 @@ function joinClassicMember(
   const { groupId } = group;
   const { groupInstanceId: instanceId, sessionTimeoutMs, rebalanceTimeoutMs } = request;
   const canCreateMember = instanceId === null || request.memberId === '';
-  // `true`: the joining member uses the classic protocol.
   const oldMember = canCreateMember
-    ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC, true)
+    ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC, {
+        isClassic: true,
+      })
     : getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(oldMember)) return oldMember;
 

@@ -96,7 +96,7 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
   memberId: string,
   instanceId: string | null,
   codec: MemberRecordCodec<Member, Target>,
-  isClassic = false,
+  { isClassic = false } = {},
 ): Member | GroupRequestError {
   const instanceOwner = findStaticMember(group, instanceId);
   if (instanceOwner === undefined) return group.members.get(memberId) ?? codec.newMember(memberId);

@@ -12,6 +12,8 @@ export interface StreamsTask {
   readonly taskNumber: number;
 }
 
+type TaskRole = 'active' | 'standby';
+
 export class MemberLoad {
   readonly memberId: string;
   readonly processLoad: ProcessLoad;
@@ -47,13 +49,13 @@ export class ProcessLoad {
     return this.#taskKeys.has(key);
   }
 
-  assignTask(member: MemberLoad, task: StreamsTask, isActive: boolean): void {
-    this.#addTask(member, task, isActive);
+  assignTask(member: MemberLoad, task: StreamsTask, role: TaskRole): void {
+    this.#addTask(member, task, role);
     this.#membersByLoad = undefined;
   }
 
   /** Gives the task to the member with the fewest tasks, and returns this member. */
-  assignToLeastLoadedMember(task: StreamsTask, isActive: boolean): MemberLoad {
+  assignToLeastLoadedMember(task: StreamsTask, role: TaskRole): MemberLoad {
     this.#membersByLoad ??= new Heap(
       (a, b) => a.taskCount < b.taskCount,
       sortLikeJavaHashMap(this.members, ({ memberId }) => memberId),
@@ -61,13 +63,13 @@ export class ProcessLoad {
     const member = this.#membersByLoad.pop();
     if (member === undefined) throw new Error('a process without members has no tasks');
 
-    this.#addTask(member, task, isActive);
+    this.#addTask(member, task, role);
     this.#membersByLoad.add(member);
     return member;
   }
 
-  #addTask(member: MemberLoad, task: StreamsTask, isActive: boolean): void {
-    const tasks = isActive ? member.activeTasks : member.standbyTasks;
+  #addTask(member: MemberLoad, task: StreamsTask, role: TaskRole): void {
+    const tasks = role === 'active' ? member.activeTasks : member.standbyTasks;
     tasks.push(task);
     this.#taskKeys.add(task.key);
     this.#taskCount++;

@@ -243,8 +243,7 @@ function assignActiveTasks(
       const member = pickMember(task);
       if (member === undefined || member.taskCount >= activeQuota.maxTasksPerMember) return true;
 
-      // The last argument is true for an active task, and false for a standby task.
-      member.processLoad.assignTask(member, task, true);
+      member.processLoad.assignTask(member, task, 'active');
       updateQuotas(member);
       return false;
     });
@@ -260,7 +259,7 @@ function assignActiveTasks(
   for (const task of unassignedTasks.sort(compareBySubtopology)) {
     const processLoad = queue.pop();
     if (processLoad === undefined) throw new Error('a group without members has no tasks');
-    updateQuotas(processLoad.assignToLeastLoadedMember(task, true));
+    updateQuotas(processLoad.assignToLeastLoadedMember(task, 'active'));
     queue.add(processLoad);
   }
 }
@@ -272,7 +271,7 @@ function assignStandbyTasks(
   totalQuota: TaskQuota,
 ): void {
   const assignStandbyTask = (member: MemberLoad, task: StreamsTask): void => {
-    member.processLoad.assignTask(member, task, false);
+    member.processLoad.assignTask(member, task, 'standby');
     totalQuota.onTaskAssigned(member.taskCount);
   };
 
@@ -324,7 +323,7 @@ function assignToProcessWithoutTask(
   for (let processLoad = queue.pop(); processLoad !== undefined; processLoad = queue.pop()) {
     visitedProcesses.push(processLoad);
     if (processLoad.hasTask(task)) continue;
-    member = processLoad.assignToLeastLoadedMember(task, false);
+    member = processLoad.assignToLeastLoadedMember(task, 'standby');
     break;
   }
 
