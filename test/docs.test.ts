@@ -58,9 +58,9 @@ describe('docs/', () => {
     expect(known).to.include.members([...new Set(document.match(/(?<=[ `]--)[a-z][a-z-]+/g))]);
   });
 
-  it('lists and counts the defaults that differ from Apache Kafka’s in production.md', () => {
+  it('lists and counts the defaults that differ from Apache Kafka’s in defaults.md', () => {
     const differing = BROKER_CONFIGS.filter(({ development }) => development !== undefined);
-    const rows = [...readFileSync('docs/production.md', 'utf8').matchAll(/^\| `(.+)` \| (\d+) \| (\d+) \|$/gm)];
+    const rows = [...readFileSync('docs/reference/defaults.md', 'utf8').matchAll(/^\| `(.+)` \| (\d+) \| (\d+) \|$/gm)];
     const expanded = (name: string): string[] =>
       name.includes('*') ? ['consumer', 'share', 'streams'].map((type) => name.replace('*', type)) : [name];
     const listed = rows.flatMap(([, names = '', ofKafka, here]) =>
@@ -70,7 +70,7 @@ describe('docs/', () => {
         .map((name) => [name, ofKafka, here]),
     );
     expect(listed).to.have.deep.members(differing.map((config) => [config.name, config.default, config.development]));
-    for (const page of ['README.md', 'docs/production.md'])
+    for (const page of ['README.md', 'docs/reference/defaults.md'])
       expect(/(\d+) defaults/.exec(readFileSync(page, 'utf8'))?.[1], page).to.equal(String(differing.length));
   });
 

@@ -45,10 +45,12 @@ const [START_STEP = '', STATUS_STEP = '', STOP_STEP = '', ...STEPS_WITH_TESTS] =
   .filter((text) => text.startsWith('blumfeld '));
 
 /** The examples of these pages have to fail, or depend on each other. */
-const YOUR_CLUSTER = 'docs/your-cluster.md';
-const WORST_CASE = 'docs/worst-case.md';
+const PRODUCTION = 'docs/production.md';
 const WRITE_PATH = 'docs/write-path.md';
-const WITH_OWN_TEST = new Set([YOUR_CLUSTER, WORST_CASE, WRITE_PATH]);
+const WITH_OWN_TEST = new Set([PRODUCTION, WRITE_PATH]);
+
+/** Its commands name the cluster `prod:9093`. The test of `PRODUCTION` starts that cluster, and runs them. */
+const CHECK = 'docs/check.md';
 
 /** Its program asserts nothing, but the page says what it prints. */
 const EXPLAIN = 'docs/explain.md';
@@ -279,8 +281,8 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     }
   });
 
-  it(`${WORST_CASE} has a test that fails with the report shown, and passes with the correction`, async () => {
-    const [, shown, report, correction] = examplesIn(WORST_CASE) as [Example, Example, Example, Example];
+  it(`${PRODUCTION} has a test that fails with the delays and the report shown, and passes with the correction`, async () => {
+    const [shown, report, correction] = examplesIn(PRODUCTION).slice(-3) as [Example, Example, Example];
     // No timeout decides the result. One fetch may be under way, the next has the record, and the third follows its handling.
     const fetches = 'for (const _ of [1, 2, 3]) await new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve));';
     const text = shown.text.replace(/(await broker\.waitFor.*timeoutMs: )[\d_]+/, (_all, wait: string) => `${fetches} ${wait}1`);
@@ -292,26 +294,22 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     await runProgram({ ...red, text: red.text.replace(removed, added) });
   }).timeout(300_000);
 
-  it(`${YOUR_CLUSTER} leads from a cluster to a test that fails with the report shown`, async () => {
-    const [reading, shown, test, report, ...others] = examplesIn(YOUR_CLUSTER) as [
+  it(`${CHECK} and ${PRODUCTION} lead from a cluster to a test that fails with the report shown`, async () => {
+    const [, shown, test, report] = examplesIn(PRODUCTION) as [Example, Example, Example, Example];
+    const [reading, comparing] = examplesIn(CHECK).filter(({ text }) => text.startsWith('blumfeld profile')) as [
       Example,
       Example,
-      Example,
-      Example,
-      ...Example[],
     ];
     const like = join(folder, 'shown.json');
     writeFileSync(like, shown.text);
     await using cluster = await Broker.start({ port: 0, like, logLevel: 'error', settings: { 'super.users': 'User:ANONYMOUS' } });
-    writeFileSync(join(folder, 'client.properties'), 'security.protocol=PLAINTEXT');
-    const runThere = (example: Example): Promise<unknown> =>
-      example.text.includes('prod:9093')
-        ? run(example.text.replace('prod:9093', cluster.bootstrapServers), folder)
-        : runCommands(example);
+    writeFileSync(join(folder, 'describe.properties'), 'security.protocol=PLAINTEXT');
+    const runThere = ({ text }: Example): Promise<string> => run(text.replace('prod:9093', cluster.bootstrapServers), folder);
     await runThere(reading);
     const printed = await runProgram({ ...test, text: test.text.replace(/\);\s*$/, ').timeout(120_000);') }).catch(String);
     expect(inOneLine(printed), printed).to.include(inOneLine(report.text)).and.include('1 failing');
-    for (const example of others) await runThere(example);
+    await runThere(comparing);
+    for (const example of examplesIn(PRODUCTION).filter(({ language }) => language === 'sh')) await runCommands(example);
   }).timeout(300_000);
 
   for (const mistake of [MISTAKES.node, MISTAKES.transaction]) {

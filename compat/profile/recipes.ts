@@ -76,11 +76,11 @@ const TERRAFORM_VALUES = {
 };
 
 const checks = new Checks();
-const recipes = examplesIn('docs/check.md').filter(({ text }) => text.startsWith('jq '));
+const recipes = examplesIn('docs/reference/profile.md').filter(({ text }) => text.startsWith('jq '));
 
 function runRecipe(folder: string, inputName: string, input: string): void {
   const recipe = recipes.find(({ text }) => text.includes(`' ${inputName} > `));
-  if (recipe === undefined) throw new Error(`the guide has no recipe for ${inputName}`);
+  if (recipe === undefined) throw new Error(`the reference has no recipe for ${inputName}`);
 
   writeFileSync(join(folder, inputName), input);
   execFileSync('sh', ['-c', recipe.text], { cwd: folder });
