@@ -43,9 +43,8 @@ export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf
  */
 export function decodeTextFileStrictly(bytes: Buffer): string {
   const encoding = detectUtf16Encoding(bytes);
-  // `true`: these bytes are the last chunk.
   const utf8Bytes =
-    encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, true);
+    encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, { isLast: true });
   if (isUtf8(utf8Bytes)) return decodeTextFile(bytes);
 
   // Latin-1 maps each byte to one character, so the invalid bytes survive the split.
@@ -69,7 +68,7 @@ export class Utf16Converter {
     this.#encoding = encoding;
   }
 
-  convert(chunk: Buffer, isLast = false): Buffer {
+  convert(chunk: Buffer, { isLast = false } = {}): Buffer {
     const bytes = Buffer.concat([this.#pendingBytes, chunk]);
     const littleEndianBytes = this.#encoding === 'utf-16le' ? bytes : swapByteOrder(bytes);
     const decodedText = littleEndianBytes.toString('utf16le');

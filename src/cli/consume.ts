@@ -289,8 +289,8 @@ async function consumeAsMember(
   readerOptions: ReaderOptions,
   printer: Printer,
 ): Promise<void> {
-  // Fails if a named topic does not exist. `true`: a member waits for the topics of a pattern.
-  await fetchSelectedTopics(client, namesAndPatterns, true);
+  // Fail early if a named topic does not exist. A pattern may still match topics later.
+  await fetchSelectedTopics(client, namesAndPatterns, { waitsForTopics: true });
   const isSelected = (topic: TopicIdentity): boolean =>
     namesAndPatterns.some((text) => isTopicSelected(topic, text));
 

@@ -110,8 +110,7 @@ export class SchemaCopier implements TargetSchemas {
       // Equal schemas share one version in the target, so this copy may also be a version that is
       // still needed.
       if (!this.#retainedVersionKeys.has(versionKey)) {
-        // `false`: the deletion is not permanent.
-        await this.#targetRegistry.delete(version, false, signal);
+        await this.#targetRegistry.delete(version, { isPermanent: false }, signal);
       }
     }
 

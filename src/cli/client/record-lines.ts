@@ -146,9 +146,10 @@ export class TextLineSplitter {
   }
 
   end(): Buffer[] {
-    // `true` marks the last chunk, which flushes the converter.
     const remainingBytes =
-      this.#leadingBytes ?? this.#utf16Converter?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
+      this.#leadingBytes ??
+      this.#utf16Converter?.convert(Buffer.alloc(0), { isLast: true }) ??
+      Buffer.alloc(0);
     return [
       ...this.#splitLines(remainingBytes),
       ...this.#cleanAndNumberLines(this.#splitter.end()).filter((line) => line.length > 0),

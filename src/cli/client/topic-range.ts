@@ -58,7 +58,7 @@ const getTimeMs = (position: StartPosition | undefined): number =>
 export async function fetchSelectedTopics(
   client: KafkaClient,
   namesAndPatterns: readonly string[],
-  waitsForTopics: boolean,
+  { waitsForTopics }: { readonly waitsForTopics: boolean },
 ): Promise<Topic[]> {
   const patterns = namesAndPatterns.filter(isTopicPattern);
   const names = namesAndPatterns.filter((text) => !isTopicPattern(text));
@@ -105,7 +105,7 @@ export async function* readTopicRange(
   const waitsForEndTime = isFollowing && endTimeMs > nowMs;
 
   const waitsForTopics = waitsForEndTime || (isFollowing && endPosition === undefined);
-  const topics = await fetchSelectedTopics(client, namesAndPatterns, waitsForTopics);
+  const topics = await fetchSelectedTopics(client, namesAndPatterns, { waitsForTopics });
   for (const topic of topics) requirePartitions(topic, range);
 
   // The start uses the isolation level only for "the last N records". `--from end` means the log

@@ -220,8 +220,9 @@ export class SchemaMapping implements InputSchemas {
     // If the topic's subject has no versions, search all subjects, because they may be named after
     // record types. That needs the record's JSON, to tell whether a schema fits.
     const shouldTryOtherSubjects = subjectVersions.length === 0 && json !== undefined;
-    // `false`: without deleted subjects.
-    const subjects = shouldTryOtherSubjects ? await registry.listSubjects(false, signal) : [];
+    const subjects = shouldTryOtherSubjects
+      ? await registry.listSubjects({ includesDeleted: false }, signal)
+      : [];
     const otherSubjectVersions = await Promise.all(
       subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)),
     );

@@ -90,7 +90,7 @@ async function listSubjects(
   const { registry, signal, output, isJson } = session;
   if (subject !== undefined) return listVersions(session, subject, values.deleted);
 
-  const subjects = await registry.listSubjects(values.deleted, signal);
+  const subjects = await registry.listSubjects({ includesDeleted: values.deleted }, signal);
   const rows = await mapInBatches(subjects, async ({ subject: name, isDeleted }) => {
     const latestSchema = isDeleted ? undefined : await registry.getVersion(name, 'latest', signal);
     return {
@@ -263,7 +263,7 @@ async function deleteSchema(
     requestedVersion === 'latest'
       ? (await registry.getVersion(subject, requestedVersion, signal)).version
       : requestedVersion;
-  await registry.delete({ subject, version }, isPermanent, signal);
+  await registry.delete({ subject, version }, { isPermanent }, signal);
 
   const deletedLabel =
     version === undefined ? `subject ${subject}` : `version ${version} of ${subject}`;

@@ -161,7 +161,7 @@ export const SCHEMA_OPERATIONS = [
     responseWithoutRegistry: { registry: null, level: null, subjects: [] },
     run: async (registry, { parameters: { deleted: includesDeleted = false }, signal }) => {
       const [subjects, { level }] = await Promise.all([
-        registry.listSubjects(includesDeleted, signal),
+        registry.listSubjects({ includesDeleted }, signal),
         registry.getCompatibilityLevel(undefined, signal),
       ]);
       return { registry: registry.address, level, subjects };
@@ -256,7 +256,7 @@ export const SCHEMA_OPERATIONS = [
       registry,
       { parameters: { subject, version, permanent: isPermanent = false }, signal },
     ) => {
-      await registry.delete({ subject, version }, isPermanent, signal);
+      await registry.delete({ subject, version }, { isPermanent }, signal);
       return {};
     },
   }),

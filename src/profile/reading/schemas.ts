@@ -33,9 +33,8 @@ export async function readSchemas(
   isSelected: (subject: string) => boolean,
   gaps: ReasonByUnreadablePart,
 ): Promise<ProfileSchemas | undefined> {
-  // `false` leaves out soft-deleted subjects.
   const allSubjects = await registry
-    .listSubjects(false, signal)
+    .listSubjects({ includesDeleted: false }, signal)
     .catch(createGapRecorder('schemas', gaps));
   if (allSubjects === undefined) return undefined;
 

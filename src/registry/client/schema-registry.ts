@@ -218,7 +218,10 @@ export class SchemaRegistry {
   }
 
   /** With `includesDeleted`, also returns subjects that are deleted, but not permanently. */
-  async listSubjects(includesDeleted: boolean, signal: AbortSignal): Promise<readonly Subject[]> {
+  async listSubjects(
+    { includesDeleted }: { readonly includesDeleted: boolean },
+    signal: AbortSignal,
+  ): Promise<readonly Subject[]> {
     const request = { resourceLabel: 'subjects', signal };
     const [liveSubjects, allSubjects] = await Promise.all([
       this.#http.request<readonly string[]>({ ...request, path: '/subjects' }),
@@ -490,7 +493,7 @@ export class SchemaRegistry {
   /** Without a version, deletes the whole subject. */
   async delete(
     { subject, version }: { readonly subject: string; readonly version?: number | undefined },
-    isPermanent: boolean,
+    { isPermanent }: { readonly isPermanent: boolean },
     signal: AbortSignal,
   ): Promise<void> {
     const subjectPath = buildSubjectPath(subject);
