@@ -48,8 +48,8 @@ const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
  */
 const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
 /**
- * The share of the input in the first chunk. It is not a round number, so that the chunk does not
- * end exactly where a batch or window of evenly divided input ends.
+ * The share of the input in the first chunk. It is not a round number, so that with evenly spaced
+ * timestamps the chunk ends inside a time window, and not at its edge.
  */
 const FIRST_CHUNK_FRACTION = 0.53;
 /** The records whose calls to dependencies are counted one by one. */
