@@ -17,6 +17,9 @@ import type { Struct } from './decoding.ts';
 /** `hasInnerLayers`: whether a layer such as a fault may hold, change or answer requests. */
 export type InterceptionLayer = (next: Dispatch, hasInnerLayers: boolean) => Dispatch;
 
+/** The `isOutermost` argument of `intercept` for a layer that sees the same responses as clients. */
+export const AS_OUTERMOST_LAYER = true;
+
 const MAX_DISCONNECTED_MEMBERS = 1000;
 
 export class Interception implements Interceptor {

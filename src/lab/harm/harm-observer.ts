@@ -15,6 +15,7 @@ import { UnreportedError } from '../../wire/protocol-violation.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { isRequestOfOtherBroker } from '../faults/fetches.ts';
+import { AS_OUTERMOST_LAYER } from '../interception.ts';
 import { createRequestAnnotations, deleteRequestAnnotations } from '../requests/request-notes.ts';
 import { type HarmFindings, mergeHarmFindings } from './harm.ts';
 import { judgeHarms } from './judge.ts';
@@ -144,7 +145,7 @@ export class HarmObserver implements TrackerContext {
           ? next(header, connection, isDuringShutdown)
           : this.#observe(next, header, connection);
       };
-    }, true);
+    }, AS_OUTERMOST_LAYER);
     clientErrors.onErrorResponse = (header, peer, response) =>
       this.#observeSkippedFailure(header, peer, response);
 

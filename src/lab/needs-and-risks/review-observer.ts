@@ -18,6 +18,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody, decodeResponseBody, type Struct } from '../decoding.ts';
 import { isRequestOfOtherBroker } from '../faults/fetches.ts';
+import { AS_OUTERMOST_LAYER } from '../interception.ts';
 import { tapResponse } from '../requests/recording.ts';
 import { type ClientRequestNotes, ClientRequestTracker } from './client-requests.ts';
 import { type NeededAcl, NeededAclCollector, type UsedRights } from './needed-acls.ts';
@@ -76,7 +77,7 @@ export class ReviewObserver {
       );
     }
 
-    // `true` makes this the outermost layer, which also sees the requests that a fault answers.
+    // Only the outermost layer also sees the requests that a fault answers.
     intercept(
       (next) => (header, connection, isDuringShutdown) => {
         let onResponse: ResponseListener | undefined;
@@ -89,7 +90,7 @@ export class ReviewObserver {
         const response = next(header, connection, isDuringShutdown);
         return onResponse === undefined ? response : tapResponse(response, onResponse);
       },
-      true,
+      AS_OUTERMOST_LAYER,
     );
   }
 

@@ -9,6 +9,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { getCanonicalApiName } from '../faults/checks.ts';
 import { observeHarms } from '../harm/harm-observer.ts';
+import { AS_OUTERMOST_LAYER } from '../interception.ts';
 import { deleteRequestAnnotations } from './request-notes.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
@@ -55,7 +56,6 @@ export class RequestRecorder {
     // Also starts the harm observer, because whoever records requests may ask for a failure report.
     observeHarms(runningBroker);
 
-    // `true` makes this the outermost layer, which sees the same responses as clients.
     intercept(
       (next) => (header, connection, isDuringShutdown) =>
         this.#record(
@@ -64,7 +64,7 @@ export class RequestRecorder {
           header,
           connection,
         ),
-      true,
+      AS_OUTERMOST_LAYER,
     );
   }
 

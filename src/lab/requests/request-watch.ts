@@ -6,6 +6,7 @@ import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/disp
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
+import { AS_OUTERMOST_LAYER } from '../interception.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
 import { deleteRequestAnnotations } from './request-notes.ts';
@@ -93,11 +94,10 @@ export class RequestSampler {
 
   #startSampling(): void {
     this.#recentRequests.clear();
-    // `true` makes this the outermost interceptor, which sees the same responses as clients.
     this.#removeInterceptor = this.#getBroker().intercept(
       (next) => (header, connection, isDuringShutdown) =>
         this.#sampleRequest(next, header, connection, isDuringShutdown),
-      true,
+      AS_OUTERMOST_LAYER,
     );
   }
 

@@ -11,6 +11,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
+import { AS_OUTERMOST_LAYER } from '../interception.ts';
 import { createPreResetMembersMiddleware } from './former-members.ts';
 import { createPreResetOffsetsMiddleware } from './former-positions.ts';
 import { createTopicIdTranslationMiddleware } from './former-topic-ids.ts';
@@ -145,7 +146,6 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
     return dispatch(header, connection, isDuringShutdown);
   });
 
-  // `true`: as the outermost layer, which sees the same responses as clients.
-  runningBroker.intercept(createTopicIdTranslationMiddleware(runningBroker), true);
+  runningBroker.intercept(createTopicIdTranslationMiddleware(runningBroker), AS_OUTERMOST_LAYER);
   return recovery;
 }

@@ -92,7 +92,7 @@ export class Snapshots implements SnapshotStore {
         await replaceClusterState(
           nodes,
           (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions),
-          true,
+          { isReset: true },
         );
 
         await runOnAllNodes(nodes.brokers, (broker) => broker.undo());
@@ -161,8 +161,7 @@ export class Snapshots implements SnapshotStore {
               : undefined;
           await singleBroker?.copyEarly?.(folders);
 
-          // `false`: no topics will be replaced.
-          await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
+          await holdAllBrokers(nodes, { willReplaceTopics: false });
           // Waits for the metadata before copying, because a broker that lags may still have the
           // logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
@@ -240,14 +239,10 @@ export class Snapshots implements SnapshotStore {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
       return runAndReleaseBrokers(nodes, async () => {
-        await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
-        // `true` only validates, so followers lose no records at an offset that the leader refuses.
-        await runOnAllNodes(nodes.brokers, (broker) => broker.truncate(truncation, true));
-
-        const endOffsets: number[] = [];
-        await runOnAllNodes(nodes.brokers, async (broker) => {
-          endOffsets.push(await broker.truncate(truncation, false));
-        });
+        await holdAllBrokers(nodes, { willReplaceTopics: false });
+        // Followers must not lose records at an offset that the leader refuses.
+        await truncateAllReplicas(nodes, truncation, { validateOnly: true });
+        const endOffsets = await truncateAllReplicas(nodes, truncation);
 
         // Raises the epoch, because consumers check their positions for a truncation only in a new
         // leader epoch (KIP-320).
@@ -274,13 +269,30 @@ export class Snapshots implements SnapshotStore {
   }
 }
 
+const holdAllBrokers = (
+  { brokers }: SnapshotClusterNodes,
+  { willReplaceTopics }: { readonly willReplaceTopics: boolean },
+): Promise<void> => runOnAllNodes(brokers, (broker) => broker.hold(willReplaceTopics));
+
+/** Returns the end offset of each broker's replica, or -1 for a broker without one. */
+async function truncateAllReplicas(
+  { brokers }: SnapshotClusterNodes,
+  truncation: Truncation,
+  { validateOnly = false } = {},
+): Promise<readonly number[]> {
+  const endOffsets: number[] = [];
+  await runOnAllNodes(brokers, async (broker) => {
+    endOffsets.push(await broker.truncate(truncation, validateOnly));
+  });
+  return endOffsets;
+}
+
 async function replaceClusterState(
   nodes: SnapshotClusterNodes,
   applyChange: (unusedPartitions: readonly string[]) => Promise<void>,
-  isReset = false,
+  { isReset = false } = {},
 ): Promise<void> {
-  // `true`: the topics will be replaced during this hold.
-  await runOnAllNodes(nodes.brokers, (broker) => broker.hold(true));
+  await holdAllBrokers(nodes, { willReplaceTopics: true });
   const clientStates = await Promise.all(nodes.brokers.map((broker) => broker.former()));
   const clientState = {
     groups: clientStates.flatMap(({ groups }) => groups),
