@@ -9,7 +9,7 @@ export interface PageLocation {
   readonly query: Readonly<Record<string, string>>;
 }
 
-/** The beginning of all paths, if the console shows several clusters. */
+/** The prefix of every page's path. It is empty unless the console shows several clusters. */
 let basePath = '';
 
 export function setBasePath(path: string): void {

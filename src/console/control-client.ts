@@ -60,7 +60,7 @@ async function sendRequest(
   const response = await trackReachability(
     fetch(`${basePath}/api/${path}${queryString}`, {
       method: method ?? 'GET',
-      // No page waits longer for a node that does not respond.
+      // Ask the server to wait at most 2 seconds for a node that does not respond.
       headers: {
         prefer: 'wait=2',
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
@@ -113,7 +113,8 @@ export async function signIn(token: string): Promise<void> {
 async function trackReachability(pendingResponse: Promise<Response>): Promise<Response> {
   try {
     const response = await pendingResponse;
-    // If the server has lost its cluster, a response alone does not show that the cluster is back.
+    // Any response shows that the server is reachable. But if the server has reported that it lost
+    // its cluster, only a successful request for the identity ends the outage.
     if (unreachableReason.value === undefined) unreachableSinceMs.value = undefined;
     return response;
   } catch (error) {

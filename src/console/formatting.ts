@@ -85,8 +85,8 @@ export const toDateTimeInput = (time: string): string =>
   formatDateTime(new Date(time).getTime()).slice(0, 19).replace(' ', 'T');
 
 /**
- * Converts the value of such a field to a point in time that is the same for readers in all time
- * zones.
+ * Converts the value of a `datetime-local` input field, which has no time zone, to a point in time
+ * that is the same for readers in all time zones.
  */
 export function fromDateTimeInput(value: string): string | undefined {
   const time = new Date(value);

@@ -7,7 +7,7 @@ export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfi
   readonly clusterId: string;
   readonly isCluster: boolean;
   readonly bootstrapServers: string;
-  /** Lists and functions that the release of the cluster does not have. */
+  /** The console's lists and features that the cluster's release does not support. */
   readonly unsupported: readonly string[];
 }
 

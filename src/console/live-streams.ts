@@ -24,7 +24,7 @@ export async function streamFromAllBrokers<T>(
     signal,
   );
 
-  // A broker that is down now may lead partitions later.
+  // Open a stream to every broker, even one that is down now, because it may lead partitions later.
   const brokers =
     identityResponse !== undefined && 'brokers' in identityResponse
       ? identityResponse.brokers.map(({ broker }) => broker)

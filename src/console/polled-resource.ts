@@ -5,8 +5,8 @@ import { requestApi, unreachableSinceMs } from './control-client.ts';
 export interface PolledResource<T> {
   readonly value: T | undefined;
   /**
-   * The value, unless it is from the cache. A rate needs the time of a response, and that of a
-   * cached one is unknown.
+   * The value, unless it is from the cache. Use it to compute rates, which need the time of a
+   * response. The time of a cached response is unknown.
    */
   readonly uncachedValue: T | undefined;
   readonly error: Error | undefined;
@@ -15,13 +15,15 @@ export interface PolledResource<T> {
 }
 
 /**
- * The server may work at most these shares of the time. A list and the header above it poll
- * separately, and the manual promises 5 % for both together.
+ * The largest share of its time that the server may spend on one poller's requests. The page's
+ * content and its header poll separately, and the manual promises 5 % for both together.
  */
 const MAX_LOAD_RATIOS = { content: 0.03, header: 0.02 };
 
 interface PollOptions {
-  /** How long the server may wait on purpose, which is no work. */
+  /**
+   * How long the server may wait on purpose before it responds. This time does not count as load.
+   */
   readonly idleMs?: number;
   readonly shownIn?: keyof typeof MAX_LOAD_RATIOS;
 }

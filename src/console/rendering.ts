@@ -19,7 +19,7 @@ export function installRenderScheduler(): void {
 
   options.debounceRendering = (render) => {
     pendingRender = render;
-    // Browsers run no animation frames for pages in the background.
+    // Use a timer for a page in the background, where browsers run no animation frames.
     if (document.hidden) setTimeout(flushRender);
     else requestAnimationFrame(flushRender);
   };

@@ -4,8 +4,8 @@
  */
 
 /**
- * Rows that are older than the newest row by more than this time stay at the top, where the user
- * sees them arrive.
+ * A late row is sorted by its time only if it is at most this much older than the newest row. An
+ * older one goes to the top, where the user sees it arrive.
  */
 const MAX_REORDER_WINDOW_MS = 10_000;
 
@@ -96,7 +96,10 @@ export class RowBuffer<T> {
     }
   }
 
-  /** Removes the upper rows that are newer than one of `rows`, and returns all of them in order. */
+  /**
+   * Removes the upper rows that are newer than the oldest of `rows`. Returns the removed rows
+   * together with `rows`, oldest first.
+   */
   #mergeInTimeOrder(rows: readonly T[], timeOf: (row: T) => number): readonly T[] {
     const { first } = this;
     const latestMs = first === undefined ? Number.NEGATIVE_INFINITY : timeOf(first);

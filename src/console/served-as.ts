@@ -7,7 +7,10 @@ const attributes = document.documentElement.dataset;
  */
 export const isExternalCluster = attributes['anyKafka'] !== undefined;
 
-/** True if the console must not change the cluster. The pages then hide all changes. */
+/**
+ * True if the console must not change the cluster. The pages then hide all controls that make
+ * changes.
+ */
 export const isReadOnly = attributes['readOnly'] !== undefined;
 
 /** The beginning of all paths: `/clusters/NAME` if the console shows several clusters. */

@@ -19,7 +19,10 @@ const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = {
   quotas: 'Quotas',
 };
 
-/** The shell polls the identity regularly. Here, the last response is enough. */
+/**
+ * The console's outer frame (`Shell`) polls the cluster's identity regularly. These pages need only
+ * one response, so they poll rarely.
+ */
 const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
 
 export function BrokerPages(): JSX.Element {

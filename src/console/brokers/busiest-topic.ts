@@ -51,7 +51,8 @@ function applyTopicList(
   }: TopicSummary): number => {
     const previousSummary = previousTopicsByName.get(name);
     if (previousSummary === undefined) return 0;
-    // The sum also changes when a leader fails or returns.
+    // `endOffsets` is a sum over the partitions that have a leader. It also changes when a leader
+    // fails or returns, which must not count as growth.
     if (previousSummary.uncounted !== partitionsWithoutEndOffset) return 0;
 
     return endOffsets - previousSummary.endOffsets;

@@ -14,7 +14,8 @@ import { TopicReplicationView } from './write-path.tsx';
 
 export function ClusterView(): JSX.Element {
   const { value: cluster, error, refresh } = polledClusterState.value ?? {};
-  // All requests start together. One after the other, each would wait for a suspended node.
+  // Request the controllers here, together with the cluster's state, and not after that state has
+  // arrived. In sequence, each request would add its own wait for a suspended node.
   const controllersResource = usePolledResource<ControllerList>(
     isExternalCluster ? undefined : 'controllers',
     1000,
@@ -34,7 +35,8 @@ export function ClusterView(): JSX.Element {
             controllers={controllersResource.value?.controllers ?? []}
             onChanged={onChanged}
           />
-          {/* Above the table, a new problem would move the buttons of another node under the pointer. */}
+          {/* The problems come below the table. Above it, a new problem would shift the rows, and
+              move the buttons of another node under the pointer. */}
           <Problems cluster={cluster} />
         </>
       )}

@@ -33,7 +33,8 @@ export function mergeKnownNodes(
   }
 
   for (const { nodeId, address, isRunning } of controllers) {
-    // A suspended process counts as running, but the quorum's leader reports it as down.
+    // `isRunning` is also true for a suspended process. The quorum's leader reports such a node as
+    // down, so that report takes precedence.
     const state = isRunning && nodesById.get(nodeId)?.state !== 'down' ? 'running' : 'down';
     nodesById.set(nodeId, {
       nodeId,

@@ -22,7 +22,8 @@ const ACTIONS = {
     successLabel: 'Killed',
     title: 'End the node at once, as kill -9 does',
   },
-  // A suspended process is down, too, and would never finish a clean shutdown.
+  // Start kills the old process first. A node that is shown as down may be a suspended process,
+  // which would never finish a clean shutdown.
   Start: {
     path: 'restart',
     kill: true,
@@ -69,7 +70,8 @@ export function NodeActions({
   return (
     <>
       {visibleActions.map((action, index) => (
-        // The last button stays the same element, and so keeps the focus.
+        // Keys count from the end, so that the last button stays the same element, and keeps the
+        // focus, when the number of buttons changes.
         <button
           key={visibleActions.length - index}
           aria-label={`${action} ${name}`}

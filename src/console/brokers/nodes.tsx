@@ -39,7 +39,8 @@ interface NodesProps {
 export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Element {
   const { controllerId, voters } = cluster;
   const lacksActiveController = controllerId !== null && controllerId < 0;
-  // Without an active controller, this list fails.
+  // Do not request the list of brokers without an active controller, because the request would
+  // fail.
   const brokerSummaries = usePolledResource<BrokerList>(
     lacksActiveController ? undefined : 'brokers',
     SIZE_POLL_INTERVAL_MS,
@@ -49,7 +50,8 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
   const nodes = useRef<readonly ClusterNode[]>([]);
   nodes.current = mergeKnownNodes(cluster, nodes.current, controllers);
 
-  // Only the interface of a whole cluster lists controllers, and only it can stop nodes.
+  // Only the control interface of a whole cluster lists controllers, and only that interface can
+  // stop nodes.
   const canStop = controllers.length > 0;
   const hasRacks = nodes.current.some(({ rack }) => rack !== null);
 

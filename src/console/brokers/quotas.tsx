@@ -128,7 +128,6 @@ function SetQuota({
 
 interface LimitsFormProps {
   readonly entity: QuotaEntity;
-  /** The current limits. */
   readonly values: Quota['values'];
   onChanged(): void;
   onClose?(): void;

@@ -87,7 +87,6 @@ function AddUser({
 
 interface PasswordFormProps {
   readonly name: string;
-  /** The existing user with this name. */
   readonly existingUser: User | undefined;
   readonly label: string;
   onClose?(): void;

@@ -37,7 +37,6 @@ export function TopicReplicationView({
     .toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
 
   const selectedTopic = currentLocation.value.query['topic'];
-  // The busiest topic is looked up only while none is selected.
   const busiestTopic = useBusiestTopic(selectedTopic === undefined);
   const topic =
     selectedTopic ?? topicNames?.find((name) => name === busiestTopic) ?? topicNames?.[0];
@@ -49,7 +48,8 @@ export function TopicReplicationView({
   const [partitionLimit, setPartitionLimit] = useState(INITIAL_PARTITION_LIMIT);
   if (topicNames === undefined || cluster === undefined) return null;
 
-  // After an error, old offsets would look like current ones.
+  // Show no partitions after an error or while no node runs, because the last known offsets would
+  // look like current ones.
   const hasCurrentOffsets =
     error === undefined && cluster.nodes.some(({ state }) => state === 'running');
   const partitions = hasCurrentOffsets ? (topicReplicas?.partitions ?? []) : [];

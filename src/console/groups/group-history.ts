@@ -22,8 +22,8 @@ export interface GroupSample {
 }
 
 /**
- * `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like
- * records that were read.
+ * `resetAtMs` is the time of the last known reset of the group's offsets. No read rate is computed
+ * across a reset, because offsets that it has moved forward would look like records that were read.
  */
 export function appendGroupOffsetsSample(
   history: readonly GroupSample[],
@@ -47,7 +47,7 @@ export function appendGroupOffsetsSample(
       const baselineOffsets = baselineSample.partitions.get(name);
       const fromOffset = baselineOffsets === undefined ? null : offsetOf(baselineOffsets);
       const toOffset = offsetOf(currentOffsets);
-      // Another tool may have moved the offsets back.
+      // A negative difference counts as 0, because another tool may have moved the offsets back.
       return fromOffset === null || toOffset === null ? [] : [Math.max(0, toOffset - fromOffset)];
     });
     if (offsetDeltas.length === 0) return null;

@@ -31,7 +31,8 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
-  // A cached response has an unknown age.
+  // Only fresh responses become samples of the history, because a cached response has an unknown
+  // age.
   const history = useHistory(uncachedValue, resetAtMs);
 
   const onReset = (): void => {

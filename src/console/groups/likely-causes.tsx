@@ -16,9 +16,15 @@ import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { isExternalCluster, isReadOnly } from '../served-as.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
-/** Each explanation asks another cluster for the progress of the group several times. */
+/**
+ * An external cluster is polled less often, because each explanation asks it for the progress of
+ * the group several times.
+ */
 const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
-/** The broker watches the group up to twice before it responds. */
+/**
+ * The broker may observe the group up to twice before it responds. The polling does not count this
+ * wait as load on the broker.
+ */
 const OBSERVATION_MS = 12_000;
 
 const LABEL_BY_BASIS = {
@@ -40,7 +46,8 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   });
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
 
-  // The page of the group has a newer lag and newer rates than the summary.
+  // Show the summary without its figures, because the rest of the group's page shows a newer lag
+  // and newer rates.
   const summary = explanation?.summary;
   const [topCause, ...otherCauses] = (explanation?.causes ?? []).map((cause) =>
     cause.cause === summary?.text ? { ...cause, cause: summary.withoutFigures } : cause,
@@ -106,7 +113,9 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   );
 }
 
-/** The rest of the page is newer than the explanation, and may contradict it. */
+/**
+ * Shows the age of the explanation, because the rest of the page is newer and may contradict it.
+ */
 function ExplanationAge({ explanation }: { readonly explanation: Explanation }): JSX.Element {
   const receivedAtMs = useMemo(Date.now, [explanation]);
   const [, setNowMs] = useState(0);

@@ -6,7 +6,7 @@ import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 
-/** Brokers write an address as Java does, with a slash before it. */
+/** Removes the slash that brokers, like Java, write before an address. */
 export const formatClientHost = (clientHost: string): string => clientHost.replace(/^\//, '');
 
 export function Members({ group }: { readonly group: GroupDescription }): JSX.Element {

@@ -187,7 +187,10 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
 
 type OffsetChange = ResetOffsetsResponse['offsets'][number];
 
-/** Without a committed offset, the group may still have to read the whole partition. */
+/**
+ * Counts the unread records that the new offset skips. Without a committed offset, the count begins
+ * at the partition's start offset, because the group may still have to read all of it.
+ */
 function countSkippedRecords(
   { topic, partition, committedOffset, newOffset }: OffsetChange,
   { offsets }: GroupDescription,

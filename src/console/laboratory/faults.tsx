@@ -96,7 +96,8 @@ export function Faults(): JSX.Element {
     refresh();
   };
 
-  // Each broker of a cluster has its own ids.
+  // In a cluster, a request for a fault names its broker, because each broker numbers its own
+  // faults.
   const toBrokerRequestOptions = ({ broker }: Fault): RequestOptions =>
     isCluster ? { query: { broker } } : {};
 

@@ -1,5 +1,5 @@
 /**
- * The columns that the user has chosen for a topic. The address contains them, and this browser
+ * The columns that the user has chosen for a topic. The page's URL contains them, and this browser
  * remembers them.
  */
 import type { JSX } from 'preact';
@@ -11,7 +11,7 @@ import { parseFieldColumns, type FieldColumn } from './field-columns.ts';
 
 const buildStorageKey = (topic: string): string => `blumfeld.columns${basePath}.${topic}`;
 
-/** The columns of an address take precedence. */
+/** Columns in the URL take precedence over those that this browser remembers. */
 export function useChosenColumns(topic: string): readonly FieldColumn[] {
   const columnsParam = currentLocation.value.query['columns'];
   const columnList = columnsParam ?? localStorage.getItem(buildStorageKey(topic)) ?? '';

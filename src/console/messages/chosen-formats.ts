@@ -1,6 +1,6 @@
 /**
- * The formats that the user has chosen for a topic. The address contains them, and this browser
- * remembers them. An address only names a schema's file: its content stays in the browser.
+ * The formats that the user has chosen for a topic. The page's URL contains them, and this browser
+ * remembers them. The URL only names a schema's file, whose content stays in the browser.
  */
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
@@ -18,19 +18,25 @@ import { loadStoredMap } from '../stored-map.ts';
 export interface ChosenFormat {
   /** Undefined if the user has chosen none, or if it cannot be used. */
   readonly format?: DataFormat;
-  /** The format of an address whose schema this browser does not have. */
+  /** Set instead of `format` if the URL names a schema file that this browser does not have. */
   readonly formatWithMissingSchema?: DataFormat;
-  /** Why the address names no format. */
+  /** The error message, if the format in the URL cannot be parsed. */
   readonly problem?: string;
 }
 
 const buildStorageKey = (topic: string): string => `blumfeld.formats${basePath}.${topic}`;
 
-/** For each part, the last choice. For each file name, the last format with this file. */
+/**
+ * The map has two kinds of entries. `key` and `value` map to the format that was last chosen for
+ * them. The name of a schema file maps to the last format that used the file, with its content.
+ */
 const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> =>
   loadStoredMap(buildStorageKey(topic));
 
-/** Changes with each choice, because a file may have new content under the same name. */
+/**
+ * Counts the choices, so that the format is resolved again after each one. The URL alone may stay
+ * the same, because a file may have new content under the same name.
+ */
 const selectionVersion = signal(0);
 
 export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
@@ -38,7 +44,8 @@ export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
   const formatFromUrl = currentLocation.value.query[queryParamName];
   const formatFromStorage = useMemo(() => {
     const format = loadStoredFormats(topic).get(part);
-    // Every valid format has `wrappers`, the list of encodings around its data, even if empty.
+    // Ignore a stored entry without `wrappers`, the list of encodings around the data. Every valid
+    // format has this list, even if it is empty.
     return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
   }, [topic, selectionVersion.value]);
   const formatText = formatFromUrl ?? formatFromStorage;

@@ -60,7 +60,8 @@ export function RecordContent({
   );
   const [selectedView, setSelectedView] = useState<View | undefined>();
 
-  // Many binary numbers begin like the id of a schema.
+  // Many binary numbers begin like a schema id, so a header counts as data with a schema only if
+  // its name ends with `_schema_id`.
   const mayHaveSchema = headerName === undefined || headerName.endsWith('_schema_id');
   const hasSchema =
     format === undefined &&
@@ -149,7 +150,10 @@ export function RecordContent({
   );
 }
 
-/** Only ids lead to the page of a schema, because registries do not list the subjects of a GUID. */
+/**
+ * Only a numeric id links to the schema's page, because registries do not list the subjects of a
+ * GUID.
+ */
 function SchemaTag({ id }: { readonly id: number | string | undefined }): JSX.Element {
   if (typeof id !== 'number') return <span class="tag">schema {id}</span>;
 

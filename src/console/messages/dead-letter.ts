@@ -11,7 +11,10 @@ export interface DeadLetterOrigin {
 
 export interface RecordFailure {
   readonly origin: DeadLetterOrigin;
-  /** The application consumes a retry topic itself. Sent back, its records would count twice. */
+  /**
+   * Whether the record is in a retry topic. The application consumes that topic itself, so a record
+   * that is also sent back to its origin would be processed twice.
+   */
   readonly isRetry: boolean;
   /** The innermost exception of the latest attempt. Empty if the headers name none. */
   readonly reason: string;
@@ -94,7 +97,10 @@ export function findRecordFailure(topic: string, record: FailedRecord): RecordFa
   return undefined;
 }
 
-/** The headers of later failures name retry topics, so the oldest ones count. */
+/**
+ * Reads the origin from the oldest headers, because the headers of later failures name retry
+ * topics.
+ */
 function findOrigin(oldestFirst: Message['headers'], prefix: string): DeadLetterOrigin | undefined {
   const readText = (name: string): string =>
     readHeaderText(oldestFirst.find(({ key }) => key === prefix + name));
@@ -106,7 +112,10 @@ function findOrigin(oldestFirst: Message['headers'], prefix: string): DeadLetter
   return { topic, partition: readNumber('partition'), offset: readNumber('offset') };
 }
 
-/** Frameworks wrap the application's exception, and their other headers describe the wrapper. */
+/**
+ * Returns the last "Caused by" of the stack trace. Frameworks wrap the application's exception, and
+ * their headers for class and message describe only the wrapper.
+ */
 function findRootCause(stackTrace: string): string | undefined {
   const [, ...causes] = stackTrace.split('\nCaused by: ');
   return causes
@@ -117,12 +126,13 @@ function findRootCause(stackTrace: string): string | undefined {
 
 /**
  * Spring gives retries and dead letters the same headers, and applications may rename the topics.
- * But only a retry is due later than it has failed.
+ * So a record also counts as a retry if its back-off timestamp is later than its failure.
  */
 function isSpringRetry(topic: string, record: FailedRecord, stackTrace: string): boolean {
   if (/-retry(?:-\d+)?$/.test(topic)) return true;
 
-  // The record's timestamp is the second choice, because a short delay is over before the write.
+  // Prefer the time of the failure in the stack trace to the record's timestamp. A short back-off
+  // ends before the record is written, so the retry would look like a dead letter.
   const thrownAt = /TimestampedException: Exception thrown at (\S+Z)/.exec(stackTrace)?.[1];
   const failedAtMs = thrownAt === undefined ? record.timestamp : Date.parse(thrownAt);
   const dueHeader = record.headers.findLast(({ key }) => key === 'retry_topic-backoff-timestamp');
@@ -132,7 +142,7 @@ function isSpringRetry(topic: string, record: FailedRecord, stackTrace: string):
 const readHeaderText = (header: Message['headers'][number] | undefined): string =>
   (header && decodeHeaderValue(header)) ?? '';
 
-/** The text that filters compare. */
+/** Returns a header's value as the text that filters compare. */
 export function decodeHeaderValue({ key, value }: Message['headers'][number]): string | null {
   if (value === null) return null;
   const bytes = base64ToBytes(value);

@@ -17,7 +17,7 @@ import { parseExactJson, stringifyExactJson } from '../parts/exact-json.ts';
 type ColumnRoot = RecordPart | 'headers';
 
 export interface FieldColumn {
-  /** As in an expression. */
+  /** The path as a filter expression writes it, such as `value.total`. */
   readonly columnPath: string;
   /** Undefined if the text is neither a header nor a field of a key or value. */
   readonly parsedPath: (FieldPath & { readonly root: ColumnRoot }) | undefined;
@@ -49,8 +49,9 @@ function parseColumnPath(text: string): FieldColumn['parsedPath'] {
 }
 
 /**
- * `pathSegments` lead to a field of one record, with numbers as the indexes of arrays. The column
- * shows this field of all items.
+ * Builds the path of a column from `pathSegments`, which lead to a field of one record. Numbers
+ * among them are array indexes. They are left out, so that the column shows this field of all
+ * items, unless a field's name itself looks like an index or `length`.
  */
 export function buildColumnPath(
   root: ColumnRoot,
@@ -67,8 +68,8 @@ export function buildColumnPath(
 }
 
 /**
- * The shortest end of the path that no other column and none of `reservedTitles` has. So titles
- * that are cut still differ.
+ * Returns the shortest suffix of the column's path that is neither a suffix of another column nor
+ * in `reservedTitles`. So the titles still differ when a narrow column truncates them.
  */
 export function buildColumnTitle(
   column: FieldColumn,
@@ -99,8 +100,8 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
 ): Header | undefined => headers.findLast(({ key }) => key === names[0]);
 
 /**
- * Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item
- * without the field has a dash.
+ * Returns the field at `path` as text, or undefined if `json` is not JSON or lacks the field.
+ * Strings have no quotation marks. An array item without the field is shown as a dash.
  */
 export function formatFieldValue(
   json: string,

@@ -37,7 +37,8 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
 
   return (
     <>
-      {/* A style hides these controls, because a notice can open the dialog of a folded one. */}
+      {/* Folded controls are hidden by a style and stay mounted, because a notice can still open
+          the format dialog that belongs to one of them. */}
       <div class={`filters can-fold${isCollapsed ? ' is-folded' : ''}`}>
         {isNarrowScreen.value && (
           <button

@@ -226,7 +226,8 @@ function useGuesses(
     const abortController = new AbortController();
     import('./guess.ts')
       .then(({ guessTopicFormats }) => guessTopicFormats(topic, abortController.signal))
-      // The list reports why the topic cannot be read.
+      // Ignore the error, because the list of messages already reports why the topic cannot be
+      // read.
       .then(setGuesses, () => setShouldGuess(false));
 
     return () => abortController.abort();

@@ -1,5 +1,6 @@
 /**
- * Chooses a format with a schema's file, or one within another, and tries it on the newest records.
+ * A dialog for formats that need a schema file, or that are wrapped in another format such as gzip.
+ * It tries the chosen format on the newest records.
  */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
@@ -68,7 +69,8 @@ export function FormatDialog({
 
   const extension = FILE_EXTENSION_BY_FORMAT[name];
   const [mainFile, ...importedFiles] = files;
-  // A pasted schema keeps the name in the link, so that the link works in this browser from now on.
+  // A pasted schema has no file name. It takes the name that the page's URL already has, so that
+  // the URL works in this browser from then on.
   const existingFileName = [mainFile?.name, initialFormat?.file].find(
     (fileName) => extension && fileName?.toLowerCase().endsWith(extension),
   );
@@ -165,8 +167,8 @@ export function FormatDialog({
                   accept=".proto,.avsc"
                   onChange={({ currentTarget }) => {
                     if (currentTarget.files?.length) void addFiles([...currentTarget.files]);
-                    // The list below names the files, and the same file can be chosen again after a
-                    // change.
+                    // Clear the input, so that the same file can be chosen again after an edit. The
+                    // list below shows the chosen files.
                     currentTarget.value = '';
                   }}
                 />

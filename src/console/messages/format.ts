@@ -18,8 +18,9 @@ export interface DetectedContent {
   readonly text: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * Binary data can begin with the same bytes as data with a large id, so only the registry knows
-   * whether it has a schema.
+   * The schema id that the bytes or their header seem to name, and the data after it. It is also
+   * set for an implausibly large id. Binary data can begin with the same bytes, so only the
+   * registry knows whether the schema exists.
    */
   readonly schema?: SchemaIdAndData<Uint8Array<ArrayBuffer>>;
 }

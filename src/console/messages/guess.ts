@@ -9,7 +9,7 @@ import { detectFormat, type DetectedContent } from './format.ts';
 import { type EncodedContent, toEncodedContent } from './message.ts';
 import { fetchMessagePage } from './source.ts';
 
-/** Without a format if the bytes leave doubt. */
+/** `format` is undefined if the bytes allow no confident guess. */
 interface FormatGuess {
   readonly format?: DataFormat;
   readonly example?: string;
@@ -85,8 +85,9 @@ async function guessPartFormat(
 }
 
 /**
- * A schema's id and three bytes of data also look like a Long. A registry that fails may have the
- * schema.
+ * Whether the bytes may be data with a registered schema. The registry is asked because a schema id
+ * and three bytes of data also look like a Long. Any error but 404 counts as yes, because the
+ * registry may still have the schema.
  */
 async function mayBeRegistered(
   { schema }: DetectedContent,

@@ -40,7 +40,9 @@ export class MessageReader {
   skippedCount = 0;
   /** Number of messages that a live view has left out without comparing them with the filters. */
   unsearchedCount = 0;
-  /** Number of messages that the filters could not decide on. */
+  /**
+   * Number of messages that could not be decoded, and so could not be compared with the filters.
+   */
   undecodableCount = 0;
   firstUndecodable: UndecodableMessage | undefined;
   /** The fields of the expression that no searched message has. */
@@ -48,11 +50,10 @@ export class MessageReader {
   /** The brokers that have not responded in time, so that the list lacks their records. */
   unresponsiveBrokerIds: string | undefined;
   /**
-   * Whether more records arrived while the live stream was broken than the view has read
-   * afterwards.
+   * Whether the list lacks records that arrived while the live stream was broken, because there
+   * were too many to read afterwards.
    */
   hasGap = false;
-  /** True once the first page is loaded. */
   hasLoadedFirstPage = false;
   isAtEnd = false;
   /** Whether the list ends although the topic has further records. */
@@ -66,7 +67,10 @@ export class MessageReader {
   readonly #isLive: boolean;
   readonly #onChange: () => void;
   readonly #closeController = new AbortController();
-  /** A page may contain messages that the live stream has already delivered. */
+  /**
+   * Keeps a message from being counted twice, because a page may contain messages that the live
+   * stream has already delivered.
+   */
   readonly #countedUndecodableIds = new Set<string>();
   readonly #onUnresponsiveBrokers = (ids: string): void => {
     this.unresponsiveBrokerIds = ids;
@@ -103,8 +107,8 @@ export class MessageReader {
   }
 
   /**
-   * Whether a row was truncated at a lower limit than the current one. The limits differ by more
-   * than base64 adds.
+   * Whether a row was truncated at a lower limit than the current one. Comparing a length in base64
+   * with a limit in bytes is safe, because the limits differ by more than base64 adds.
    */
   get hasValuesTruncatedAtOldLimit(): boolean {
     return this.#shortestTruncatedLength < this.maxValueBytes;
@@ -211,7 +215,8 @@ export class MessageReader {
           isFirst,
         }) => {
           if (isFirst) {
-            // A stream has just been opened, and does not deliver what was written before.
+            // A new stream does not deliver the messages that were written before it was opened, so
+            // read those from pages.
             const previousRows = this.rows.getNewest(MAX_LIVE_ROWS);
             this.#pendingCatchUp = this.#pendingCatchUp.then(() => this.#catchUp(previousRows));
           } else {
@@ -228,8 +233,9 @@ export class MessageReader {
   }
 
   /**
-   * `previousRows`: the rows from before the stream was opened. Those that it has delivered since
-   * then may lie beyond a gap.
+   * Reads the messages that were written before the live stream was opened, and sets `hasGap` if
+   * two pages do not reach the known rows. `previousRows` are the rows from before the stream was
+   * opened. Later rows do not count as known, because messages may be missing before them.
    */
   async #catchUp(previousRows: readonly Message[]): Promise<void> {
     if (this.#newestPage === undefined) return this.loadMore();
@@ -278,7 +284,8 @@ export class MessageReader {
    * page contained them.
    */
   #addLiveMessages(messages: readonly Message[], dedupRowCount: number): void {
-    // The live stream does not tell which fields its messages have.
+    // Stop reporting missing fields. A live message may have them, and the stream does not tell
+    // which fields its messages have.
     if (messages.length > 0) this.missingFields = [];
     this.#trackTruncatedValues(messages);
 
@@ -290,7 +297,7 @@ export class MessageReader {
     return new Set(this.rows.getNewest(maxRows).map(toMessageId));
   }
 
-  /** While the list is paused, new messages wait. */
+  /** While the list is paused, new messages are buffered instead of shown. */
   setPaused(isPaused: boolean): void {
     this.rows.setPaused(isPaused);
     this.#onChange();
@@ -305,7 +312,8 @@ export class MessageReader {
       await work();
     } catch (error) {
       if (this.#closeController.signal.aborted || this.isStopped) return;
-      // The shell reports an unreachable broker, and the next scroll retries.
+      // Store no error for an unreachable broker. The console's outer frame reports it, and the
+      // next scroll retries.
       if (unreachableSinceMs.value !== undefined) return;
 
       this.error = error as Error;

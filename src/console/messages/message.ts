@@ -31,9 +31,11 @@ export interface EncodedContent {
   readonly base64: string | null;
   readonly format?: DataFormat | undefined;
   readonly schemaIdHeader?: string | null | undefined;
-  /** Selects the context of the schema's id. */
+  /**
+   * The record's subject, which selects the registry context in which the schema id is looked up.
+   */
   readonly subject?: string | undefined;
-  /** Only if the bytes are truncated. */
+  /** The size before truncation. Set only if the bytes are truncated. */
   readonly fullSizeBytes?: number | undefined;
 }
 

@@ -119,7 +119,8 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     return () => reader.close();
   }, [reader]);
 
-  // A stream has only the partitions whose leaders responded when it was opened.
+  // Reopen the live stream when a leader changes, because a stream covers only the partitions whose
+  // leaders responded when it was opened.
   const leadersKey = topic.partitions
     .map(({ leader, endOffset }) => (endOffset === null ? '' : leader))
     .join();

@@ -240,9 +240,12 @@ function KeyOrValueField({
   );
 }
 
-/** Stands for the schema of the copied record. No subject has an empty context. */
+/**
+ * The menu's value for the schema of the copied record. It cannot collide with a subject's name,
+ * because no subject has an empty context.
+ */
 const ORIGINAL_SCHEMA_OPTION = ':.:';
-/** Stands for the chosen format. */
+/** The menu's value for the format that the user has chosen for the topic. */
 const CHOSEN_FORMAT_OPTION = '::';
 
 function useSubjects(): readonly string[] {

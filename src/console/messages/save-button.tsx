@@ -66,7 +66,10 @@ export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Elem
   );
 }
 
-/** A long search ends while the user looks elsewhere, so this report stays until it is closed. */
+/**
+ * Reports an incomplete file in a dialog that stays until it is closed, because a long save may end
+ * while the user looks elsewhere.
+ */
 function IncompleteSaveDialog({
   result,
   onClose,

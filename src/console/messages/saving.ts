@@ -28,14 +28,16 @@ export type FileType = 'csv' | 'jsonl';
 
 export interface SaveMessagesResult {
   readonly savedCount: number;
-  /** Number of records that the filters could not decide on, which are not in the file. */
+  /**
+   * Number of records that are not in the file because they could not be decoded for the filters.
+   */
   readonly omittedCount: number;
   /** Number of records in the file whose key or value cannot be decoded. */
   readonly undecodedCount: number;
 }
 
 interface WithFieldColumns {
-  /** A table has these columns after its usual ones. */
+  /** The columns that a CSV file has after its standard ones. */
   readonly columns: readonly FieldColumn[];
 }
 
@@ -56,7 +58,8 @@ export async function saveMessages(
   onProgress: (messages: number) => void,
 ): Promise<SaveMessagesResult> {
   const isCsv = type === 'csv';
-  // Records are produced in the order of the lines, so the oldest one comes first.
+  // Write JSON lines from the oldest record on, because the file can be produced again, in the
+  // order of its lines.
   const messageQuery =
     !isCsv && requestedQuery.from === 'newest'
       ? { ...requestedQuery, from: 'earliest' }
@@ -148,7 +151,8 @@ async function formatJsonLine(
     ),
   );
 
-  // With its format's name, `prove` does not take the beginning of a Long for the id of a schema.
+  // The line names the format of each decoded part. Without that name, `blumfeld prove` could take
+  // the first bytes of a Long for a schema id.
   const formats = RECORD_PARTS.flatMap((part, index) => {
     const format = topicWithFormats.formats?.[part];
     if (format === undefined || decodedParts[index]?.json === undefined) return [];
@@ -175,8 +179,9 @@ async function formatJsonLine(
     errors: errors.length === 0 ? undefined : Object.fromEntries(errors),
   });
 
-  // The decoded JSON stays text, because its integers may have more digits than JavaScript's
-  // numbers. Data with a JSON Schema is whatever its producer wrote, with line breaks or errors.
+  // Splice the decoded JSON into the line as text, because parsing would round its large integers.
+  // Data with a JSON Schema is whatever its producer wrote, so skip invalid JSON and remove line
+  // breaks.
   const decodedMembers = decodedParts.flatMap(({ json }, index) => {
     if (json === undefined || tryParseJson(json) === undefined) return [];
     const singleLineJson = json.replaceAll(/[\r\n]/g, '');

@@ -10,10 +10,13 @@ import { parseSchemaOutline } from '../schemas/decoding.ts';
 
 export type SchemaFile = SchemaWithReferences['references'][number];
 
-/** A browser stores about 5 MB for a site. */
+/** The files are kept in the browser, which stores only about 5 MB for a site. */
 const MAX_TOTAL_FILE_BYTES = 1_000_000;
 
-/** Browsers tell only the name of a file, without its folder. */
+/**
+ * Imports are matched by base name, because browsers tell only the name of a file, without its
+ * folder.
+ */
 const getBaseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** The main file comes first. */
@@ -52,7 +55,10 @@ export const isProtobuf = (file: SchemaFile | undefined): boolean =>
 
 interface SchemaFileOutline {
   readonly file: SchemaFile;
-  /** What other files call it: Protobuf imports a file, and Avro refers to the types in it. */
+  /**
+   * The names by which other files refer to this one: the file name for Protobuf, and the names of
+   * its types for Avro.
+   */
   readonly importableNames: readonly string[];
   readonly imports: readonly string[];
 }
@@ -71,7 +77,10 @@ const outlineFiles = (
     }),
   );
 
-/** Within its namespace, an Avro type needs only its short name. */
+/**
+ * Whether the first file imports the second. An Avro type also matches by its short name, which is
+ * enough within its namespace.
+ */
 const dependsOn = (
   { imports }: SchemaFileOutline,
   { file, importableNames }: SchemaFileOutline,
@@ -83,9 +92,10 @@ const dependsOn = (
   );
 
 /**
- * A new file replaces one with the same name or Avro type, and those of the other format. A pasted
- * schema has no name, and stays. The main file comes first: the one with the name `mainFileName`,
- * or else the newest one that no other file needs.
+ * Merges added files into the existing ones. An added file replaces an existing one with the same
+ * name or Avro type. Adding Avro files drops all Protobuf files, and vice versa. A pasted schema
+ * has no name, and stays. The main file comes first in the result: the one named `mainFileName`, or
+ * else the newest one that no other file imports.
  */
 export async function mergeSchemaFiles(
   existingFiles: readonly SchemaFile[],
@@ -122,7 +132,7 @@ export async function mergeSchemaFiles(
   return allOutlines.toSorted((a, b) => getSortRank(a) - getSortRank(b)).map(({ file }) => file);
 }
 
-/** Some tools of Windows write UTF-16. */
+/** Reads UTF-8 or UTF-16, because some Windows tools write UTF-16. */
 async function readFileText(file: File): Promise<string> {
   const content = new Uint8Array(await file.arrayBuffer());
   const [firstByte, secondByte] = content;
@@ -169,7 +179,10 @@ export async function resolveSchemaReferences(
   return references;
 }
 
-/** Files that need each other keep their order, and the parser then names the undefined type. */
+/**
+ * Puts each file after those that it depends on. Files that depend on each other keep their order,
+ * and the Avro parser then reports the undefined type.
+ */
 function sortByDependencies(files: readonly SchemaFileOutline[]): readonly SchemaFile[] {
   const independentFile =
     files.find((candidate) => !files.some((otherFile) => dependsOn(candidate, otherFile))) ??

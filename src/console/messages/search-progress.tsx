@@ -43,8 +43,8 @@ export function SearchProgress({ reader, totalRecords }: SearchProgressProps): J
 }
 
 /**
- * Not the reader itself: a component that reads a signal renders again only if its props have
- * changed.
+ * The props are the reader's values, not the mutable reader itself, because a component that reads
+ * a signal renders again only if its props have changed.
  */
 interface UndecodableNoticeProps {
   readonly undecodableCount: number;

@@ -17,7 +17,7 @@ import { LostRecord, restoreOriginalRecord } from './send-back.tsx';
 import { clearResendOffsets, markDeadLetterResent, loadResendOffsets } from './sent-back.ts';
 import { fetchMessagePage, produceRecord } from './source.ts';
 
-/** The letters of one dialog are kept in memory. */
+/** Limits for one dialog, which keeps all of its dead letters in memory. */
 const MAX_DEAD_LETTERS = 10_000;
 const MAX_LOADED_BYTES = 100_000_000;
 const PAGE_SIZE = 500;
@@ -86,7 +86,8 @@ export function ResendDeadLettersDialog({
         deletedOriginalCount.current++;
       }
 
-      // Marked only now, so that a record whose request has failed is offered again.
+      // Mark the dead letter only after the request, so that it is offered again if the request
+      // fails.
       markDeadLetterResent(topicId, message);
       setSentCount(index + 1);
     }
@@ -150,9 +151,9 @@ interface DeadLetter {
 
 interface DeadLetterSearchResult {
   readonly deadLetters: readonly DeadLetter[];
-  /** Whether the topic may have more letters. */
+  /** Whether the topic may have more dead letters. */
   readonly hasMore: boolean;
-  /** Number of letters that are left out because they were sent back earlier. */
+  /** Number of dead letters that are left out because they were sent back earlier. */
   readonly alreadySentCount: number;
   readonly retryCount: number;
 }

@@ -50,8 +50,9 @@ export function ResendDeadLetterButton({
 export class LostRecord extends Error {}
 
 /**
- * Share groups never copy the headers of a record, and by default neither its key and value. The
- * record is still in the original topic.
+ * Rebuilds the record that failed. If the dead letter is not a full copy, the record is fetched
+ * from its original topic. Share groups, for example, never copy a record's headers, and by default
+ * not its key and value either.
  */
 export async function restoreOriginalRecord(
   deadLetter: Message,
@@ -65,7 +66,8 @@ export async function restoreOriginalRecord(
 
   const originalRecord = await fetchFullMessage(topic, partition, offset);
   if (hasContent) {
-    // A topic that was created again has another record at this offset.
+    // Use the fetched record only if its key and value match, because a topic that was created
+    // again has another record at this offset.
     const isSameRecord = originalRecord?.key === copy.key && originalRecord.value === copy.value;
     return isSameRecord ? originalRecord : copy;
   }

@@ -46,8 +46,8 @@ const PREVIEW_VALUE_BYTES = 384;
 /** Limit for topics with schemas, because truncated values cannot be decoded. */
 const MAX_SCHEMA_VALUE_BYTES = 8192;
 /**
- * Limit for the pages of a chosen format, whose values may be compressed documents, and for those
- * with columns or envelopes.
+ * Limit for the values of a page if the user has chosen a format, whose values may be compressed
+ * documents, or if the list needs whole values for field columns or Kafka Connect envelopes.
  */
 const MAX_FORMATTED_VALUE_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
@@ -83,14 +83,15 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
     // The broker also returns the records that it cannot compare with the filters, and the console
     // decodes and compares them.
     undecided: needsDecoding ? 'include' : undefined,
-    // The parts of the records that are in a format that the user has chosen.
+    // Tells the broker which parts (key, value) are in a format that the user has chosen.
     encoded: needsDecoding && partsWithFormat.length > 0 ? partsWithFormat.join() : undefined,
     bytes: 'base64',
   };
 };
 
 /**
- * The limit can grow with each response, which may show that the topic has schemas or envelopes.
+ * Returns the size at which the broker is to truncate values. The result can grow after any
+ * response that shows that the topic has schemas or Kafka Connect envelopes.
  */
 export function getMaxValueBytes(messageQuery: MessageQuery, isLive: boolean): number {
   if (needsLongValues(messageQuery)) {
@@ -141,7 +142,8 @@ export async function fetchMessagePage(
   const startPosition = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
   const query = await buildQueryParams(messageQuery);
   const requestsLongValues = needsLongValues(messageQuery);
-  // Values that only the console can compare with the filters are never truncated.
+  // Limit the page's bytes whenever values can be long. That includes `undecided`, because the
+  // broker never truncates values that only the console can compare with the filters.
   const needsByteLimit = includeFullValues || requestsLongValues || query.undecided !== undefined;
 
   const page = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
@@ -170,7 +172,10 @@ export async function fetchMessagePage(
   };
 }
 
-/** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */
+/**
+ * Remembers the topic if its truncated values have a schema or a Kafka Connect envelope, and so
+ * need a higher limit to be readable. Returns true if that was not known yet.
+ */
 function detectUnreadableTruncation(topic: string, messages: readonly Message[]): boolean {
   const previousTopicCount = topicsWithSchemas.size + topicsWithEnvelopes.size;
 
@@ -210,8 +215,8 @@ export async function fetchFullMessage(
   const message = messages.find((candidate) => candidate.offset === offset);
   if (message !== undefined) return message;
 
-  // Callers take undefined to mean that the record is deleted, which a missing response does not
-  // show.
+  // Throw if a broker did not respond. Callers take undefined to mean that the record is deleted,
+  // and a missing response does not prove that.
   if (unresponsiveBrokerIds !== undefined) throwBrokersUnresponsive(unresponsiveBrokerIds);
   return undefined;
 }

@@ -76,7 +76,8 @@ async function evaluateMessage(
   ]);
 
   let undecodableMessage: UndecodableMessage | undefined;
-  // A part that cannot be decoded matters only if the filters come to read it.
+  // Report a part that cannot be decoded only when a filter reads it, which the getters below
+  // detect.
   const readPartText = (part: RecordPart, { text, problem }: DecodedContent): string | null => {
     if (problem !== undefined) undecodableMessage ??= { partition, offset, part, problem };
     return text ?? null;
@@ -142,7 +143,7 @@ async function createExactKeyMatcher({
     const { json } = await decodeBytesToJson(format, keyBytes, true);
     acceptedKeys.add(jsonToDisplayText(format, json));
   } catch {
-    // No key of this format has another spelling of this text.
+    // `exactKey` is not a valid key in this format, so only its literal text is accepted.
   }
 
   const isWindowed = format.wrappers.some((wrapper) => wrapper !== 'gzip');

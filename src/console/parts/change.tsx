@@ -65,7 +65,8 @@ export function MutationForm({
       await onSubmit(form);
       setBusy(false);
       setError(undefined);
-      // After a cancellation, this would close the next dialog.
+      // Do not call `onClose` if the user has cancelled this form meanwhile, because it would close
+      // the dialog that is open by then.
       if (!isUnmounted.current) onClose?.();
     } catch (caughtError) {
       setError(caughtError as Error);

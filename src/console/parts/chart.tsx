@@ -10,10 +10,10 @@ interface ChartProps {
   readonly seriesByName: ReadonlyMap<string, readonly (number | null)[]>;
 }
 
-/** The stylesheet sets the height of a chart with its legend. */
+/** The stylesheet's height of a chart includes the legend, so the plot gets this much less. */
 const LEGEND_HEIGHT_PX = 28;
 const MIN_TIME_RANGE_SECONDS = 60;
-/** Fits both themes, because a change of the theme does not draw the chart again. */
+/** A colour that suits both themes, because a change of the theme does not draw the chart again. */
 const GRID_COLOUR = '#8883';
 
 /**
@@ -98,7 +98,8 @@ function buildPlotOptions(seriesNames: readonly string[], element: HTMLElement):
     cursor: { drag: { x: false, y: false } },
     legend: { show: seriesNames.length <= COLOURS.length },
     scales: {
-      // For a single sample, the library would propose a range of many days.
+      // Set the range explicitly, because for a single sample uPlot would choose a range of many
+      // days.
       x: {
         range: ({ data: [times] }) => {
           const firstTime = times[0] ?? 0;
@@ -128,7 +129,7 @@ function buildPlotOptions(seriesNames: readonly string[], element: HTMLElement):
         label: name,
         stroke: COLOURS[index % COLOURS.length] ?? '',
         width: 1.5,
-        // The first sample makes no line yet.
+        // Draw a single sample as a point, because a line needs two.
         points: { show: ({ data: [times] }: uPlot) => times.length === 1 },
         value: (_: uPlot, value: number | null) => (value === null ? '' : formatNumber(value)),
       })),

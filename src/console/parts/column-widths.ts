@@ -6,7 +6,10 @@ import type { RefObject } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { type ColumnSize, computeGridTemplateColumns } from './column-tracks.ts';
 
-/** A measurement lays out all visible rows, which is too slow for every frame of a scroll. */
+/**
+ * Measurements are throttled, because each one lays out all visible rows, which is too slow for
+ * every frame of a scroll.
+ */
 const MEASURE_THROTTLE_MS = 250;
 
 /** Starts again with narrow columns when `contentKey` changes. */
@@ -48,7 +51,8 @@ export function useColumnWidths(
 
       applyWidths();
       hasChanged = false;
-      // The first rows are measured before they are painted.
+      // Do not throttle while only the header row exists, so that the first rows are measured
+      // before they are painted.
       timer = rows.length === 1 ? undefined : setTimeout(onThrottleEnd, MEASURE_THROTTLE_MS);
     };
 
@@ -57,7 +61,8 @@ export function useColumnWidths(
       if (hasChanged) measureColumns();
     };
 
-    // Cells also change without the list, for example when a key has been decoded.
+    // Observe the DOM, because a cell can change without a render of the list, for example when its
+    // key has been decoded.
     const mutationObserver = new MutationObserver(() => {
       hasChanged = true;
       if (timer === undefined) measureColumns();

@@ -37,7 +37,8 @@ async function copyToClipboard(text: string): Promise<boolean> {
 
   const textarea = document.createElement('textarea');
   textarea.value = text;
-  // Nothing outside an open modal dialog can be selected.
+  // Put the text area into the open modal dialog, if there is one, because nothing outside that
+  // dialog can be selected.
   const container = document.querySelector('dialog[open]') ?? document.body;
   container.append(textarea);
 

@@ -29,7 +29,6 @@ interface DetailProps {
 export function DetailPanel({ label, title, actions, error, children }: DetailProps): JSX.Element {
   const pane = useRef<HTMLElement>(null);
 
-  // The query parameter `open` names the row whose details are shown.
   return (
     <aside
       ref={pane}

@@ -24,7 +24,7 @@ export function Dialog({
     dialogRef.current?.showModal();
 
     return () => {
-      // Nothing outside a modal dialog can get the focus.
+      // Remove the dialog first, because nothing outside an open modal dialog can get the focus.
       dialogRef.current?.remove();
       if (previouslyFocusedElement instanceof HTMLElement) previouslyFocusedElement.focus();
     };

@@ -7,8 +7,8 @@ import { usePolledResource } from '../polled-resource.ts';
 
 export interface ExpiringRecordsEstimate {
   /**
-   * Undefined until the broker has responded. Infinite if it cannot count the records, so that the
-   * user has to type the name.
+   * Undefined until the broker has responded. Infinite if the broker cannot count the records, so
+   * that `DestructiveChangeForm` asks the user to confirm by typing a name.
    */
   readonly recordCount: number | undefined;
   readonly note: JSX.Element | null;
@@ -24,7 +24,7 @@ export function useExpiringRecords(path: string | undefined): ExpiringRecordsEst
     isReadOnly ? undefined : path,
   );
 
-  // The broker also refuses the change itself if its value is invalid.
+  // An invalid value deletes no records, because the broker will refuse the change itself, too.
   const isInvalid = error instanceof ControlError && error.status === 400;
   if (path === undefined || isInvalid || isReadOnly) return { recordCount: 0, note: null };
 

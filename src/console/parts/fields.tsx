@@ -143,8 +143,8 @@ interface CheckFieldProps {
   readonly children: ComponentChildren;
 }
 
-// Fields listen to the first event of a change. After it, the page may render received data, which
-// would restore the old value.
+// The checkbox listens to `click`, and the select to `input`, because those are the first events of
+// a change. Before the later `change` event, a render of received data could restore the old value.
 
 export function CheckboxField({
   isChecked,

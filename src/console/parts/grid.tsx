@@ -23,7 +23,10 @@ export interface Column<T> extends SortableColumn<T>, ColumnSize {
   renderCell(row: T): ComponentChildren;
 }
 
-/** Why a list keeps its rows in place. */
+/**
+ * Why a live list adds no rows at the top: the user has paused it, points at it, or has scrolled
+ * down.
+ */
 export type ListPauseReason = 'pause' | 'pointer' | 'scroll';
 
 interface SliceableList<T> {
@@ -153,7 +156,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
     if (event.metaKey || event.ctrlKey || event.altKey) return;
 
     const rowsPerPage = Math.max(1, Math.floor(viewport.height / rowHeight) - 2);
-    // Details that were opened with a link have no active row yet.
+    // If a link has opened the details, no row is active yet. Move from the row whose details are
+    // shown.
     if (latestActiveIndex.current < 0 && selectedKey !== undefined) {
       latestActiveIndex.current = rows
         .slice(0, rows.length)

@@ -67,7 +67,8 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
     );
   }
 
-  // The envelope does not count as a level.
+  // A Kafka Connect envelope does not count as a level of `openDepth`, and its `schema` starts
+  // collapsed.
   const isEnvelope = pathSegments.length === 0 && isConnectEnvelope(value);
   const getChildOpenDepth = (childKey: string): number => {
     if (!isEnvelope) return openDepth - 1;

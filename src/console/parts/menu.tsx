@@ -59,7 +59,8 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
         const staysInMenu = relatedTarget instanceof Node && currentTarget.contains(relatedTarget);
         if (!staysInMenu) setActiveIndex(undefined);
       }}
-      // Safari gives a clicked button no focus, so the menu would close before the click.
+      // Keep the focus in the menu. Safari gives a clicked button no focus, so `onFocusOut` would
+      // close the menu before the click.
       onMouseDown={(event) => event.preventDefault()}
     >
       <button

@@ -9,7 +9,7 @@ import type { ListPauseReason } from './grid.tsx';
 
 interface PendingRowsNoticeProps {
   readonly rows: { readonly pendingCount: number };
-  /** The name of one row. */
+  /** The noun for one row, such as `message`. */
   readonly rowNoun: string;
   readonly pauseReason: ListPauseReason | undefined;
 }

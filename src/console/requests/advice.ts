@@ -7,7 +7,10 @@ import type { RequestDetails, RequestSummary } from '../../control/operations/re
 /** Number of consecutive similar requests that count as a pattern. */
 const MIN_BURST_LENGTH = 15;
 const MAX_EXAMINED_REQUESTS = 3 * MIN_BURST_LENGTH;
-/** A batch with one small record is mostly header. */
+/**
+ * A smaller request or response counts as inefficient, because a batch with one small record is
+ * mostly header.
+ */
 const SMALL_PAYLOAD_BYTES = 300;
 const MAX_BURST_INTERVAL_MS = 50;
 
@@ -59,8 +62,8 @@ function hasInefficientBurst(
     .filter((request) => request.api === api)
     .slice(0, MAX_EXAMINED_REQUESTS);
 
-  // The broker samples the requests of a busy client: it records several consecutive requests, then
-  // none for a while.
+  // Look for a burst anywhere among the recent requests, because the broker samples the requests of
+  // a busy client: it records several consecutive requests, then none for a while.
   return recentRequests.some((newestRequest, index) => {
     const burst = recentRequests.slice(index, index + MIN_BURST_LENGTH);
     const oldestRequest = burst[MIN_BURST_LENGTH - 1];

@@ -7,7 +7,7 @@ import type { RequestDetails } from '../../control/operations/requests.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
-/** A completed request does not change. */
+/** Loads the request only once, because a completed request does not change. */
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {

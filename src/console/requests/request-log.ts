@@ -77,7 +77,7 @@ export class RequestLog {
     }
   }
 
-  /** While the list of a connection is paused, its new requests wait. */
+  /** While the list of a connection is paused, its new requests are buffered instead of shown. */
   setPaused(id: string, isPaused: boolean): void {
     this.#connections.get(id)?.rows.setPaused(isPaused);
     this.#onChange();

@@ -14,7 +14,10 @@ import { fetchSchema } from './registry.ts';
 /** Empty if the bytes have neither a chosen format nor a schema. */
 export interface DecodedContent {
   readonly json?: string;
-  /** What people read and search for: the JSON, but a single text without quotation marks. */
+  /**
+   * The text that the console shows and searches: the JSON, but without quotation marks if the
+   * value is a single string.
+   */
   readonly text?: string;
   /** Pairs of a Protobuf field's name in the schema and its name in JSON, where they differ. */
   readonly jsonNames?: FieldAndJsonNamePairs | undefined;
@@ -73,7 +76,7 @@ export function useDecodedContent(
 interface DecodingOptions {
   /** The detected format, if the caller already has it. */
   readonly content?: DetectedContent;
-  /** False for the JSON that programs read. */
+  /** Set to false to get the JSON that programs read. Default: true. */
   readonly isHumanReadable?: boolean;
 }
 
@@ -87,7 +90,8 @@ export async function decodeContent(
 
   try {
     if (format !== undefined) {
-      // The beginning of a Protobuf message may look like a whole one.
+      // Do not decode truncated bytes, because the beginning of a Protobuf message may look like a
+      // whole message.
       if (fullSizeBytes !== undefined) return EMPTY_CONTENT;
       const decoded = await decodeBytesToJson(format, content.bytes, isHumanReadable);
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };

@@ -19,16 +19,21 @@ import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 /** A schema of the registry, or a format that the user has chosen. */
 export type SchemaOrDataFormat = SchemaWithReferences | DataFormat;
 
-/** The work for one record. Data begins after the schema id. */
+/** What the worker does with one record. The bytes exclude the prefix with the schema id. */
 export type CodecOperation =
   | ({ readonly decode: Uint8Array<ArrayBuffer> } & DecodeOptions)
   | { readonly encode: string; readonly message?: string | undefined }
-  /** Describes how a form begins: with the data of an existing record, or with an example. */
+  /**
+   * Asks for the JSON with which the record editor starts: that of an existing record's bytes, or
+   * an example if `draft` is undefined.
+   */
   | { readonly draft: Uint8Array<ArrayBuffer> | undefined; readonly message?: string | undefined };
 
 export type DecoderRequest =
   | {
-      /** Equal for the tasks of one encoding. */
+      /**
+       * The key under which the worker caches the codec. Tasks with the same `encoding` share it.
+       */
       readonly codecId: number;
       readonly encoding: SchemaOrDataFormat;
       readonly work: CodecOperation;
@@ -55,14 +60,17 @@ export interface RecordDraft {
 
 export interface DecoderResult {
   readonly id: number;
-  /** JSON for data, and data for JSON. Undefined if the content does not match the schema. */
+  /**
+   * The result of the task, such as JSON after decoding, or bytes after encoding. Undefined if the
+   * task has failed, for example because the input does not match the schema.
+   */
   readonly content?: Uint8Array<ArrayBuffer> | DecodedRecord | RecordDraft | SchemaOutline;
   readonly problem?: string;
 }
 
 /**
- * The worker reports after this time, so that the page can tell many records from one that never
- * ends.
+ * The worker posts the results that it has so far at this interval. So the page can tell a long
+ * list of records from one record whose conversion never ends.
  */
 const REPORT_INTERVAL_MS = 50;
 
@@ -132,7 +140,10 @@ function runOperation(
   return { json: decodeForEditing(draft, codec, name), messages: names, message: name };
 }
 
-/** The readable form of a record, unless it would be encoded as other data. */
+/**
+ * Returns the human-readable JSON of a record if encoding it gives the same bytes again. Otherwise
+ * returns the JSON that programs read.
+ */
 function decodeForEditing(
   data: Uint8Array,
   codec: RecordCodec,
@@ -142,7 +153,7 @@ function decodeForEditing(
   try {
     if (String(codec.encode(readableJson, message)) === String(data)) return readableJson;
   } catch {
-    // For example, bytes that are shown in hex.
+    // The human-readable JSON cannot always be encoded, for example if it shows bytes in hex.
   }
 
   return codec.decode(data);

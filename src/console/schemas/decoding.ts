@@ -1,4 +1,4 @@
-/** Sends records to the worker that converts them, which the first record starts. */
+/** Sends records to the worker that converts them. The worker is started for the first record. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   DecoderResult,
@@ -12,15 +12,18 @@ import type {
 } from './decoder.ts';
 
 /**
- * The longest time without a response. Only the first record takes more than a moment, because the
- * worker loads its library.
+ * The worker is terminated if it sends no response for this long. Normally only the first record
+ * takes more than a moment, because the worker then loads its library.
  */
 const TIMEOUT_MS = 5000;
 
 let worker: Worker | undefined;
 let responseTimer: ReturnType<typeof setTimeout> | undefined;
 let lastId = 0;
-/** A search decodes thousands of records at once, which share one message to the worker. */
+/**
+ * Tasks are collected and sent to the worker in one message, because a search decodes thousands of
+ * records at once.
+ */
 let unsentTasks: DecoderTask[] = [];
 const codecIdByEncoding = new WeakMap<SchemaOrDataFormat, number>();
 const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
@@ -46,7 +49,7 @@ export const encodeJsonToBytes = (
     Uint8Array<ArrayBuffer>
   >;
 
-/** Returns the JSON with which a form begins: that of `data`, or an example. */
+/** Returns the JSON with which the record editor starts: that of `data`, or else an example. */
 export const buildInitialRecordJson = (
   encoding: SchemaOrDataFormat,
   data?: Uint8Array<ArrayBuffer>,
@@ -62,8 +65,8 @@ export const parseSchemaOutline = (schema: string, isAvro = false): Promise<Sche
   sendToWorker({ outline: schema, isAvro }) as Promise<SchemaOutline>;
 
 /**
- * The worker keeps a codec for each number. The registry's ids would not do, because each context
- * has the same ones.
+ * Returns the number under which the worker caches the codec of `encoding`. The registry's schema
+ * ids cannot serve for this, because each registry context uses the same ids.
  */
 export const getCodecId = (encoding: SchemaOrDataFormat): number =>
   getOrAdd(codecIdByEncoding, encoding, () => ++lastId);

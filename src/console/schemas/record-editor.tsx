@@ -28,7 +28,7 @@ interface RecordEditorProps {
    * A format, or the subject whose latest version is used unless the record already has a schema.
    */
   readonly source: DataFormat | string;
-  /** An existing record. */
+  /** The bytes of the existing key or value to edit, or null to start with an example. */
   readonly base64: string | null;
   /** Called with undefined while the JSON does not match the schema. */
   onChange(base64: string | undefined): void;
@@ -56,8 +56,8 @@ export function RecordEditor({
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | undefined>();
   /**
-   * Undefined once the editor is closed, because a late result would replace what the user has
-   * chosen since.
+   * The text that was entered last. It is undefined once the editor is closed, so that a late
+   * result of encoding cannot replace what the user has chosen since.
    */
   const latestText = useRef<string | undefined>('');
   const format = typeof source === 'string' ? undefined : source;
@@ -99,8 +99,8 @@ export function RecordEditor({
     setLoadedDraft(draft);
     if (data === undefined) return updateAndEncode(draft, inputText, draft.message);
 
-    // Until the user changes something, an existing record stays as it is, with fields that the
-    // schema does not know.
+    // Keep the original bytes until the user edits the text, so that fields that the schema does
+    // not know are preserved.
     setText(inputText);
     onChange(base64 ?? undefined);
   };
@@ -182,7 +182,10 @@ async function resolveEncoding(
   return { schemaId: id, encoding: await fetchSchema(id, source), existingData: schema?.data };
 }
 
-/** The formats text and JSON write the spaces that the field contains, so they get no new ones. */
+/**
+ * Pretty-prints JSON for the editor, except in the formats `text` and `json`. Those write the
+ * editor's text as it is, so added whitespace would end up in the record.
+ */
 function toEditableText(json: string, format: DataFormat | undefined): string {
   if (format === undefined) return prettyPrintSchema('JSON', json);
   const shouldPrettyPrint = isJsonObjectOrArray(json) && format.name !== 'json';

@@ -10,7 +10,10 @@ import { sanitizeToSingleLine } from '../sanitize.ts';
 interface Reference {
   readonly subject: string;
   readonly version: number;
-  /** The name in the schema; undefined if the other schema refers to this one. */
+  /**
+   * The name under which the displayed schema uses the other one. Undefined if the other schema
+   * refers to the displayed one.
+   */
   readonly name?: string;
 }
 

@@ -174,7 +174,10 @@ type CompatibilityCheck =
 
 const DEBOUNCE_MS = 300;
 
-/** Asks the registry when the user pauses. Returns undefined until it has responded. */
+/**
+ * Asks the registry whether the schema is compatible, when the user pauses typing. Returns
+ * undefined until the registry has responded.
+ */
 function useCompatibilityCheck(
   subject: string,
   body: { readonly schema: string },
@@ -217,7 +220,10 @@ interface CompatibilityVerdictProps {
   onSelect(range: readonly [number, number]): void;
 }
 
-/** The registry's messages. Those about a place in the schema select it. */
+/**
+ * Shows the registry's verdict. A message about a place in the schema has a button that selects
+ * that text.
+ */
 function CompatibilityVerdict({ check, schema, onSelect }: CompatibilityVerdictProps): JSX.Element {
   if (check === undefined) return <p class="dim" role="status" />;
   if ('error' in check) {

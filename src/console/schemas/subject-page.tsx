@@ -28,7 +28,10 @@ interface SubjectPageProps {
 type DialogKind = 'register' | 'level' | 'version' | 'subject';
 
 const SUBJECT_POLL_INTERVAL_MS = 5000;
-/** Only the references to a version can change. Each of them takes a request to the registry. */
+/**
+ * A version is polled rarely: only the list of schemas that refer to it can change, and each of
+ * them takes a request to the registry.
+ */
 const VERSION_POLL_INTERVAL_MS = 60_000;
 
 export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {

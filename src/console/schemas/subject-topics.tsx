@@ -13,7 +13,10 @@ import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { SAMPLED_RECORD_COUNT, type SubjectUsage, findSubjectUsesInTopic } from './topic-use.ts';
 
-/** Topics with similar names come first, so that the others seldom matter. */
+/**
+ * Only this many topics are searched. Topics whose names begin the subject's name come first, so
+ * the limit seldom hides a match.
+ */
 const MAX_TOPICS = 200;
 const SEARCH_CONCURRENCY = 4;
 

@@ -12,7 +12,10 @@ interface CacheEntry {
   fetchedAtMs: number;
 }
 
-/** Each description takes several requests to the registry, which may be a busy one. */
+/**
+ * Descriptions are cached this long, because each one takes several requests to a registry that may
+ * be busy.
+ */
 const CACHE_TTL_MS = 60_000;
 const cacheBySubject = new Map<string, CacheEntry>();
 

@@ -23,7 +23,7 @@ const JSON_TOKEN_PATTERN = new RegExp(
   'g',
 );
 
-/** A keyword may also be the name of a field. */
+/** A keyword before `= NUMBER` is the name of a field, and is not highlighted. */
 const PROTOBUF_TOKEN_PATTERN = new RegExp(
   [
     /(?<dim>\/\/.*|\/\*[\s\S]*?(?:\*\/|$))/.source,
@@ -35,7 +35,9 @@ const PROTOBUF_TOKEN_PATTERN = new RegExp(
   'g',
 );
 
-/** A browser would need seconds for the pieces of a longer schema. */
+/**
+ * A longer schema is not highlighted, because a browser would need seconds to render its tokens.
+ */
 const MAX_HIGHLIGHTED_CHARS = 200_000;
 
 export function tokenizeSchema(text: string, schemaType: string): readonly SyntaxToken[] {

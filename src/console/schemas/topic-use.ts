@@ -12,7 +12,7 @@ export interface SubjectUsage {
 }
 
 export const SAMPLED_RECORD_COUNT = 100;
-/** Enough for the id of a schema. */
+/** Values are truncated to this size, which is enough to read their schema id. */
 const MAX_VALUE_BYTES = 16;
 
 interface SchemaVersionList {

@@ -16,8 +16,8 @@ const buildAssertionClaimHelp = (claimName: string): string =>
   `Sets ${claimName} in the assertion with which the broker gets an OAuth token`;
 
 /**
- * By name. A broker's default for a topic or group setting has the prefix `log.` or `group.`, and
- * the same purpose.
+ * The purpose of each setting. Names with the prefix `log.` or `group.`, which are the broker's
+ * defaults for a topic or group setting, also find the entry without that prefix.
  */
 const PURPOSE_BY_SETTING: Readonly<Record<string, string>> = {
   'local.retention.bytes':

@@ -32,7 +32,7 @@ export function ClusterSwitcher(): JSX.Element {
       class="cluster"
       aria-label="Cluster"
       value={clusterName}
-      // Loads the page again, because nothing that it remembers belongs to the other cluster.
+      // Reload the page, because its cached state belongs to the previous cluster.
       onChange={({ currentTarget }) => {
         const sectionSegment = currentLocation.value.path[0] ?? '';
         location.assign(`${buildClusterBasePath(currentTarget.value)}/${sectionSegment}`);

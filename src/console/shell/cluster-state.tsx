@@ -10,11 +10,15 @@ import { isExternalCluster } from '../served-as.ts';
 import { usePolledResource, type PolledResource } from '../polled-resource.ts';
 import { findClusterProblems } from './health.ts';
 
-/** The header requests the state for the page of the cluster, too, so that both agree. */
+/**
+ * The state that the header has polled. The cluster's page reads it too, instead of polling itself,
+ * so that both agree.
+ */
 export const polledClusterState = signal<PolledResource<ClusterState> | undefined>(undefined);
 
 export function ClusterStatusBadge(): JSX.Element | null {
-  // Each request asks for the metadata of all topics.
+  // Poll less often on other pages and for an external cluster, because each request asks for the
+  // metadata of all topics.
   const isOnClusterPage = currentLocation.value.path.join() === 'brokers';
   const baseIntervalMs = isOnClusterPage ? 1000 : 2500;
   const intervalMs = isExternalCluster ? 2 * baseIntervalMs : baseIntervalMs;

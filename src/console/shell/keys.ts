@@ -27,7 +27,7 @@ export function installKeyboardShortcuts(): void {
     } else if (event.key === '/') {
       focusElement('[data-filter]');
     } else if ((event.key === 'j' || event.key === 'k') && focusElement('[data-list]')) {
-      // The list got the focus after the key was pressed, so it has not received the key yet.
+      // Repeat the key event for the list, which got the focus only after the key was pressed.
       document.activeElement?.dispatchEvent(
         new KeyboardEvent('keydown', { key: event.key, bubbles: true }),
       );

@@ -26,7 +26,8 @@ export function DeleteRecords({ topic, onClose }: TopicDialogProps): JSX.Element
     ({ partition }) => selectedPartition === '' || String(partition) === selectedPartition,
   );
 
-  // Records that the dialog cannot count are not deleted.
+  // Skip partitions whose offsets are unknown, so that the dialog deletes no records that it could
+  // not count.
   const rangesToDelete = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
     if (startOffset === null || endOffset === null) return [];
     return [

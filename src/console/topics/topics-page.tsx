@@ -32,7 +32,7 @@ const CreateTopic = createLazyComponent(
 
 const rateTracker = new TopicRateTracker();
 
-/** Only the name is known at first. */
+/** A row has only the topic's name until the detailed list has arrived. */
 type TopicRow = TopicNames['topics'][number] & Partial<TopicSummary>;
 
 /**
@@ -41,7 +41,8 @@ type TopicRow = TopicNames['topics'][number] & Partial<TopicSummary>;
  */
 function useTopicNames(isNeeded: boolean): TopicNames | undefined {
   const [names, setNames] = useState<TopicNames>();
-  // A layout effect sends this request first. Errors appear with the request for the whole list.
+  // A layout effect runs early, so this request is sent before that for the detailed list. Its
+  // error is ignored, because the detailed list reports errors.
   useLayoutEffect(() => {
     if (isNeeded) requestApi<TopicNames>('topic-names').then(setNames, () => undefined);
   }, [isNeeded]);
@@ -49,7 +50,7 @@ function useTopicNames(isNeeded: boolean): TopicNames | undefined {
 }
 
 export function TopicsPage(): JSX.Element {
-  // A cached list has an unknown age.
+  // Rates use only `uncachedValue`, because a cached list has an unknown age.
   const {
     value: detailedList,
     uncachedValue,
