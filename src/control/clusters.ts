@@ -12,7 +12,7 @@ import { createExternalControlledBroker } from './console-operations.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
 const CLUSTER_PATH_PATTERN = /^\/clusters\/([^/?]+)(\/[^?]*)?(\?.*)?$/s;
-/** These are the same for all clusters. */
+/** Paths whose responses are the same for all clusters, and so need no `/clusters/NAME`. */
 const SHARED_PATH_PATTERN = /^\/(?:assets\/.*|api\/clusters|openapi\.json|health)(?:\?|$)/s;
 
 const toClusterBasePath = (name: string): string => `/clusters/${encodeURIComponent(name)}`;
@@ -80,7 +80,8 @@ function createMultiClusterHandler(
     if (!isConsolePath(pagePath)) return buildMissingClusterResponse();
 
     const response = await defaultHandler(request);
-    // The other responses are errors, and the redirection that follows a sign-in.
+    // Only a page is redirected to the default cluster. Errors, and the redirect that follows a
+    // sign-in, pass unchanged.
     if (response.status !== 200) return response;
 
     const pageTarget = encodedName === undefined ? target : '/';
@@ -89,7 +90,10 @@ function createMultiClusterHandler(
   };
 }
 
-/** A spread would not do: the server computes the properties of a request when they are read. */
+/**
+ * Copies the request with another target. A spread would miss properties, because the HTTP server
+ * computes them only when they are read.
+ */
 const withTarget = (request: HttpRequest, target: string): HttpRequest => ({
   method: request.method,
   target,

@@ -21,7 +21,7 @@ export interface ExternalClusterIdentity {
   readonly unsupported: readonly (keyof typeof API_BY_OPTIONAL_FEATURE)[];
 }
 
-/** Lists and functions that older releases lack, with the requests that they need. */
+/** Features of the console that older Kafka releases lack, each with the API that it needs. */
 const API_BY_OPTIONAL_FEATURE = {
   users: 'describeUserScramCredentials',
   quotas: 'describeClientQuotas',
@@ -48,7 +48,10 @@ function withResponseTimeout<T>(response: Promise<T>, { clock }: Kafka): Promise
   });
 }
 
-/** These replace the operations of the same paths, which describe a broker of Blumfeld. */
+/**
+ * For an external cluster, these operations replace those with the same paths, which describe a
+ * Blumfeld broker.
+ */
 const EXTERNAL_CLUSTER_OPERATIONS = [
   defineKafkaProtocolOperation({
     method: 'GET',
@@ -119,7 +122,10 @@ const isOverridden = ({ method, path }: Operation): boolean =>
     (override) => override.method === method && override.path === path,
   );
 
-/** The operations that need no broker of Blumfeld, and for a fixture the others, too. */
+/**
+ * Returns the operations that work with any Kafka cluster. With `isFixture`, which a test fixture
+ * on another Kafka sets, it also returns those that need a Blumfeld broker.
+ */
 export const listExternalKafkaOperations = ({
   clusters = [],
   isFixture = false,
@@ -143,7 +149,7 @@ export const listExternalKafkaOperations = ({
 /** How often a live view requests the end offsets. */
 const POLL_INTERVAL_MS = 1000;
 
-/** `byteRate`: the maximum number of bytes that messages are read with in a second. */
+/** `byteRate` limits the reading of messages, in bytes per second. */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
   const rateLimiter = new ByteRateLimiter(byteRate, kafka.clock);
   // This client limits reads, caches configs, and avoids creating `__consumer_offsets`.

@@ -62,7 +62,10 @@ export interface SharedControlOptions {
   };
 }
 
-/** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
+/**
+ * The target of operations that apply to a whole cluster: resets, snapshots, forks, messages and
+ * groups.
+ */
 export interface ControlledCluster extends RestorableKafka {
   getInspectionSource(
     input: ValidatedInput,
@@ -122,8 +125,9 @@ async function handleRequest(
 }
 
 /**
- * Logs an internal error. A Failure has been logged where it arose, and an operation may end
- * because its client has gone.
+ * Converts `error` to a Failure, and logs it if it is an internal error. Does not log an error that
+ * is already a Failure, which was logged where it arose, or one that the client's disconnect has
+ * caused.
  */
 function toLoggedFailure(
   error: unknown,
@@ -165,7 +169,8 @@ function withErrorLogging(
   const runOperation: ControlledBroker['runOperation'] = async (operation, input) => {
     try {
       const response = await broker.runOperation(operation, input);
-      // The stream of another process also fails if that process ends.
+      // Do not log the stream errors of a broker in another process, because its stream also fails
+      // whenever that process ends.
       return operation.format === 'lines' && !broker.isRemote
         ? withStreamErrorLogging(response as AsyncIterable<unknown>, input.signal, options)
         : response;
@@ -190,7 +195,8 @@ async function routeRequest(
   const query = new URLSearchParams(search);
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
-  // Pages contain no data, so links from other sites may open them.
+  // Serve the console's files before the cross-site check. They contain no data, so links from
+  // other sites may open them.
   if (isRead && isConsolePath(path)) {
     return serveConsoleFile(path, options.readPageFile, externalKafka);
   }

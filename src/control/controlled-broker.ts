@@ -76,12 +76,15 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
 }
 
 /**
- * A process that has been resumed responds to the pending probe. After this time, a new probe is
- * sent.
+ * How long a liveness probe of a suspended process stays pending. A process that resumes within
+ * this time responds to it. Afterwards, a new probe is sent.
  */
 const LIVENESS_PROBE_TIMEOUT_MS = 60_000;
 
-/** A request with a limited wait treats a suspended process like one that is not running. */
+/**
+ * Wraps a broker so that a request with `input.timeout` treats a suspended process like one that is
+ * not running, instead of waiting for it.
+ */
 export function withSuspendedProcessDetection(
   controlledBroker: ControlledBroker,
 ): ControlledBroker {
@@ -272,7 +275,6 @@ export async function waitForBrokersPendingWork(
   return waitForPendingWorkOnAllNodes(runningNodes, topic);
 }
 
-/** Runs the operation on the first available broker. */
 async function runOnFirstAvailableBroker(
   brokers: readonly ControlledBroker[],
   operation: Operation,
@@ -292,8 +294,9 @@ async function runOnFirstAvailableBroker(
 }
 
 /**
- * A broker that refers to the leader or coordinator does not know that this one is down, so both
- * errors count.
+ * Explains why no broker could run the operation. If a broker has referred to the leader or
+ * coordinator without knowing that it is down, the message joins that node's error and the reason
+ * for the referral.
  */
 function explainUnavailability(results: readonly BrokerResult[]): string {
   for (const { error } of results) {

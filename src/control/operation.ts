@@ -56,8 +56,8 @@ interface BaseOperationDefinition<TParameters extends TProperties, TBody extends
    */
   readonly isOmittedByConsoleCommand?: boolean;
   /**
-   * The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to
-   * that node time out.
+   * How long to wait for a node that does not respond, if the request has no `Prefer: wait` header.
+   * Default: until the requests to that node time out.
    */
   readonly unresponsiveNodeTimeoutSeconds?: number;
   /**
@@ -66,7 +66,10 @@ interface BaseOperationDefinition<TParameters extends TProperties, TBody extends
    * example to advance the clock. Default: all brokers.
    */
   readonly runsOnOneBroker?: boolean | 'in each process';
-  /** More parameters for the brokers if all brokers of a cluster run the operation. */
+  /**
+   * Creates extra parameters that every broker gets, with the same values, when all brokers of a
+   * cluster run the operation.
+   */
   createSharedParameters?(): Readonly<Record<string, unknown>>;
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
   readonly parameters?: TParameters;
@@ -98,7 +101,9 @@ export interface ValidatedInput {
   readonly signal: AbortSignal;
   /** The Accept header of the request. */
   readonly accept: string | undefined;
-  /** Only for operations that change nothing. */
+  /**
+   * How long to wait for a node that does not respond. Set only for operations that change nothing.
+   */
   readonly timeout?: UnresponsiveNodeTimeout | undefined;
 }
 
@@ -165,7 +170,7 @@ interface JsonOperationDefinition<
    * is known. Default: an error.
    */
   readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<TResponse>>;
-  /** True: respond with status 503. */
+  /** Whether to send this response with status 503 instead of 200. */
   shouldRespondWith503?(response: Static<TResponse>): boolean;
 }
 
@@ -178,7 +183,7 @@ interface BrokerOperationDefinition<
     laboratory: Laboratory,
     input: OperationInput<TParameters, TBody>,
   ): ResponseValue<Static<TResponse>> | Promise<ResponseValue<Static<TResponse>>>;
-  /** Does the same with any Kafka cluster. */
+  /** Replaces `run` if the target is any Kafka cluster instead of a Blumfeld broker. */
   runOnExternalKafka?(
     kafka: Kafka,
     input: OperationInput<TParameters, TBody>,
@@ -231,7 +236,7 @@ type OperationRunner =
   | { readonly runsOn: 'broker'; run(laboratory: Laboratory, input: ValidatedInput): unknown }
   /** Any Kafka cluster, only with Kafka's protocol. */
   | { readonly runsOn: 'kafka'; run(kafka: Kafka, input: ValidatedInput): unknown }
-  /** A broker of Blumfeld, or any Kafka cluster in another way. */
+  /** A Blumfeld broker with `run`, or any Kafka cluster with `runOnExternalKafka`. */
   | {
       readonly runsOn: 'brokerOrKafka';
       run(laboratory: Laboratory, input: ValidatedInput): unknown;
@@ -271,7 +276,7 @@ interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties
   shouldRespondWith503?(response: unknown): boolean;
 }
 
-/** Any operation in the table. */
+/** An operation of any kind, as `CONTROL_OPERATIONS` lists them. */
 export type Operation = UntypedOperationDefinition & OperationRunner;
 
 const JSON_FORMAT = { format: 'json', contentType: 'application/json' } as const;

@@ -1,6 +1,6 @@
 /**
- * The control interface of a fixture that uses another Kafka, for the libraries for Java and
- * Python.
+ * The control interface for a test fixture that uses another Kafka instead of Blumfeld. Blumfeld's
+ * test libraries for Java and Python call it.
  */
 import { buildExternalClusterReport } from '../lab/failure-report.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -29,7 +29,10 @@ function requireSeedSnapshotName({ parameters }: ValidatedInput): string {
   return name;
 }
 
-/** By `toRouteKey`. The calls with which tests clean up succeed, since there is nothing to undo. */
+/**
+ * Replacements for operations, keyed by `toRouteKey`. The calls with which tests clean up faults
+ * and the clock succeed, since another Kafka has nothing of that to undo.
+ */
 const createOverrides = (
   cluster: OtherKafka,
 ): Readonly<Record<string, (input: ValidatedInput) => unknown>> => ({
@@ -41,7 +44,8 @@ const createOverrides = (
   }),
   'PUT snapshots/{name}': (input) => cluster.save(requireSeedSnapshotName(input)),
   'POST snapshots/{name}/restore': (input) => cluster.restore(requireSeedSnapshotName(input)),
-  // With Blumfeld, this removes faults and recorded requests, and resets the clock.
+  // Does nothing here. A Blumfeld broker would remove faults and recorded requests, and reset its
+  // clock.
   'POST undo': () => ({}),
   'GET faults': () => ({ faults: [] }),
   'DELETE faults': () => ({ removed: 0 }),
@@ -102,7 +106,7 @@ export function createExternalKafkaControlHandler(
   });
 }
 
-/** By the first segment of a path. */
+/** The feature that an error names as missing, by the first segment of the operation's path. */
 const FEATURE_BY_PATH_SEGMENT: Readonly<Record<string, string>> = {
   faults: 'faults',
   time: 'the clock',

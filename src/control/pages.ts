@@ -36,13 +36,16 @@ export interface ExternalKafkaConsoleOptions {
   readonly allowsChanges: boolean;
   /** All clusters of the console, if it shows several. */
   readonly clusters?: readonly ClusterLabel[] | undefined;
-  /** A test fixture also routes the operations that are meant for brokers of Blumfeld. */
+  /**
+   * True for the interface of a test fixture. It also routes the operations that need a Blumfeld
+   * broker, so that it can replace them or say why they are unavailable.
+   */
   readonly isFixture?: boolean;
 }
 
 export interface ClusterLabel {
   readonly name: string;
-  /** In CSS. */
+  /** A CSS colour, such as `#e5484d`. */
   readonly colour?: string | undefined;
 }
 

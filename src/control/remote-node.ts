@@ -14,7 +14,7 @@ import { createOperationRouter } from './routing.ts';
 
 const findRoute = createOperationRouter(NODE_OPERATIONS);
 
-/** Its functions reject with a Failure. */
+/** The functions of the returned node reject with a Failure. */
 export function createRemoteSnapshotNode(
   broker: ControlledBroker,
   signal?: AbortSignal,
@@ -30,7 +30,7 @@ export function createRemoteSnapshotNode(
     return (await broker.runOperation(operation, input)) as T;
   };
 
-  /** The node finds the folder by the name of the snapshot. */
+  /** Sends only the snapshot's name, from which the remote node derives the folder. */
   const toSnapshotRequest = ([folder = '']: readonly string[]) => ({ snapshot: basename(folder) });
 
   return {

@@ -1,6 +1,6 @@
 /**
- * The brokers of other processes as a source. Requests go through their control interfaces, past
- * faults, ACLs and quotas.
+ * An InspectionSource for brokers in other processes. Kafka requests go through their control
+ * interfaces, and so bypass faults, ACLs and quotas.
  */
 import { type SendRequest, type Kafka, capApiVersion } from '../client/kafka.ts';
 import { createRequestSender } from '../lab/own-broker.ts';
@@ -40,7 +40,8 @@ export function createControlApiInspectionSource(
 ): InspectionSource {
   const { clock: machineClock, random } = world;
 
-  // Tests move the clocks of the brokers, which determine the age of a transaction.
+  // Follow the brokers' clock, which tests can advance, because the age of a transaction is
+  // measured by it.
   let clockOffsetMs = 0;
   const clock: Clock = {
     now: () => machineClock.now() + clockOffsetMs,
@@ -120,7 +121,8 @@ async function collectResponses<T>(
 }
 
 /**
- * Processes share no counter of resets, but a replaced topic starts above all earlier leader
+ * Returns the state of the topic's latest reset. The processes share no counter of resets, so
+ * `resetNumber` is derived from the leader epochs: a replaced topic starts above all earlier
  * epochs.
  */
 async function fetchResetState(

@@ -7,7 +7,7 @@ import { getOrAdd } from '../basics/map-entries.ts';
 import type { Clock } from '../world/clock.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
 
-/** Belongs to one request. */
+/** The time limit of one request, and the brokers that have exceeded it. */
 export interface UnresponsiveNodeTimeout {
   readonly waitMs: number;
   /** Gets the ids of the brokers that the request has given up on. */
@@ -28,8 +28,8 @@ export function parseUnresponsiveNodeTimeout(
 }
 
 /**
- * Shares of the wait. One request may go through `pendingWork`, `slowRequestThreshold` and
- * `probeResponse`, so their sum is below 1.
+ * The fraction of `waitMs` that each phase may take. One request may go through `pendingWork`,
+ * `slowRequestThreshold` and `probeResponse`, so their sum is below 1.
  */
 const TIMEOUT_FRACTIONS = {
   /** For the brokers' pending work, before the operation begins. */
@@ -44,7 +44,7 @@ const TIMEOUT_FRACTIONS = {
   coordinatorResponse: 0.7,
 };
 
-/** Tests move the clock of a broker, but not this one. */
+/** Timeouts use real time, because tests can advance the clock of a broker. */
 const REAL_CLOCK: Pick<Clock, 'after'> = {
   after: (delayMs, run) => {
     const signal = AbortSignal.timeout(Math.ceil(delayMs));
@@ -54,7 +54,10 @@ const REAL_CLOCK: Pick<Clock, 'after'> = {
   },
 };
 
-/** Settles as `work` does, or resolves with `fallback` after a share of the wait. */
+/**
+ * Settles as `work` does, or resolves with `fallback` after the fraction of `waitMs` that `phase`
+ * may take.
+ */
 export const waitForFractionOfTimeout = <T>(
   phase: keyof typeof TIMEOUT_FRACTIONS,
   { waitMs }: UnresponsiveNodeTimeout,
@@ -90,7 +93,8 @@ export class SharedProbes<T> {
         undefined,
       );
 
-      // Only a pending probe may be marked: nothing would remove the mark of one that has ended.
+      // Mark the probe as overdue only if it is still pending. The mark is removed when the probe
+      // ends, so a later mark would stay forever.
       if (response === undefined && this.#pendingByKey.has(key)) this.#overdueKeys.add(key);
       return response;
     });

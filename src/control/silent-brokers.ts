@@ -19,7 +19,10 @@ interface ClusterProbeState {
   readonly quorumProbes: SharedProbes<ApiResponse<'describeQuorum'>>;
   /** The broker that received the last DescribeQuorum request. */
   quorumBrokerId?: number;
-  /** The last DescribeQuorum response, if it was an error. Such responses take a while. */
+  /**
+   * The last DescribeQuorum response, if it was an error. It is reused until `untilMs`, because a
+   * broker takes long to send such an error.
+   */
   outage?:
     | { readonly response: ApiResponse<'describeQuorum'>; readonly untilMs: number }
     | undefined;
@@ -67,8 +70,8 @@ export function withUnresponsiveBrokerTimeout(
   };
 
   /**
-   * The client does not tell which broker has got the request, so any silent broker is a reason to
-   * ask another one.
+   * Retries a slow request on a responsive broker if any broker is silent. The client does not tell
+   * which broker got the request, so it may have been the silent one.
    */
   const withBrokerFailover = async <T>(
     pendingResponse: Promise<T>,
@@ -110,8 +113,8 @@ export function withUnresponsiveBrokerTimeout(
   };
 
   /**
-   * A broker holds this request while no controller is active, and with it all later requests of
-   * the connection.
+   * Sends DescribeQuorum on a connection of its own. While no controller is active, a broker holds
+   * this request, and with it all later requests on the same connection.
    */
   const describeQuorum = async (
     request: ApiRequest<'describeQuorum'>,
@@ -141,8 +144,8 @@ export function withUnresponsiveBrokerTimeout(
       return response;
     });
 
-    // During an outage, every request would wait long for the same error. So it waits only briefly
-    // for a recovery.
+    // During an outage, a new request would wait long for the same error. So wait only briefly for
+    // a recovery, and otherwise return the stored error.
     const { outage } = probeState;
     if (outage !== undefined && outage.untilMs > clock.monotonic()) {
       const freshResponse = await waitForFractionOfTimeout(
@@ -173,7 +176,8 @@ export function withUnresponsiveBrokerTimeout(
           ),
     sendToController: (name, request) => kafka.sendToController(name, request),
     sendToBroker,
-    // The client keeps looking for a coordinator that has no running broker.
+    // Give up after a timeout, because the client would keep looking for a coordinator whose broker
+    // is not running.
     sendToCoordinator: async (groupId, name, request, options) => {
       const abortController = new AbortController();
       const pendingResponse = kafka.sendToCoordinator(groupId, name, request, {

@@ -18,7 +18,8 @@ export async function withUnresponsiveRegistryTimeout(
   if (registry === undefined || timeout === undefined) return pendingResponse;
 
   const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
-  // An error is a sign of life, too. The probe outlives this request, because others share it.
+  // An error response also shows that the registry is alive. The probe does not use this request's
+  // abort signal, because other requests share it.
   const probeLiveness = () =>
     Promise.allSettled([registry.getCompatibilityLevel(undefined, new AbortController().signal)]);
   // Probes are shared by node id. The registry counts as a single node, 0.

@@ -17,7 +17,7 @@ const BrokerIdentity = Type.Object({
   hasProfile: Type.Optional(
     Type.Boolean({ description: 'True if `--like` names the file of a profile' }),
   ),
-  // In the worst case, the broker takes each step as late as a healthy cluster may.
+  // With `--worst-case`, the broker takes each step as late as a healthy cluster may.
   worstCase: Type.Optional(Type.Boolean({ description: 'True with `--worst-case`' })),
 });
 

@@ -141,7 +141,8 @@ export const BROKERS_OPERATIONS = [
     path: 'brokers',
     summary: 'List all brokers with the number and size of their replicas',
     isMutating: false,
-    // The libraries ask whether a broker runs, which must not wait for an election.
+    // The test libraries use this list to ask whether a broker runs, so it must not wait for an
+    // election.
     waitsForAckedChanges: false,
     responseSchema: BrokerList,
     run: (kafka) => summarizeCluster(kafka),

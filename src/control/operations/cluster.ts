@@ -89,7 +89,7 @@ const TopicReplicas = Type.Object({
   ),
 });
 
-/** The view of a broker that is not running. */
+/** The cluster's state as reported for a broker that is not running. */
 const EMPTY_CLUSTER_STATE: ClusterState = {
   clusterId: '',
   controllerId: null,
@@ -136,8 +136,9 @@ export const CLUSTER_OPERATIONS = [
 ];
 
 /**
- * Takes the view of the broker that reaches most of the cluster. A broker without a view is down,
- * whatever others believe.
+ * Merges the states that the brokers report. Takes that of a broker with an active controller and
+ * the most running nodes. A broker that reports no nodes counts as down, whatever the others
+ * report.
  */
 function mergeClusterViews(
   views: readonly ClusterState[],

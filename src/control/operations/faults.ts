@@ -121,7 +121,8 @@ const mergeRemovedCounts = (responses: readonly Static<typeof RemoveFaultsRespon
 });
 
 /**
- * In a cluster, the parts of a fault count their requests in one counter. This is the latest id.
+ * The id of the latest shared counter. In a cluster, each broker has its own copy of a fault, and
+ * all copies count their requests in one counter.
  */
 let lastSharedCounterId = 0;
 

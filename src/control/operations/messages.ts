@@ -245,7 +245,8 @@ export const MESSAGE_OPERATIONS = [
       } = input;
       const source = await createSource({ ...input, timeout });
 
-      // A stream that has begun cannot report a wrong filter or topic.
+      // Validate the filter and the topic first, because a stream that has begun cannot report an
+      // error.
       createFilterForSource(source, parameters);
       const partitions = parsePartitions(parameters.partition);
       await getReadableTopicOrThrow(source, parameters.topic, partitions);
@@ -257,7 +258,10 @@ export const MESSAGE_OPERATIONS = [
   }),
 ];
 
-/** Only a broker has clients that a filter could delay. */
+/**
+ * If the source is a broker, large records are filtered in its worker thread, so that the filter
+ * delays no clients. Other sources have no clients to delay.
+ */
 const createFilterForSource = (source: InspectionSource, filterOptions: RecordFilterOptions) =>
   createRecordFilter(
     filterOptions,
@@ -295,7 +299,10 @@ async function listMessages(
   };
 }
 
-/** `brokerIds`: the brokers of a whole cluster, whose lines name them. */
+/**
+ * `brokerIds` is set if the source is a whole cluster. Each line then names the leader of its
+ * records in `broker`.
+ */
 async function* streamLiveMessages(
   source: InspectionSource,
   parameters: RecordFilterOptions &
@@ -318,8 +325,8 @@ async function* streamLiveMessages(
     !shouldGroupByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
 
   const buildLine = async ({ records, skippedCount, leaderId }: TailBatchPart) => {
-    // A new filter for each line: its worker thread ends with its broker, and the stream outlasts a
-    // restart.
+    // Create a new filter for each line. A filter's worker thread ends when its broker stops, but
+    // this stream continues after a restart.
     const matches = createFilterForSource(source, parameters)?.matches;
     const matchingRecords: RecordEntry[] = [];
     const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });

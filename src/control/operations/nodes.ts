@@ -51,7 +51,8 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
 }
 
 /**
- * The steps get the name of a snapshot, and not its path, so that they write to no other folder.
+ * Finds the folders of a snapshot from its name. Requests carry the name instead of a path, so that
+ * they cannot make a node write to any other folder.
  */
 const resolveClusterSnapshotFolders = (
   { services }: Laboratory,
@@ -68,7 +69,10 @@ const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('oth
 // The id of the log directory of each replica.
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
-/** With a profile: the partitions that a reset may keep. */
+/**
+ * With `--like` and a profile: the names of the unused partitions, which a reset may keep instead
+ * of recreating them.
+ */
 const UnusedPartitionNames = Type.Optional(Type.Array(Type.String()));
 
 const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(

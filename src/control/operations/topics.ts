@@ -192,7 +192,8 @@ export const TOPIC_OPERATIONS = [
         (profile?.topics.size ?? 0) > 0 || profile?.topicPattern !== undefined;
       const topic = profile?.topics.get(parameters.topic);
       const configs = Array.from(topic?.configs ?? [], ([name, value]) => ({ name, value }));
-      // The control interface sends the requests of the newest release.
+      // Translate the configs of an imitated older release, because `POST topics` sends the
+      // requests of the newest release.
       const currentConfigs = configs.flatMap((config) =>
         olderRelease ? toCurrentReleaseConfigs(config, configs, olderRelease.topicConfigs) : config,
       );
@@ -323,7 +324,8 @@ function addTotals<T extends TopicTotals>(
   otherSummary: TopicTotals,
   partitionCount: number,
 ): T {
-  // No partition is counted by both, so this leaves those that neither has counted.
+  // Each broker reports as uncounted all partitions that it does not lead. No partition has two
+  // leaders, so subtracting the total leaves those that neither broker has counted.
   const uncountedPartitions =
     (summary.uncounted ?? 0) + (otherSummary.uncounted ?? 0) - partitionCount;
 

@@ -127,7 +127,7 @@ const WAIT_PARAMETERS = {
 
 type WaitParameters = OperationInput<typeof WAIT_PARAMETERS, never>['parameters'];
 
-/** Undefined for another condition. */
+/** Returns undefined if the parameters name no fault. */
 function toFaultCondition(
   { fault: id, hits }: WaitParameters,
   faults: readonly Fault[],
@@ -211,8 +211,8 @@ async function waitOnSource(
 }
 
 /**
- * Each broker sees only its own requests. If all fail, rejects with the error of one that has seen
- * some, if there is one.
+ * Waits on all brokers, because each one sees only its own requests, and returns the first success.
+ * If all fail, prefers the timeout error of a broker that has seen requests of the awaited API.
  */
 async function waitOnAnyBroker(
   brokers: readonly BrokerOperationRunner<WaitParameters>[],
@@ -232,7 +232,7 @@ async function waitOnAnyBroker(
     const failure = informativeTimeout ?? timeouts[0] ?? failures[0];
     throw failure ?? new Failure('unavailable', 'no broker is running yet');
   } finally {
-    // The other brokers would go on waiting until their timeout.
+    // End the waits of the other brokers, which would otherwise go on until their timeout.
     abortController.abort();
   }
 }
