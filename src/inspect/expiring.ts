@@ -18,7 +18,10 @@ export interface ConfigChange {
 export interface ExpiryScenario {
   /** The time at which retention runs. */
   readonly atMs: number;
-  /** Counts only the topics for which this change matters. */
+  /**
+   * A config change to assume. If it is set, only topics whose retention rules it changes are
+   * counted.
+   */
   readonly change?: ConfigChange | undefined;
 }
 
@@ -41,7 +44,7 @@ export interface TopicExpiryCounter {
   countExpiringRecords(rules: RetentionRules | 'all', atMs: number): Promise<number>;
 }
 
-/** Returns the topics with such records. */
+/** Returns the topics that have records to delete, each with their number. */
 export async function countExpiringRecordsByTopic(
   topics: Iterable<TopicExpiryCounter>,
   configs: ConfigsByResource,

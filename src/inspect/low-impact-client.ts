@@ -11,14 +11,15 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 
 /**
- * A list of topics needs the configs of all. They seldom change, and are the most expensive part
- * for Apache Kafka.
+ * How long configs are cached. A list of topics needs the configs of all topics, which seldom
+ * change, and are the most expensive part of the list for Apache Kafka.
  */
 const CONFIGS_MAX_AGE_MS = 60_000;
 
 /**
- * No broker lists the groups of a partition without a leader. Older releases create this topic if a
- * request names it.
+ * Whether `__consumer_offsets` exists. An empty list of groups does not rule that out, because no
+ * broker lists the groups of a partition without a leader. The request asks for all topics, because
+ * older releases create this topic if a request names it.
  */
 async function hasOffsetsTopic(kafka: Kafka): Promise<boolean> {
   const { topics } = await kafka.sendToAnyBroker('metadata', {
@@ -86,7 +87,8 @@ export function createLowImpactClient(
       return kafka.sendToCoordinator(groupId, name, request, options);
     },
     listBrokerIds: () => kafka.listBrokerIds(),
-    // Sends the next requests to another broker, because this one may have stale metadata.
+    // Callers use this to send the next requests to another broker if the current one may have
+    // stale metadata.
     switchMetadataBroker: () => kafka.switchMetadataBroker?.(),
     supportsApi: (name, version) => kafka.supportsApi(name, version),
   };

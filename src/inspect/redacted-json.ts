@@ -77,7 +77,10 @@ export function toRedactedJson(name: ApiName, message: object): Shown {
   return convertStruct(message);
 }
 
-/** Recognizes configs and their synonyms by their name and value. */
+/**
+ * Whether `entry` is a config or a synonym, with a string `name` and `value`, that is not known to
+ * be free of secrets.
+ */
 function isSecretConfig(entry: object): boolean {
   const { name, value } = entry as { readonly name?: unknown; readonly value?: unknown };
   return typeof name === 'string' && typeof value === 'string' && !NON_SECRET_CONFIGS.has(name);

@@ -115,7 +115,10 @@ interface PartitionWithLeader extends TopicPartition {
   readonly leader: number;
 }
 
-/** A count without this partition would make a change look safer than it is. */
+/**
+ * Fails the whole count, because a count without this partition would make a change look safer than
+ * it is.
+ */
 function throwNotReported(partition: PartitionWithLeader, missingValue: string): never {
   throw new Refusal(
     'conflict',

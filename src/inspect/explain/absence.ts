@@ -10,7 +10,10 @@ import type { DiagnosisContext } from './diagnosis-context.ts';
 import { listMembersDepartedSince, formatMemberDepartures } from './membership.ts';
 import { measureCommittedOffsetIncrease, type GroupObservation } from './progress.ts';
 
-/** A commit after this time did not come from a member. */
+/**
+ * Returns since when the group has had no members, but not before `fromMs`. Infinite if it still
+ * has one. A commit after this time did not come from a member.
+ */
 function findMemberlessSinceMs({ history }: GroupObservation, fromMs: number): number {
   return history.memberships.reduce(
     (latestMs, { endMs = Infinity }) => Math.max(latestMs, endMs),
@@ -34,14 +37,18 @@ export function isManuallyAssigned(observation: GroupObservation, fromMs: number
     // With fewer than three commits, `lastMs` is 0, which is never recent.
     const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
 
-    // A member may have committed and left during the observation.
+    // An offset that has advanced proves assign() only if the group had no member during the
+    // observation, because a member may have committed and then left.
     const hasAdvanced = measureCommittedOffsetIncrease(partitionProgress) > 0;
     if (hasAdvanced && !hadMembers) return true;
     return nowMs - lastMs <= Math.max(MAX_COMMIT_WAIT_MS, lastMs - firstMs);
   });
 }
 
-/** Only the next commit, or its absence, tells a consumer with assign() from a reset. */
+/**
+ * Describes a recent commit that came from no member. It names both a consumer with assign() and an
+ * offset reset, because only a further commit, or its absence, would tell them apart.
+ */
 export function describeCommitWithoutMember(
   observation: GroupObservation,
   fromMs: number,

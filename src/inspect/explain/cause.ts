@@ -35,9 +35,14 @@ export interface Cause {
   readonly action?: Action | undefined;
 }
 
-/** A cause with what only the diagnosis needs. An explanation leaves that out. */
+/**
+ * A cause with an extra field that only the diagnosis uses. `buildExplanation` removes the field.
+ */
 export interface CandidateCause extends Cause {
-  /** Whether a consumer does not continue where it was, which a reset can also bring about. */
+  /**
+   * Whether the cause is that a consumer did not continue at its previous offset. A reset of the
+   * broker can have the same effect.
+   */
   readonly isConsumerPositionLost?: boolean;
 }
 
@@ -48,7 +53,10 @@ export interface Summary {
   readonly withoutFigures: string;
 }
 
-/** Joins the parts of a sentence. A part that is a string has neither lag nor rates. */
+/**
+ * Joins the parts of a sentence, in both forms of a Summary. A plain string is the same in both
+ * forms.
+ */
 export function buildSummary(...parts: readonly (Summary | string)[]): Summary {
   const join = (form: keyof Summary): string =>
     parts.map((part) => (typeof part === 'string' ? part : part[form])).join('');
@@ -72,7 +80,10 @@ export interface Explanation {
   readonly unseen?: readonly string[] | undefined;
 }
 
-/** The causes that can also be effects of a reset. The whole sentence identifies a cause. */
+/**
+ * The texts of the causes that a reset of the broker can also bring about. Other code recognizes
+ * such a cause by comparing its whole sentence.
+ */
 export const SYMPTOM_MESSAGES = {
   missingTopic: (topic: string): string => `There is no topic ${topic}`,
   emptyTopic: (topic: string): string => `${topic} is empty`,
@@ -81,7 +92,7 @@ export const SYMPTOM_MESSAGES = {
     `The group ${groupId} is rebalancing, and its members wait for partitions`,
 };
 
-/** The most certain one first. */
+/** The bases of causes, the most certain one first. */
 export const EVIDENCE_LEVELS: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
 
 const MAX_CAUSES = 3;
@@ -109,11 +120,17 @@ const LABEL_BY_BASIS = {
 
 type ExplanationCaveats = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
 
-/** A semicolon ends a command, for a reader and for a shell. */
+/**
+ * Joins the sentences of a cause and its remedy. If the remedy ends with a command, the text ends
+ * with a semicolon instead of a full stop, so that the command can be copied into a shell.
+ */
 export const joinCauseSentences = (sentences: readonly string[], remedy: string): string =>
   `${[...sentences, remedy].join('. ')}${endsWithCommand(remedy) ? ' ;' : '.'}`;
 
-/** Keeps only the first guess, which may be a cause or the reason for one. */
+/**
+ * Keeps only the first guess. A guess is either a cause with the basis `guess`, or the
+ * `possibilities` of another cause.
+ */
 function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
   const firstGuess = causes.find(
     ({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined,
@@ -126,8 +143,9 @@ function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
 }
 
 /**
- * The most likely cause comes first. A cause that only repeats the `summary` is the state of
- * something healthy.
+ * Builds the explanation from `candidates`, which have the most likely cause first. A candidate
+ * with the same text as `summary` describes a healthy state, so the text does not repeat it as a
+ * problem.
  */
 export function buildExplanation(
   candidates: readonly CandidateCause[],
@@ -166,7 +184,10 @@ export function buildExplanation(
 export const hasNoCauseBeyondSummary = ({ summary, causes }: Explanation): boolean =>
   summary !== undefined && causes.every(({ cause }) => cause === summary.text);
 
-/** The control interface of releases up to 1.1 sends the summary only as a part of the text. */
+/**
+ * Extracts the summary from the text, because the control interface of releases up to 1.1 sends no
+ * `summary` field.
+ */
 function recoverLegacySummary({ text, causes, ...caveats }: Explanation): Summary | undefined {
   const firstCause = causes[0]?.cause ?? '';
   if (text === escapeControlCharacters(`${firstCause}.`)) return buildSummary(firstCause);
@@ -185,7 +206,8 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
       `${cause}.`,
-      // The control interface of an earlier release names no basis.
+      // Fall back to "Evidence", because the control interface of an earlier release sends no
+      // `basis`.
       `  ${LABEL_BY_BASIS[basis] ?? 'Evidence'}: ${evidence}.`,
       ...possibilities.map((possibility) => `  A guess: ${possibility}.`),
       `  What to do: ${remedy}${endsWithCommand(remedy) ? '' : '.'}`,

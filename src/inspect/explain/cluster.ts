@@ -140,7 +140,10 @@ interface CoordinatorStatus {
   readonly causes: readonly Cause[];
 }
 
-/** Does not send FindCoordinator, which would create the internal topic. */
+/**
+ * Checks the coordinator's internal topic with Metadata. FindCoordinator is avoided because it
+ * would create that topic.
+ */
 export async function fetchCoordinatorStatus(
   kind: keyof typeof COORDINATORS,
   key: string,
@@ -189,7 +192,10 @@ export async function fetchCoordinatorStatus(
   return { exists: true, partition, causes };
 }
 
-/** A Blumfeld broker sees itself which consumers it throttles. */
+/**
+ * Guesses that a quota slows the group down. Skipped for a Blumfeld broker, whose diagnostics show
+ * which consumers it really throttles.
+ */
 export async function guessQuotaCauses(
   { members }: GroupDescription,
   context: DiagnosisContext,

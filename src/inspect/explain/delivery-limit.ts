@@ -1,6 +1,6 @@
 /**
- * Finds the records that a share group has lost at its delivery limit. The group's offsets pass
- * them like accepted records, so only the log of the share coordinator shows them.
+ * Finds the records that a share group has lost at its delivery limit. The group's offsets advance
+ * past them as past accepted records, so only the log of the share coordinator shows them.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
@@ -86,7 +86,10 @@ export async function explainDeliveryLimitDrops(
   ];
 }
 
-/** Snapshots repeat and join the ranges of earlier updates. */
+/**
+ * Counts each offset once. Ranges overlap, because the coordinator's snapshots repeat and join the
+ * ranges of earlier updates.
+ */
 function countDistinctOffsets(ranges: readonly ArchivedRange[]): number {
   const sortedRanges = ranges.toSorted((a, b) => a.firstOffset - b.firstOffset);
 
@@ -143,7 +146,8 @@ async function readArchivedRanges(
         record && partitionLabelByKey.get(formatShareCoordinatorKey(record.key));
       if (record === undefined || partitionLabel === undefined) continue;
 
-      // A reset of the group's offsets delivers the later records again.
+      // After a reset of the group's offsets, the records from the new start offset on are
+      // delivered again, so forget their archived ranges.
       const startOffset = Number(record.value?.startOffset ?? -1);
       const isReset =
         record.value === null ||
@@ -154,7 +158,8 @@ async function readArchivedRanges(
         );
       }
 
-      // The coordinator also writes snapshots of idle partitions.
+      // Date a snapshot by its `createTimestamp`, not by its write time, because the coordinator
+      // also writes snapshots of idle partitions again.
       const timeMs =
         record.kind === 'ShareSnapshot' ? Number(record.value?.createTimestamp) : writtenMs;
       const stateBatches = record.value?.stateBatches ?? [];
@@ -173,7 +178,9 @@ async function readArchivedRanges(
   }
 
   const fromMs = getRecentWindowStartMs(context);
-  // A clear also resets an advanced clock, so the records of an earlier test may have later times.
+  // For topics that `clear` has emptied between tests, also drop ranges before the log start
+  // offset. Their times are no proof of being recent: `clear` sets an advanced clock back, so an
+  // earlier test's records may have later times.
   const clearedPartitions = progress.filter(
     ({ topic }) => context.resetHistory.getClearedOffsetSum(topic) > 0,
   );

@@ -1,4 +1,7 @@
-/** The sources of one explanation, and the list of what they have shown. */
+/**
+ * The sources that one explanation reads, and the lists of the checks that it has completed or
+ * skipped.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -21,13 +24,16 @@ export interface MemberActivity {
   /** Assigned partitions that no member fetches. */
   readonly unfetchedPartitions: ReadonlySet<string>;
   /**
-   * The end of a partition for whose offset the members asked last, as they do for
-   * auto.offset.reset.
+   * Whether the members' latest offset lookup asked for the earliest or the latest offset.
+   * Consumers make this lookup for auto.offset.reset.
    */
   readonly lastOffsetLookup?: 'earliest' | 'latest' | undefined;
   /** The ids of the members whose connection is open. */
   readonly connectedMemberIds?: ReadonlySet<string>;
-  /** A Fetch request has waited during the whole observation, although these have records for it. */
+  /**
+   * Partitions that have records for a Fetch request, although that request has waited during the
+   * whole observation.
+   */
   readonly partitionsAwaitingMoreBytes?: ReadonlySet<string>;
   /** The clients of which one Fetch request has waited during the whole observation. */
   readonly waitingClientIds?: ReadonlySet<string>;
@@ -47,7 +53,10 @@ export interface BrokerDiagnostics {
   existedBeforeReset(topic: string): boolean;
   /** Explains a missing topic that a reset has deleted. */
   explainDeletedTopic(topic: string): Cause | undefined;
-  /** With a profile: its number of brokers, up to which a replication factor is accepted. */
+  /**
+   * If the broker imitates a profile: the profile's number of brokers, which is the highest
+   * replication factor that the broker accepts.
+   */
   readonly imitatedBrokerCount?: number | undefined;
   /** The time of the latest reset or clear. Earlier events belong to other tests. */
   readonly sinceMs: number;
@@ -60,15 +69,24 @@ export interface DiagnosisFindings {
   readonly causes: readonly Cause[];
   /** A problem that was seen without its reason. */
   readonly symptom?: Cause | undefined;
-  /** The most likely first. Those that turn out to be certain count as causes. */
+  /**
+   * Possible causes, the most likely first. An entry whose `basis` is not `guess` is reported as a
+   * certain cause.
+   */
   readonly guesses?: readonly Cause[];
-  /** Whether a client is missing, so that a failure of an unknown client may be the reason. */
+  /**
+   * Whether an expected client is absent. An error of a client that could not be identified may
+   * then be the reason.
+   */
   readonly isClientMissing?: boolean;
   /** What to report if there is no problem. */
   readonly findingIfHealthy?: Cause;
 }
 
-/** What resets and clears have removed. */
+/**
+ * What the resets and clears between tests have removed, so that an explanation ignores earlier
+ * tests.
+ */
 export type ResetHistory = Pick<BrokerDiagnostics, 'sinceMs' | 'getClearedOffsetSum'>;
 
 const EMPTY_RESET_HISTORY: ResetHistory = { sinceMs: 0, getClearedOffsetSum: () => 0 };

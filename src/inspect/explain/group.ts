@@ -93,7 +93,7 @@ const NO_MEMBER_ACTIVITY: MemberActivity = {
 interface ObservationWithTransactions extends GroupObservation {
   /** The partitions that one transaction has held back during the whole observation. */
   readonly blockedPartitions: readonly BlockedPartition[];
-  /** `progress` omits these topics. */
+  /** The changelog topics of Kafka Streams, which `progress` omits. */
   readonly changelogTopics: readonly string[];
 }
 
@@ -147,7 +147,9 @@ async function diagnoseObservedGroup(
 }
 
 /**
- * The offsets of a share group also pass dropped records, so they do not show that it is healthy.
+ * Adds the records that a share group has dropped to the findings, or says that they cannot be
+ * seen. The group's offsets also advance past dropped records, so progress alone does not show that
+ * it is healthy.
  */
 function addDroppedRecordCauses(
   findings: DiagnosisFindings,
@@ -205,7 +207,8 @@ async function observeGroup(
     kafka,
   );
 
-  // A last stable offset that has moved belongs to a later transaction, which is ordinary traffic.
+  // Count a partition as blocked only if its last stable offset has not moved. If it has, a later
+  // transaction is open, which is ordinary traffic.
   const stillBlockedPartitions = await findPartitionsWithOpenTransaction(
     initiallyBlockedPartitions,
     kafka,
@@ -253,8 +256,8 @@ async function observeGroup(
 }
 
 /**
- * A commit in the first observation may be the last one before a record at which the consumer
- * fails.
+ * Whether the group needs a second observation. Even a commit in the first one does not prove
+ * progress: it may be the last commit before a record at which the consumer fails.
  */
 function isInconclusive({ group, memberActivity, progress }: ObservationWithTransactions): boolean {
   if (group.members.length === 0 || memberActivity.causes.length > 0) return false;
@@ -357,7 +360,8 @@ async function diagnoseActiveGroup(
     };
   }
 
-  // Partitions have no member for a moment while the group rebalances.
+  // Look for stalled partitions only outside a rebalance, during which partitions have no member
+  // for a moment.
   const stalledPartitions = isStableOrEmpty(group) ? findStalledPartitions(observation) : [];
   const stalledKeys = new Set(stalledPartitions.map(toPartitionKey));
   const blockedPartitions = observation.blockedPartitions.filter((entry) =>
@@ -463,7 +467,10 @@ async function explainMissingTopicsOfFormerMembers(
   return explainMissingTopics(groupId, topics, context);
 }
 
-/** The coordinator deletes a group without members and offsets within minutes. */
+/**
+ * Also looks at the history of a group that does not exist, because the coordinator deletes a group
+ * without members and offsets within minutes.
+ */
 async function diagnoseMissingGroup(
   groupId: string,
   history: GroupHistory,
@@ -536,7 +543,7 @@ async function diagnoseEmptyGroup(
     observation.history,
     context,
   );
-  // How a member ended does not matter if it could never read.
+  // If the former members' topics are missing, they could never read, so omit how they left.
   if (missingTopicCauses.length > 0 && progress.length === 0) {
     return { summary, causes: missingTopicCauses };
   }

@@ -1,4 +1,7 @@
-/** The healthy reasons for a lag that does not shrink: a commit timer, a changelog and a purge. */
+/**
+ * Recognizes the harmless reasons for a lag that does not shrink: a consumer that commits on a
+ * timer, a changelog topic that is never committed, and the purge of a repartition topic.
+ */
 import { fetchGroupProgress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { pluralize } from '../../basics/plural.ts';
@@ -19,14 +22,17 @@ import {
   type ObservedPartition,
 } from './progress.ts';
 
-/** The longest usual commit interval is Kafka Connect's, 60 s. The commit itself takes time, too. */
+/**
+ * A commit counts as overdue after this time. The longest usual commit interval is Kafka Connect's
+ * 60 s, and the commit itself takes time, too.
+ */
 export const MAX_COMMIT_WAIT_MS = 75_000;
 
 type ObservedFetches = Pick<GroupObservation, 'progress' | 'memberActivity'>;
 
 /**
- * The test says whether the member fetches the same records again, waits for more bytes than the
- * partition has, or fetches none of its partitions.
+ * Returns a function that says whether a partition's member fetches the same records again, waits
+ * for more bytes than the partition has, or fetches none of its partitions.
  */
 function createFetchStallTest({ progress, memberActivity }: ObservedFetches) {
   const fetchingMemberIds = new Set(
@@ -89,7 +95,11 @@ function findCommitTimerStartMs(
   );
 }
 
-/** A consumer that crashes at a record would start its commit timer anew forever. */
+/**
+ * Whether a member has left, and another has joined and left again, since the last commit. Such a
+ * group gets no more time, because a consumer that crashes at a record restarts its commit timer
+ * forever.
+ */
 function keepsRestarting(
   partition: ObservedPartition,
   { history }: GroupObservation,
@@ -123,7 +133,8 @@ export async function findPartitionsAwaitingCommit(
   context: DiagnosisContext,
 ): Promise<ReadonlySet<ObservedPartition>> {
   const { group, nowMs } = observation;
-  // A share consumer has no timer: it acknowledges records with its next fetch.
+  // A share group never awaits a commit, because its consumers acknowledge records with their next
+  // fetch, not on a timer.
   if (group.type === 'share') return new Set();
 
   const fromMs = getRecentWindowStartMs(context);
@@ -135,7 +146,8 @@ export async function findPartitionsAwaitingCommit(
 
   const earliestMs = nowMs - MAX_COMMIT_WAIT_MS;
   const recentPartitions = await findUnreadOnlySince(candidates, earliestMs, context.kafka);
-  // A timestamp far in the future would hide a stall until then.
+  // A record with a timestamp far in the future does not count as recent, because it would hide a
+  // stall until that time.
   const misdatedPartitions = await findUnreadOnlySince(
     [...recentPartitions],
     nowMs + MAX_COMMIT_WAIT_MS,
@@ -152,8 +164,9 @@ export async function findPartitionsAwaitingCommit(
 }
 
 /**
- * Kafka Streams deletes the records of a repartition topic right after it has committed them. If
- * that happens between two requests of a diagnosis, the records look lost, skipped or overdue.
+ * Whether records that were unread in the observation have since been committed and deleted. Kafka
+ * Streams does that to a repartition topic. If it happens between two requests of a diagnosis, the
+ * records look lost, skipped or overdue.
  */
 export async function hasCommittedAndPurgedSince(
   { group, progress }: GroupObservation,
@@ -174,7 +187,10 @@ export async function hasCommittedAndPurgedSince(
   });
 }
 
-/** Says only what was seen, because a stuck consumer looks the same so far. */
+/**
+ * Describes a commit that is not overdue yet. The text does not call the group healthy, because a
+ * stuck consumer looks the same so far.
+ */
 export function describeAwaitedCommit(
   partitions: readonly ObservedPartition[],
   observation: GroupObservation,
@@ -188,7 +204,8 @@ export function describeAwaitedCommit(
   const timerStartMs = Math.max(
     ...partitions.map((partition) => findCommitTimerStartMs(partition, observation)),
   );
-  // After an idle time, only the observation shows for how long records have waited.
+  // If the last commit or rebalance is older, the group was idle since then. The records are then
+  // only known to have waited during the observation.
   const waitedMs = nowMs - timerStartMs < MAX_COMMIT_WAIT_MS ? nowMs - timerStartMs : observedMs;
 
   return buildSummary(

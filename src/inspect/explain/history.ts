@@ -21,9 +21,9 @@ export interface MembershipPeriod {
   readonly memberId: string;
   readonly clientId: string;
   readonly groupInstanceId: string | null;
-  /** Undefined if the broker's configs set it. */
+  /** Undefined if the broker's configs set the session timeout, instead of the client. */
   readonly sessionTimeoutMs: number | undefined;
-  /** Most clients send their max.poll.interval.ms. */
+  /** Most clients send their max.poll.interval.ms as the rebalance timeout. */
   readonly rebalanceTimeoutMs: number;
   /** Its latest subscription, or the source topics of a streams group. */
   subscribedTopics: readonly string[];
@@ -46,7 +46,7 @@ export interface GroupHistory {
   readonly lastCommitMs: number;
   /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly offsetDeletionMsByPartition: ReadonlyMap<string, number>;
-  /** Whether it begins with the first members of the group. */
+  /** Whether the history reaches back to the first members of the group. */
   readonly startsAtGroupCreation: boolean;
 }
 
@@ -262,6 +262,9 @@ export async function readTransactionChanges(
 
 const RECENT_WINDOW_MS = 600_000;
 
-/** Events that are old, or precede a test's last reset of the broker, explain no problem. */
+/**
+ * Returns the time from which events count. Events that are older than `RECENT_WINDOW_MS`, or
+ * precede a test's last reset of the broker, explain no current problem.
+ */
 export const getRecentWindowStartMs = ({ kafka, resetHistory }: DiagnosisContext): number =>
   Math.max(kafka.clock.now() - RECENT_WINDOW_MS, resetHistory.sinceMs);

@@ -15,7 +15,7 @@ import {
   type ObservedPartition,
 } from './progress.ts';
 
-/** A `Progress` has the committed offset of a group in one partition, and the range of its log. */
+/** Whether the group's committed offset lies outside the partition's log. */
 export const isOffsetOutOfRange = ({
   committedOffset,
   startOffset,
@@ -89,7 +89,7 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
         ? [`from ${previousOffset} to ${offset}`]
         : [];
     });
-    // A single rewind may be a deliberate reset of the offsets.
+    // Report only repeated rewinds, because a single one may be a deliberate reset of the offsets.
     if (rewinds.length < 2) continue;
 
     return [
@@ -106,8 +106,10 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
 }
 
 /**
- * Returns `preJoinRecordCount` by `toPartitionKey`. Some clients commit the end of a partition
- * without having read a record.
+ * Counts the records that each partition had before its first consumer joined, and that this
+ * consumer may have skipped. The keys come from `toPartitionKey`. A first commit beyond these
+ * records does not show that they were read, because some clients commit the end of a partition
+ * without reading.
  */
 export async function countRecordsWrittenBeforeJoin(
   progress: readonly Progress[],
@@ -166,7 +168,10 @@ export const CONSUMER_START_AT_LOG_END_ADVICE = {
     'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
 };
 
-/** A consumer that has got newer records works, and may want to begin at the end. */
+/**
+ * Reports a consumer that began at the end of its partitions, but only if it has got no record
+ * since. One that has got newer records works, and may begin at the end on purpose.
+ */
 export function explainConsumerStartAtLogEnd(
   observation: GroupObservation,
 ): readonly CandidateCause[] {

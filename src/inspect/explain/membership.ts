@@ -191,11 +191,17 @@ export function explainRebalance({
   };
 }
 
-/** The log shows the start of a membership later than the member's timers begin. */
+/**
+ * A member can seem to leave this much before its timeout, because the coordinator logs the start
+ * of a membership after the member's timers have begun.
+ */
 const EARLY_TOLERANCE_MS = 1000;
-/** The end of a membership is logged only when the remaining members have joined again. */
+/**
+ * A member can seem to leave this much after its timeout, because the coordinator logs the end of a
+ * membership only when the remaining members have joined again.
+ */
 const LATE_TOLERANCE_MS = 5000;
-/** A job that runs on a schedule stays away for longer. */
+/** A later join does not count as a rejoin, because it may be the next run of a scheduled job. */
 const MAX_REJOIN_DELAY_MS = 20_000;
 
 type EndedMembership = MembershipPeriod & { readonly endMs: number };
@@ -268,7 +274,10 @@ export function guessMemberTimeouts(
   });
 }
 
-/** A deployment restarts each member once, and people restart a consumer while they try it. */
+/**
+ * Reports members that keep leaving and joining. A few rejoins are tolerated, because a deployment
+ * restarts each member once, and developers restart a consumer while they try it out.
+ */
 export function explainMemberChurn(
   departures: readonly EndedMembership[],
   { group, history }: GroupObservation,

@@ -1,4 +1,4 @@
-/** Finds offsets by time, where each member of a group has a time of its own. */
+/** Finds offsets by timestamp, with a separate timestamp for each partition. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import {

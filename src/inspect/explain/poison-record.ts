@@ -1,6 +1,7 @@
 /**
- * Guesses at which record a consumer fails: at the first unread one that differs from those before
- * it. This program can read the record, so a consumer can, too: the remedy is never to skip it.
+ * Guesses at which record a consumer fails: at the first unread one whose format or codec differs
+ * from those before it. Blumfeld can read the record, so a consumer can, too. The remedy is
+ * therefore never to skip it.
  */
 import { isUtf8 } from 'node:buffer';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
@@ -13,7 +14,10 @@ import type { Cause } from './cause.ts';
 import type { RecordWindow } from './samples.ts';
 import type { ConnectionFlags } from './tool-command.ts';
 
-/** Consumers commit after a whole poll, which has at most this number of records by default. */
+/**
+ * This many unread records are examined. Consumers commit after a whole poll, which has at most
+ * this number of records by default.
+ */
 const DEFAULT_MAX_POLL_RECORDS = 500;
 /** The default of max.partition.fetch.bytes. */
 const LARGE_VALUE_BYTES = 1024 * 1024;
@@ -61,7 +65,7 @@ export function guessPoisonRecord(
     consumedRecords.length + DEFAULT_MAX_POLL_RECORDS,
   );
 
-  // Without earlier records, the last one stands for the usual format.
+  // If the group has consumed no records yet, the last unread one shows the usual format.
   const typicalRecords = consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1);
   const [usualFormat, ...otherFormats] = new Set(typicalRecords.map(describeValueFormat));
   const unusualRecords =
@@ -69,7 +73,8 @@ export function guessPoisonRecord(
       ? []
       : unreadRecords.filter((entry) => describeValueFormat(entry) !== usualFormat);
 
-  // Some clients fail at a whole response if one of its batches cannot be decompressed.
+  // Consider a new codec anywhere among the unread records, because some clients fail at a whole
+  // response if one of its batches cannot be decompressed.
   const recordsWithNewCodec = unreadRecords.filter(
     ({ batch }) =>
       batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),

@@ -18,7 +18,7 @@ import type { ConnectionFlags } from './tool-command.ts';
 
 /** A partition of a group, at the end of an observation. */
 export interface ObservedPartition extends ProgressWithDeliverableLag {
-  /** The same partition at the start. */
+  /** The state of the same partition at the start of the observation. */
   readonly initialProgress: Progress;
   /**
    * The number of records that are older than the member, if it began here without an offset and
@@ -65,7 +65,10 @@ const sumBy = <T>(items: readonly T[], getValue: (item: T) => number): number =>
 const sumKnownLag = (partitions: readonly Progress[]): number =>
   sumBy(partitions, ({ lag }) => lag ?? 0);
 
-/** Whether a record was unread during the whole observation. Newer ones are merely on their way. */
+/**
+ * Whether a record was unread during the whole observation. A lag of records that were written
+ * meanwhile is normal, and does not count.
+ */
 export const hasLagThroughoutObservation = (partition: ObservedPartition): boolean =>
   hasLag(partition) && getNextUnreadOffset(partition) < (partition.initialProgress.endOffset ?? 0);
 
@@ -81,7 +84,10 @@ export const measureCommittedOffsetIncrease = ({
     committedOffset - Math.max(initialProgress.committedOffset, initialProgress.startOffset ?? 0),
   );
 
-/** Some clients commit each partition of a poll in a request of its own. */
+/**
+ * Commits within this time count as one, because some clients commit each partition of a poll in a
+ * request of its own.
+ */
 const SAME_COMMIT_WINDOW_MS = 1000;
 /** A commit is overdue after this multiple of the time that the previous one took. */
 const OVERDUE_FACTOR = 2;
@@ -90,7 +96,9 @@ const OVERDUE_FACTOR = 2;
 interface CommitInterval {
   readonly memberId: string | null;
   readonly rate: CommitRate;
-  /** The partitions that the last commit has advanced, at the middle of the interval. */
+  /**
+   * The partitions that the last commit has advanced. Their `timeMs` is the middle of the interval.
+   */
   readonly midpoints: readonly (PartitionAtTime & { readonly previousOffset: number })[];
 }
 
@@ -105,7 +113,8 @@ export async function measureCommitRates(
     kafka,
   );
 
-  // A member that had no records for most of that time was idle, not slow.
+  // Keep only intervals in whose first half the member already had records to read. Otherwise it
+  // was idle for most of the interval, and its rate would wrongly look slow.
   const busyIntervals = intervals.filter(({ midpoints }) =>
     midpoints.some(
       (midpoint) => offsetsAtMidpoint.get(toPartitionKey(midpoint)) !== midpoint.previousOffset,
@@ -149,7 +158,8 @@ function listCommitIntervals(
       return getCommits(partition)[0]?.offset ?? 0;
     };
 
-    // The history is read after the offsets, so it may have a later commit.
+    // Use the history's last commit instead of `committedOffset`. The history is read after the
+    // offsets, so it may have a later commit.
     const getLatestAdvance = (partition: Progress): number =>
       (getCommits(partition).at(-1)?.offset ?? 0) - getPreviousOffset(partition);
     const advancedPartitions = memberPartitions.filter(
@@ -169,9 +179,9 @@ function listCommitIntervals(
 }
 
 /**
- * Returns the partitions whose records wait although it is their turn. A member may work through
- * its partitions one after the other, so a partition stands still only if its member does, or if
- * the member takes newer records from another one.
+ * Returns the partitions with a backlog that their member should have read by now. A member may
+ * work through its partitions one after the other. So a partition counts as stalled only if its
+ * member advances in no partition, or reads newly written records of another one.
  */
 export function findStalledPartitions({
   progress,
@@ -249,7 +259,8 @@ export function describeProgress(
     withoutFigures: 'The group reads records',
   };
 
-  // A broker that throttles a member says so at once, without an observation.
+  // Report only the lag, because the observation was too short for rates. It ends early if the
+  // broker already knows that it throttles a member.
   if (observedMs < MIN_OBSERVATION_MS && progress.some(hasLag)) {
     return buildSummary('The group has ', describeLag(progress));
   }
@@ -309,8 +320,8 @@ function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
 }
 
 /**
- * The only cause of a healthy group: its progress, and what a user who expects something else can
- * do.
+ * Returns the single entry in `causes` for a healthy group: its progress, and what a user who
+ * expects something else can do.
  */
 export function describeHealthyGroup(
   { text: cause }: Summary,

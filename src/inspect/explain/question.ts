@@ -46,8 +46,8 @@ const BROKER_BLIND_SPOTS = [
 ];
 
 /**
- * A member receives these errors after it has dropped out, and joins again. They are no reason for
- * anything.
+ * A member receives these errors after it has dropped out of its group, and then joins again. They
+ * are only effects, so they are not reported as causes.
  */
 const EVICTED_MEMBER_ERRORS: ReadonlySet<string | undefined> = new Set([
   'UNKNOWN_MEMBER_ID',
@@ -55,14 +55,20 @@ const EVICTED_MEMBER_ERRORS: ReadonlySet<string | undefined> = new Set([
   'FENCED_MEMBER_EPOCH',
 ]);
 
-/** Which of these errors a fenced producer gets depends on the request and its version. */
+/**
+ * These errors count as the same one, because which of them a fenced producer gets depends on the
+ * request and its version.
+ */
 const FENCING_ERRORS: ReadonlySet<string | undefined> = new Set([
   'PRODUCER_FENCED',
   'INVALID_PRODUCER_EPOCH',
   'INVALID_TXN_STATE',
 ]);
 
-/** If one of the causes says why clients get this error, it replaces the general advice. */
+/**
+ * If one of `causes` says why clients get `reportedError`, returns that cause with the evidence of
+ * both, instead of the error's general advice.
+ */
 function withReason(reportedError: Cause, causes: readonly Cause[]): Cause {
   const isSameError = ({ error }: Cause): boolean =>
     error === reportedError.error ||
@@ -96,8 +102,8 @@ export async function runDiagnosis(
     .map((cause) => withReason(cause, [...causes, ...guesses]));
   const certainCauses = [...reportedErrors, ...observedCauses];
 
-  // An error or a record that cannot be decoded explains the symptom. Other problems may exist
-  // beside it.
+  // A symptom counts as explained only by an error that a client received, or by a guess that
+  // turned out certain, such as an undecodable record. The other `causes` may be unrelated to it.
   const isUnexplained =
     symptom === undefined
       ? certainCauses.length === 0

@@ -80,7 +80,10 @@ export const formatToolOperation = (operation: string): string =>
     .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`)
     .join('');
 
-/** The command would otherwise create an ACL for the placeholder. */
+/**
+ * Tells the user to replace the placeholder, because the command would otherwise create an ACL for
+ * `User:NAME`.
+ */
 const introducePlaceholder = (command: string): string =>
   command.includes(' User:NAME ')
     ? `Replace User:NAME with the client's user: ${command}`
@@ -89,8 +92,8 @@ const introducePlaceholder = (command: string): string =>
 const WILDCARD_PRINCIPAL = 'User:*';
 
 /**
- * Returns undefined if the cluster has no authorizer, does not show its ACLs to this user, or needs
- * no guess.
+ * Returns undefined if the cluster has no authorizer or does not show its ACLs to this user, and
+ * for a Blumfeld broker, which knows whom it has refused.
  */
 async function fetchAcls(
   resourceType: number,

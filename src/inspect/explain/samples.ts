@@ -8,9 +8,7 @@ import { ClockTimeSlicer } from '../../world/slices.ts';
 
 /** Records are read in this number of partitions at most. */
 export const MAX_SAMPLED_PARTITIONS = 10;
-/**
- * The compressed records of one response may expand to gigabytes, so only the first ones are kept.
- */
+/** Limits of one sample, because the compressed records of one response may expand to gigabytes. */
 const MAX_RECORDS = 10_000;
 const MAX_BYTES = 1024 * 1024;
 

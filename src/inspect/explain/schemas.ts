@@ -57,7 +57,9 @@ export async function explainUndecodableRecords(
 }
 
 /**
- * Keys are often binary numbers, and some values are. Their bytes can look like the id of a schema.
+ * The size of a Long. Keys and values of this size may be binary numbers that only look like a
+ * schema id, so an unknown id in them is no evidence by itself. The same holds for keys of any
+ * size.
  */
 const INT64_BYTES = 8;
 

@@ -20,7 +20,8 @@ export async function findSubscribedTopics(
   formerMembers: readonly MembershipPeriod[],
   kafka: Kafka,
 ): Promise<readonly string[]> {
-  // A member of an earlier test with an advanced clock seems to leave in the future.
+  // Ignore members that seem to leave in the future. They belong to an earlier test that had
+  // advanced the clock.
   const lastMember = formerMembers.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
   if (group === undefined || group.members.length === 0) return lastMember?.subscribedTopics ?? [];
 
@@ -33,8 +34,8 @@ export async function findSubscribedTopics(
 }
 
 /**
- * Kafka Streams creates these topics itself, once all source topics exist. With the classic
- * protocol, only the name shows it.
+ * Whether Kafka Streams creates this topic itself, which it does once all source topics exist. With
+ * the classic protocol, only the topic's name shows that.
  */
 export const isStreamsInternalTopic = (groupId: string, topic: string): boolean =>
   topic.startsWith(`${groupId}-`) &&

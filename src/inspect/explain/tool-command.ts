@@ -14,13 +14,16 @@ export const buildConnectionFlags = (
   ...(commandConfigFile === undefined ? [] : ['--command-config', commandConfigFile]),
 ];
 
-/** A remedy has to end with this command. */
+/** The command has to be the last part of its remedy, because `endsWithCommand` assumes so. */
 export const formatToolCommand = (
   tool: string,
   connectionFlags: ConnectionFlags,
   ...args: readonly string[]
 ): string => formatShellCommand(tool, ...connectionFlags, ...args);
 
-/** A full stop would become a part of the command's last argument, such as the name of a topic. */
+/**
+ * Callers add no full stop after such a remedy, because it would become a part of the command's
+ * last argument, such as the name of a topic.
+ */
 export const endsWithCommand = (remedy: string): boolean =>
   /\bkafka-[a-z-]+ --bootstrap-server /.test(remedy);

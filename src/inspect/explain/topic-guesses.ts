@@ -6,9 +6,12 @@ import type { RecordEntry, ReadablePartition } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
 
 const HOUR_MS = 3_600_000;
-/** A smaller timestamp is in 1970, as a time in seconds is. */
+/**
+ * A smaller timestamp is a date in 1970. That is the result if a producer gives seconds instead of
+ * milliseconds.
+ */
 const MIN_PLAUSIBLE_TIMESTAMP_MS = 1e10;
-/** Fewer records are often in one partition by chance. */
+/** No skew is reported for fewer records, because they are often in one partition by chance. */
 const MIN_RECORDS_FOR_SKEW = 100;
 const SKEW_THRESHOLD_RATIO = 0.9;
 
@@ -53,7 +56,10 @@ export function guessWrongTimestamps(
   }));
 }
 
-/** Records without a key stay in one partition until a batch is full, so they do not count. */
+/**
+ * Guesses that keys send nearly all records to one partition. Records without a key are no
+ * evidence, because producers keep them in one partition until a batch is full.
+ */
 export function guessPartitionSkew(
   topic: string,
   partitions: readonly ReadablePartition[],
@@ -101,7 +107,8 @@ export function guessDuplicateBatches(
 
   const spansSeveralBatches = (records: readonly RecordEntry[]): boolean =>
     new Set(records.map(({ batch }) => batch.baseOffset)).size > 1;
-  // A healthy producer may well send the same value twice within a millisecond.
+  // Only a batch with different values counts as a duplicate, because a healthy producer may well
+  // send the same value twice within a millisecond.
   const hasDifferentValues = (records: readonly RecordEntry[]): boolean =>
     new Set(records.map(({ record }) => record.value?.toString('latin1'))).size > 1;
   const duplicatedRecords =

@@ -75,7 +75,7 @@ export function explainMissingTopic(topic: string, topics: readonly TopicListing
   };
 }
 
-/** Adds the reason why producers do not create the topic. */
+/** Explains a missing topic, with the reason why producers do not create it automatically. */
 async function explainUncreatedTopic(
   name: string,
   topics: readonly TopicListing[],
@@ -101,7 +101,7 @@ async function explainUncreatedTopic(
     topics: [{ name }],
     allowAutoTopicCreation: false,
   });
-  // The list of all topics omits those that this user may not see.
+  // Check for a denial, because the list of all topics omits those that this user may not see.
   const { errorCode } = response.topics[0] ?? {};
   if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
     throwOnErrorCode(`topic ${name}`, 'cannot be described', errorCode);
@@ -191,13 +191,15 @@ export async function diagnoseTopic(
       ...guessDuplicateBatches(name, latestRecords),
       ...guessPartitionSkew(name, partitions, latestRecords),
     ],
-    // An empty topic lacks a producer, so the failure of an unknown client may be the reason.
+    // An empty topic has no known producer, so an error of an unidentified client may be the
+    // reason.
     isClientMissing: symptom !== undefined,
   };
 }
 
 /**
- * Examines the existing topics that a group reads. If it `isIdle`, their records may be the reason.
+ * Examines the existing topics that a group reads. If the group is idle, also checks whether the
+ * latest records are aborted, or the topic is empty.
  */
 export async function diagnoseConsumedTopics(
   names: readonly string[],
@@ -236,11 +238,14 @@ export async function diagnoseConsumedTopics(
 const formatDeletionByClient = (topic: string): string =>
   `A client has deleted all records of ${topic}, as \`blumfeld topic clear\` does, or Kafka Streams after it has read a repartition topic`;
 
-/** Kafka's protocol does not tell who deleted records, but the configs may rule retention out. */
+/**
+ * Explains a topic whose records are all deleted. Kafka's protocol does not tell who deleted them,
+ * but if the configs rule out retention, a client did.
+ */
 function explainDeletedRecords(name: string, offsetCount: number, configs: ConfigValues): Cause {
   const evidence = `Each partition now starts at its end offset, after ${formatCountWithNoun(offsetCount, 'offset')} in total`;
 
-  // Any other limit of the size leaves the newest records.
+  // Only retention.bytes=0 can empty a partition. Any other size limit keeps the newest records.
   const limitName = configs.get('retention.bytes') === '0' ? 'retention.bytes' : 'retention.ms';
   if (configs.get(limitName) === '-1' || configs.get('cleanup.policy') === 'compact') {
     return {

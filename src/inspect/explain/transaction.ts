@@ -90,8 +90,8 @@ const listTransactionPartitions = ({
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
 /**
- * `blockedPartitions` has all partitions of the transaction. Other producers may have written some
- * of the records there.
+ * `blockedPartitions` has all partitions of the transaction. Their blocked offsets are only an
+ * upper limit of the loss, because other producers may have written some of those records.
  */
 const buildAbortAction = (
   transactionalId: string,
@@ -225,7 +225,7 @@ function guessProducerFencing(
   changes: readonly TransactionChange[],
 ): readonly Cause[] {
   const initializations = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
-  // The second start is usually a restart.
+  // Two initializations are no evidence of fencing, because the second one is usually a restart.
   if (initializations.length < 3) return [];
 
   return [

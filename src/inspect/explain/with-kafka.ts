@@ -36,7 +36,10 @@ const AUTHORIZATION_ERROR_CODES: ReadonlySet<number | undefined> = new Set([
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 ]);
 
-/** Applications often ask with their own login, which then lacks the right itself. */
+/**
+ * Reports a denied request of the diagnosis as the cause. An application often calls `explain` with
+ * its own login, so its clients lack the same right.
+ */
 function explainAuthorizationFailure(error: unknown): Cause | undefined {
   if (!(error instanceof Refusal) || !AUTHORIZATION_ERROR_CODES.has(error.error?.errorCode)) {
     return undefined;

@@ -39,7 +39,10 @@ const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 
 const MAX_EXPRESSION_LENGTH = 4000;
 const MAX_NESTING_DEPTH = 100;
-/** A comparison of two fields takes the product of their sizes. */
+/**
+ * Limits the items of each field when two fields are compared, because the work is the product of
+ * their sizes.
+ */
 const MAX_COMPARED_ITEMS = 1000;
 
 const TOKEN_PATTERN = new RegExp(
@@ -49,7 +52,7 @@ const TOKEN_PATTERN = new RegExp(
 
 interface Expression {
   readonly matches: (fields: MessageFields) => boolean;
-  /** The fields that it names. */
+  /** The fields that the expression names. */
   readonly paths: readonly FieldPath[];
 }
 
@@ -258,7 +261,9 @@ const matchAnyValue =
     );
 
 /**
- * `contains` looks into arrays by itself, and an array does not equal null even if an item does.
+ * Extends a comparison to the items of arrays. A comparison with null uses the whole array, which
+ * does not equal null even if an item does. `contains` does not use this function, because it
+ * searches arrays itself.
  */
 const matchAnyArrayItem = (compare: Comparison): Comparison =>
   matchAnyValue((left, right) => {

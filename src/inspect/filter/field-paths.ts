@@ -22,7 +22,10 @@ export interface FieldPath {
   readonly names: readonly string[];
 }
 
-/** What a path finds in the items of an array. An item without the field has undefined. */
+/**
+ * The values that a path finds in the items of an array, with undefined for an item without the
+ * field.
+ */
 export class ArrayItemValues {
   readonly values: readonly unknown[];
 
@@ -114,7 +117,8 @@ function formatPathSegment(name: string): string {
 }
 
 /**
- * With `schemas.enable`, the JSON converter of Kafka Connect puts the data into such an envelope.
+ * Whether a value has exactly the members `schema` and `payload`. The JSON converter of Kafka
+ * Connect wraps data in such an envelope if `schemas.enable` is set.
  */
 export const isConnectEnvelope = (value: unknown): boolean =>
   typeof value === 'object' &&
@@ -128,8 +132,8 @@ export interface MissingField {
 }
 
 /**
- * Each list belongs to some messages, and is undefined if there were none. Returns the list for all
- * of these messages.
+ * Returns the fields that are missing in every list. Each list has the missing fields of one set of
+ * messages. It is undefined if that set was empty, and is then ignored.
  */
 export function intersectMissingFields(
   lists: readonly (readonly MissingField[] | undefined)[],
@@ -144,14 +148,14 @@ export function intersectMissingFields(
   });
 }
 
-/** Suggestions come from the first messages that lack a field. */
+/** Similar field names are collected from only this many messages, beginning with the first. */
 const SAMPLED_MESSAGE_COUNT = 50;
 const MAX_VISITED_FIELDS = 2000;
 const MAX_DEPTH = 12;
 const MAX_NAME_LENGTH = 200;
 
 /**
- * Notes which of some fields none of the messages has. Costs nothing once all of them have been
+ * Tracks which of the given paths no observed message has. Costs nothing once all of them have been
  * seen.
  */
 export class MissingFieldTracker {
@@ -223,8 +227,8 @@ export class MissingFieldTracker {
   }
 
   /**
-   * The last name counts most, because people leave out envelopes: `value.total` for
-   * `value.payload.after.total`.
+   * Finds a known path with a similar last segment. That segment counts most, because people leave
+   * out envelopes: they write `value.total` for `value.payload.after.total`.
    */
   #findNearestPath(missingPath: FieldPath): string | undefined {
     const lastSegmentOf = ({ names }: FieldPath): string => names.at(-1) ?? '';

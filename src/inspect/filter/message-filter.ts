@@ -92,7 +92,7 @@ export function createMessagePredicate(
 export const extractFieldPaths = (source: string): readonly FieldPath[] =>
   compileExpression(source).paths;
 
-/** For the fields of the expression, if there is one. */
+/** Returns a tracker for the fields that `where` names, or undefined without `where`. */
 export const createMissingFieldTracker = ({
   where: filterExpression,
 }: MessageFilterOptions): MissingFieldTracker | undefined =>
@@ -111,7 +111,10 @@ function createSubstringPredicate(
   return (message) => containsText(getText(message));
 }
 
-/** JSON may escape letters, as in `M\u00fcller`. People search for the letters. */
+/**
+ * Also searches the text with its Unicode escapes decoded, because JSON may escape letters, as in
+ * `M\u00fcller`, and people search for the letters themselves.
+ */
 function createSubstringMatcher(searchText: string): (text: string | null) => boolean {
   const lowerCaseSearchText = searchText.toLowerCase();
   return (text) => {

@@ -26,7 +26,10 @@ export interface RecordFilterOptions extends MessageFilterOptions {
   readonly encoded?: string | undefined;
 }
 
-/** The key, the value and the values of the headers travel beside the work, in this order. */
+/**
+ * A job for the worker thread. The key, the value and the header values are sent separately as
+ * buffers, in this order.
+ */
 export interface FilterWork extends Pick<KafkaRecord, 'offset' | 'timestamp'> {
   readonly filterOptions: RecordFilterOptions;
   readonly partition: number;
@@ -38,7 +41,10 @@ interface FilterMatchResult {
   readonly missingFields: readonly MissingField[] | undefined;
 }
 
-/** An error loses its class on the way from the thread. */
+/**
+ * The worker thread's result. A Refusal is sent as its message, because an error loses its class
+ * between threads.
+ */
 export type FilterOutcome =
   | FilterMatchResult
   | { readonly refusal: string }
@@ -48,7 +54,10 @@ export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
 
 type PartitionRecord = Pick<RecordEntry, 'partition' | 'record'>;
 
-/** Filters take some milliseconds for a record of this size. */
+/**
+ * Records of this size or more are filtered in the worker thread, because a filter takes some
+ * milliseconds for them.
+ */
 const LARGE_RECORD_BYTES = 128 * 1024;
 
 interface RecordFilter {
@@ -151,7 +160,8 @@ function createMatcher(filterOptions: RecordFilterOptions) {
     }
 
     if (mayMatch(entry, text)) return true;
-    // The client does not get this record, so it may have any field.
+    // Stop reporting missing fields. Neither the broker nor the client decodes this record, so it
+    // may have any field.
     fieldTracker?.merge([]);
     return false;
   };
@@ -186,8 +196,9 @@ const RECORD_PARTS = ['key', 'value'] as const;
 type RecordContent = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
 
 /**
- * Serializers with a schema registry write a zero byte and the schema's id before the data, or name
- * the schema in a header.
+ * Whether only the client can decode the part: it has named the part in `encoded`, or the part has
+ * a schema. Serializers with a schema registry write a zero byte and the schema's id before the
+ * data, or name the schema in a header.
  */
 function isEncoded(
   record: RecordContent,
@@ -243,7 +254,9 @@ class DecodedText implements FilterableMessage {
     }));
   }
 
-  /** The records of internal topics are shown decoded. */
+  /**
+   * Records of internal topics are compared as decoded JSON, because that is how they are shown.
+   */
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
     // `false`: it is not a control record.

@@ -175,8 +175,8 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     const nextBatchSize = hasFewMatches
       ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition)
       : firstBatchSize;
-    // If the records were too large to keep them all, reading backward would read most of them
-    // again.
+    // Request at most twice as many records as were kept. If the byte limit has dropped most of
+    // them, a larger backward read would only read and drop them again.
     reader.batchSize = Math.min(nextBatchSize, 2 * reader.readAhead.length);
   };
 

@@ -34,7 +34,10 @@ export interface ReadablePartition {
     readonly logEndOffset: number;
     readonly highWatermark: number;
     readonly lastStableOffset: number;
-    /** As `iterateBatchRecords`, without blocking the event loop for a large batch. */
+    /**
+     * Decodes the records like `iterateBatchRecords`, but without blocking the event loop for a
+     * large batch.
+     */
     decodeRecords?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
@@ -42,7 +45,10 @@ export interface ReadablePartition {
   readBatches(fromOffset: number): AsyncIterable<RecordBatch>;
   /** The offset at which this leader epoch ends in the leader's log; -1 if it is unknown. */
   fetchEpochEndOffset(leaderEpoch: number): Promise<number>;
-  /** The returned function takes the batches that `readBatches` returns for these offsets. */
+  /**
+   * Returns a function that tells whether a batch belongs to an open or aborted transaction. That
+   * function takes the batches that `readBatches` returns for these offsets.
+   */
   createTransactionLookup(
     fromOffset: number,
     toOffset: number,
@@ -79,7 +85,7 @@ export async function* readRecords(
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
 
-    // The next batch is not needed, and may be damaged.
+    // Stop before reading the next batch, which is not needed and may be damaged.
     if (batch.lastOffset + 1 >= toOffset) return;
   }
 }
@@ -107,8 +113,8 @@ export async function readNewestRecords<T>(
   let results: T[] = [];
   let retainedBytes = 0;
 
-  // Control records, aborted records and compaction leave gaps, so a range may have too few
-  // records.
+  // Read growing windows backward until there are enough records. One window may have too few,
+  // because control records, aborted records and compaction leave gaps.
   let windowSize = limit;
   while (results.length < limit && retainedBytes < maxBytes && windowEndOffset > logStartOffset) {
     const windowStartOffset = Math.max(logStartOffset, windowEndOffset - windowSize);

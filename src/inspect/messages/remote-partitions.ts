@@ -170,8 +170,9 @@ class RemotePartition implements ReadablePartition {
     let openTransactionStartByProducer: ReadonlyMap<number, number> | undefined;
 
     while (offset < this.#state.highWatermark) {
-      // Only responses to read_committed name the aborted transactions. They end at the last stable
-      // offset.
+      // Fetch with read_committed below the last stable offset, because only those responses name
+      // the aborted transactions. They end at that offset, so the rest is fetched with
+      // read_uncommitted.
       const isStable = offset < this.#state.lastStableOffset;
       if (!isStable) openTransactionStartByProducer ??= await this.#fetchOpenTransactions();
       const isolationLevel = isStable ? READ_COMMITTED : READ_UNCOMMITTED;
@@ -190,7 +191,8 @@ class RemotePartition implements ReadablePartition {
 
       const lastBatch = batches.at(-1);
       if (lastBatch === undefined) {
-        // Compaction may have removed the last records. Fetching this offset again would never end.
+        // Skip to the end of the range if the response is empty. Compaction may have removed the
+        // last records, and fetching the same offset again would loop forever.
         offset = isStable ? this.#state.lastStableOffset : this.#state.highWatermark;
       } else {
         offset = lastBatch.lastOffset + 1;
@@ -233,7 +235,10 @@ class RemotePartition implements ReadablePartition {
     return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }
 
-  /** Releases before 2.8 do not report open transactions. */
+  /**
+   * Returns the first offset of each open transaction, by producer id. Empty for releases before
+   * 2.8, which do not report open transactions.
+   */
   async #fetchOpenTransactions(): Promise<ReadonlyMap<number, number>> {
     const { topic, partition, leader } = this.#state;
     if (!(await this.#kafka.supportsApi('describeProducers'))) return new Map();

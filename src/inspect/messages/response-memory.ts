@@ -1,6 +1,6 @@
 /**
  * Limits the memory of responses that contain messages. The limits follow the size of the heap, so
- * that only responses are refused that would endanger the process.
+ * that a response is refused only if it would endanger the process.
  */
 import { constants } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
@@ -10,12 +10,18 @@ import { Refusal } from '../../wire/refusal.ts';
 const MIB = 1024 * 1024;
 const HEAP_BYTES = getHeapStatistics().heap_size_limit;
 const MAX_LIST_BYTES = HEAP_BYTES / 2;
-/** A character may take two bytes, and the text is copied once before it is sent. */
+/**
+ * The longest JSON text of a response. It is a small part of the heap, because a character may take
+ * two bytes, and the text is copied once before it is sent.
+ */
 const MAX_JSON_LENGTH = Math.min(HEAP_BYTES / 12, constants.MAX_STRING_LENGTH - MIB);
-/** As JSON, one byte may become six characters. */
+/**
+ * The most record bytes in one page. The limit is low because in JSON one byte may become six
+ * characters.
+ */
 export const MAX_PAGE_BYTES = Math.min(HEAP_BYTES / 32, 256 * MIB);
 
-/** The objects of a message and of a header, without their contents. */
+/** The memory that the objects of a message and of a header take, without their contents. */
 const MESSAGE_OVERHEAD_BYTES = 600;
 const HEADER_OVERHEAD_BYTES = 300;
 /** Objects that a schema decodes are several times as large as their bytes. */
@@ -61,7 +67,7 @@ export class MessageListMemoryTracker {
     }
   }
 
-  /** Counts only `bytes` from now on. */
+  /** Reduces the memory that is counted for this list to `bytes`. */
   shrinkTo(bytes: number): void {
     bytesOfAllLists += bytes - this.#bytes;
     this.#bytes = bytes;

@@ -32,7 +32,8 @@ export async function excludeMarkersAndAbortedFromLag(
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
   const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);
 
-  // A broker in the same process answers without a turn of the event loop.
+  // Yield to the event loop from time to time, because the responses of a broker in the same
+  // process arrive without a turn of the loop.
   const slicer = new ClockTimeSlicer(kafka.clock);
   for (const [topic, topicProgress] of progressByTopic) {
     try {
@@ -63,7 +64,10 @@ export async function excludeMarkersAndAbortedFromLag(
   );
 }
 
-/** Also leaves out deleted records, since Kafka does not move a group when they are deleted. */
+/**
+ * Like `excludeMarkersAndAbortedFromLag`, but also leaves out deleted records. Kafka does not move
+ * a group's offsets when records are deleted, so its lag still includes them.
+ */
 export function excludeUndeliverableRecordsFromLag(
   group: GroupDescription,
   progress: readonly Progress[],
