@@ -1,7 +1,7 @@
 /**
  * Reads the profile of any Kafka cluster. It sends only requests that list or describe, and
- * Metadata without automatic creation. They go one after the other, because a service may close the
- * connection at one of them.
+ * Metadata without automatic topic creation. The steps run one after the other, because a managed
+ * Kafka service may close the connection at one of these requests.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -44,8 +44,8 @@ export interface ProfileSource {
 const MIN_METADATA_VERSION = 4;
 
 /**
- * Rejects with a Refusal if the cluster or the registry cannot be reached. Everything else becomes
- * a gap.
+ * Rejects with a Refusal if the cluster or the registry cannot be reached. Any other part that
+ * cannot be read is listed, with the reason, in the profile's `unknown`.
  */
 export async function readClusterProfile(
   { kafka, usesAwsIam, username = ANONYMOUS_PRINCIPAL.name, getReleaseCapabilities }: ProfileSource,
@@ -93,7 +93,8 @@ export async function readClusterProfile(
   const groups = await readGroupConfigs(kafka, namedGroupIds, release, gaps);
   const quotas = await readQuotas(kafka, gaps);
 
-  // A cluster that has gone away meanwhile must not look like one that refuses requests.
+  // Fail here if the cluster has become unreachable meanwhile. Otherwise the profile would look
+  // like that of a cluster that refuses some requests.
   await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
 
   const isSubjectSelected = (subject: string): boolean => {

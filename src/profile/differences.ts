@@ -1,7 +1,7 @@
 /**
- * Compares a file with the profile that its cluster has now. Something that is missing on one side
- * because of a gap is not compared. A file without `topicPattern` describes a part of the cluster,
- * so only the things that it names are compared.
+ * Compares a profile file with the profile that its cluster has now. A value that one side lacks
+ * because it could not be read (a gap, listed in `unknown`) is not compared. A file without
+ * `topicPattern` describes a part of the cluster, so only the things that it names are compared.
  */
 import type { AclWithEnumNames } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
@@ -23,7 +23,7 @@ import { getBrokerSynonyms } from './settings.ts';
 
 type ComparedValue = string | number;
 
-/** Null: this side does not have it. */
+/** A value that differs. `file` or `cluster` is null if that side lacks the value. */
 export interface ProfileChange {
   /** The path of the value in the profile, such as `topics.orders.partitions`. */
   readonly what: string;
@@ -33,7 +33,7 @@ export interface ProfileChange {
 
 export interface ProfileDifferences {
   readonly changes: ProfileChange[];
-  /** With the reasons. */
+  /** The paths that could not be compared, each with the reason. */
   readonly notCompared: Map<string, string>;
   /** Whether a failed connection has kept a part of the file from being compared. */
   isInterrupted: boolean;
@@ -57,7 +57,8 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     isInterrupted: false,
   };
 
-  // If the release is as doubtful as before, somebody who knows better may have corrected it.
+  // If the cluster's release is uncertain for the same reason as when the file was written, do not
+  // compare it, because a user may have corrected it in the file.
   const releaseGapReason = cluster.unknown.get('release');
   const shouldCompareRelease =
     releaseGapReason === undefined ||
@@ -75,7 +76,8 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     comparison.notCompared.set('settings', NOW_READABLE_REASON);
   }
   for (const [name, value] of normalizeTimeSettingsToMs(file.settings)) {
-    // The value was filled in by hand, and the cluster's one is only inferred.
+    // A difference in this setting is not reported as a change if the user has filled it in by
+    // hand, because the cluster's value is only inferred.
     if (
       name === ALLOW_WITHOUT_ACL_SETTING &&
       file.unknown.has(`settings.${name}`) &&
@@ -152,8 +154,8 @@ function compareValues(
 }
 
 /**
- * For values that every cluster has, whether or not the file states them and the cluster shows
- * them.
+ * Compares a value that every cluster has. A file that omits the value, or a cluster that does not
+ * show it, therefore counts as no change.
  */
 function compareIfSetInFile(
   comparison: Comparison,
@@ -265,7 +267,8 @@ function compareRights(comparison: Comparison): void {
     return;
   }
 
-  // A file with ACLs may be an administrator's, who sees more topics than this login.
+  // Skip the rights if the file has none and its ACLs were readable. An administrator may have
+  // written that file, and sees more topics than this login.
   if (file.rights === undefined && !file.unknown.has('acls')) return;
 
   for (const name of file.topics.keys()) {
@@ -432,7 +435,7 @@ function compareSubject(
   }
 }
 
-/** Registries change the layout of a schema. */
+/** Returns the schema in a canonical form for comparison, because registries change its layout. */
 function normalizeSchemaContent({ schemaType, schema, references }: ProfileSchemaVersion): string {
   const text =
     tryParseJsonObjectOrArray(schema) === undefined

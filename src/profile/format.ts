@@ -133,7 +133,8 @@ const TOPIC_SHAPE = createUnionShape(
 );
 
 /**
- * The names that collide with an earlier one, each with the reason. A reset could not create such a
+ * Yields the topic names that collide with an earlier one, such as `a.b` and `a_b`, each with the
+ * reason. A profile cannot have both, because a reset of the broker could not create the second
  * topic again.
  */
 export function* findTopicNameCollisions(
@@ -192,7 +193,10 @@ export const ACL_SHAPE = withValidation(
       : undefined,
 );
 
-/** Lists get the form in which brokers report them, so that they can be compared. */
+/**
+ * Normalizes a list of operations to the form in which brokers report it, so that the two can be
+ * compared: `ALL` is expanded, and an implied DESCRIBE is added.
+ */
 function createOperationsShape(resourceType: ReportedResourceType) {
   const validNames = REPORTED_OPERATIONS[resourceType];
   return withConversion(createListShape(createEnumShape(['ALL', ...validNames])), (names) => {
@@ -425,7 +429,8 @@ export const PROFILE_SHAPE: JsonShape<Profile> = {
     ...ROOT_OBJECT_SHAPE.schema,
   },
   read(json, path) {
-    // The members of a later format would otherwise be reported as misspelt.
+    // Check the version first, because the new members of a later format would otherwise be
+    // reported as misspelt.
     const version = isObject(json) ? json.get('version') : undefined;
     if (version instanceof JsonNumber && Number(version.text) > FORMAT_VERSION) {
       throw new WrongValue(

@@ -1,4 +1,7 @@
-/** Names the gaps of a profile in words, for people who have not read its file. */
+/**
+ * Names the gaps of a profile in words, for people who have not read its file. A gap is a part of
+ * the cluster that could not be read or cannot be imitated.
+ */
 import { groupBy } from '../basics/grouped-by.ts';
 import { getOwnValue } from '../basics/own-value.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';

@@ -16,7 +16,10 @@ export interface LoginRights {
   readonly groups: OperationsByName;
 }
 
-/** The operations that every release reports. Of the others, a missing bit says nothing. */
+/**
+ * The operations that every release reports in its bit field of authorized operations. For any
+ * other operation, a bit that is not set does not mean that it is denied.
+ */
 export const REPORTED_OPERATIONS: Readonly<
   Record<'TOPIC' | 'GROUP' | 'CLUSTER', readonly OperationName[]>
 > = {
@@ -53,10 +56,16 @@ function createOperationsLookup(operationsByName: OperationsByName) {
     prefixEntries.find(({ prefix }) => name.startsWith(prefix))?.operations;
 }
 
-/** These override the rights on every topic, so they are refused if they are unknown. */
+/**
+ * On the cluster, these operations override the rights on every topic. So they count as denied if
+ * the rights on the cluster are unknown.
+ */
 const CLUSTER_OPERATIONS_ON_ALL_TOPICS: readonly OperationName[] = ['CREATE', 'DELETE'];
 
-/** The result is undefined if the rights say nothing about this operation on the resource. */
+/**
+ * Returns a function that lists the allowed operations on a resource. That function returns
+ * undefined if the rights say nothing about `operation` on the resource.
+ */
 export function createRightsLookup(rights: LoginRights) {
   const findTopicOperations = createOperationsLookup(rights.topics);
   const findGroupOperations = createOperationsLookup(rights.groups);
@@ -72,7 +81,8 @@ export function createRightsLookup(rights: LoginRights) {
     }
     if (resourceType !== ResourceType.CLUSTER) return undefined;
 
-    // Only ALL gives every reported operation in practice, and it covers the others, too.
+    // A login with every reported operation on the cluster has, in practice, the right ALL. So
+    // allow the unreported operations, too.
     if (rights.cluster?.length === REPORTED_OPERATIONS.CLUSTER.length) return [operation];
     if (CLUSTER_OPERATIONS_ON_ALL_TOPICS.includes(operation)) return rights.cluster ?? [];
     return REPORTED_OPERATIONS.CLUSTER.includes(operation) ? rights.cluster : undefined;

@@ -20,7 +20,7 @@ const RELEASE_LIKE_NAME_PATTERN = /(?:^|[\\/])(?:kafka\W?)?v?(\d+\.\d+)[^\\/]*(?
 export interface ProfileFile {
   readonly profile: Profile;
   /**
-   * For a problem that shows later. The message is like
+   * Creates the error for a problem that is found after parsing. The message is like
    * `production.json:12:5: topics.orders: PROBLEM`.
    */
   readonly createErrorAtPath: (path: JsonPath, problem: string) => SettingsError;
@@ -86,14 +86,15 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
 }
 
 /**
- * Validates the beginning of a long text. Parsing takes many times the size of a file in memory,
- * which a file that is no profile should not cost.
+ * Validates only the beginning of a long text, so that a large file that is not a profile fails
+ * early. Parsing all of it would take many times its size in memory.
  */
 function findErrorInHead(wholeText: string): { text: string; error: WrongValue } | undefined {
   let cutPath: JsonPath = [];
   let cutPosition = 0;
   const onMember = (path: JsonPath, position: number): void => {
-    // The end of the head may have cut a comment, which then looks like an item.
+    // Ignore a member that begins with a slash. It is a comment that was cut at `HEAD_LENGTH`, and
+    // only looks like an item.
     if (wholeText[position] === '/') return;
     cutPath = path;
     cutPosition = position;
@@ -113,7 +114,8 @@ function findErrorInHead(wholeText: string): { text: string; error: WrongValue }
   } catch (error) {
     if (!(error instanceof WrongValue)) throw error;
 
-    // Only items of lists have required members, which the cut may have removed.
+    // Ignore an error in the list item that was cut, because the cut may have removed its required
+    // members. Only list items have required members.
     const isCutItem =
       typeof error.path.at(-1) === 'number' &&
       error.path.every((segment, depth) => segment === cutPath[depth]);
@@ -134,8 +136,8 @@ function createProfileError(location: string, path: JsonPath, problem: string): 
 }
 
 /**
- * The line and column of a member, or else of the nearest one around it. Only errors need them, so
- * this parses again.
+ * Returns the line and column of a member or, if it is missing, of its nearest ancestor. Only
+ * errors need positions, so the text is parsed again here.
  */
 function findLineAndColumn(targetPath: JsonPath, text: string): string {
   let memberPosition = 0;

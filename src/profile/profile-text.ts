@@ -49,8 +49,8 @@ export function formatProfile({
     schemas,
   };
 
-  // PowerShell's `>` decodes the output of a program with the console's code page, which would
-  // damage other characters.
+  // Escape all characters outside ASCII. PowerShell's `>` decodes the output of a program with the
+  // console's code page, which would damage them.
   return `${formatMultilineJson(members, '')}\n`.replaceAll(
     /[^\n -~]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,

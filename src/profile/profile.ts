@@ -10,28 +10,34 @@ import { type LoginRights, UNCHECKED_RIGHTS_NOTE } from './login-rights.ts';
 
 export const ALLOW_WITHOUT_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 
-/** With this gap, resources without any ACL are open, unless the setting is filled in. */
+/**
+ * A key of `Profile.unknown`. If it is present, resources without any ACL are open to all, unless
+ * `settings` has `allow.everyone.if.no.acl.found`.
+ */
 export const UNCOVERED_RESOURCES_GAP = 'acls.uncovered';
 
 export const CANNOT_IMITATE_REASON = 'Blumfeld cannot imitate this';
 
 export interface Profile {
-  /** As `--like` takes it. */
+  /** The release of Apache Kafka, in the notation of `--like`, such as `kafka:4.1`. */
   readonly release?: string | undefined;
-  /** Finalized levels. Level 0 turns a feature off. */
+  /** The finalized level of each feature. Level 0 turns a feature off. */
   readonly features: ReadonlyMap<string, number>;
   readonly brokers?: number | undefined;
   /** Broker configs from the list in `settings.ts`, with the names that the release has. */
   readonly settings: ReadonlyMap<string, string>;
   /**
-   * The topics that were read. Without it, the file describes only a part of the cluster. It has no
-   * effect on a start.
+   * The pattern that selected the topics to read. Without it, the file describes only a part of the
+   * cluster. It has no effect on a broker that starts with this profile.
    */
   readonly topicPattern?: string | undefined;
   readonly topics: ReadonlyMap<string, ProfileTopic>;
   /** Undefined if the cluster has no authorizer, or if `unknown` has `acls`. */
   readonly acls?: readonly AclWithEnumNames[] | undefined;
-  /** They apply to all clients, unless there are `acls`. */
+  /**
+   * The rights of the login that has read the cluster. They apply to all clients, unless there are
+   * `acls`.
+   */
   readonly rights?: LoginRights | undefined;
   /** The groups that have configs of their own. Undefined if they were not read. */
   readonly groups?: ReadonlyMap<string, ProfileGroup> | undefined;
@@ -44,7 +50,7 @@ export interface Profile {
   readonly unknown: ReadonlyMap<string, string>;
 }
 
-/** Without a number, the broker's default applies. */
+/** If `partitions` or `replicationFactor` is not set, the broker's default applies. */
 export interface ProfileTopic {
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
@@ -89,7 +95,10 @@ export function findMissingProfileParts({
   return new Map([...gaps].filter(([path]) => !filledPaths.has(path)));
 }
 
-/** A file that was written by hand and names no topic says nothing about topics. */
+/**
+ * Whether the profile shows that the cluster has no such topic. False for a hand-written profile
+ * that names no topics, because it says nothing about them.
+ */
 export const lacksTopic = ({ topics, topicPattern }: Profile, name: string): boolean =>
   (topics.size > 0 || topicPattern !== undefined) && !topics.has(name) && name !== SCHEMAS_TOPIC;
 
@@ -102,7 +111,7 @@ const CONFIGS_GAP_PATTERN = /^(?:settings|quotas|groups\.others)$|\.configs$/;
 const UNKNOWN_AUTO_CREATION_NOTE =
   'auto.create.topics.enable is unknown, so a misspelt topic may be created; write it into "settings"';
 
-/** What the gaps mean for a test, beyond their own parts. */
+/** Returns notes on what a test cannot detect because of the profile's gaps. */
 export function listGapConsequences(profile: Profile): string[] {
   if (getEnforcedRights(profile) !== undefined) return [UNCHECKED_RIGHTS_NOTE];
 
@@ -111,7 +120,10 @@ export function listGapConsequences(profile: Profile): string[] {
   return lacksAutoCreation ? [UNKNOWN_AUTO_CREATION_NOTE] : [];
 }
 
-/** An application's login leaves many gaps, which get three lines: rights, configs and the rest. */
+/**
+ * Describes the gaps. A profile that was read with an application's login has many of them, so they
+ * are grouped into three lines: rights, configs and the rest.
+ */
 export function summarizeProfileGaps(profile: Profile): string[] {
   const gaps = findMissingProfileParts(profile);
   const hasRights = getEnforcedRights(profile) !== undefined;

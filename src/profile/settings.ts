@@ -111,7 +111,10 @@ export const AUTHORIZER_SETTINGS: readonly ConfigFact[] = [
   { name: 'super.users', type: 'STRING' },
 ];
 
-/** Accepts what any release accepts. A start checks the values against the profile's release. */
+/**
+ * Merges the config definitions of all releases, so that a profile accepts what any release
+ * accepts. A broker checks the values against the profile's release when it starts.
+ */
 function mergeReleaseDefinitions(
   currentDefinitions: readonly ConfigFact[],
   olderConfigs: readonly OlderConfig[],

@@ -14,7 +14,7 @@ import {
   printJson,
 } from '../basics/json-text.ts';
 
-/** The name or index at each depth. */
+/** The path to a value: the member name or list index at each depth. */
 export type JsonPath = readonly (string | number)[];
 
 export class WrongValue extends Error {

@@ -7,12 +7,15 @@ import { type OperationName, REPORTED_OPERATIONS } from '../login-rights.ts';
 import type { ObservedRights } from './observed-rights.ts';
 
 export interface AclEvidence {
-  /** Whether Apache Kafka's rules give each observed decision on the resources that have ACLs. */
+  /**
+   * Whether the listed ACLs, under Apache Kafka's rules, predict every observed decision on the
+   * resources that have ACLs.
+   */
   readonly explainsCoveredResources: boolean;
   /** Whether the login was allowed something on a resource that has no ACL. */
   readonly wasAllowedWithoutAcl: boolean;
   readonly wasRefusedWithoutAcl: boolean;
-  /** If true, the login is not a super user. */
+  /** Whether the login was refused anything. If so, it is not a super user. */
   readonly wasRefused: boolean;
 }
 
@@ -41,7 +44,8 @@ export function collectAclEvidence(
     const resourceAcls = [`LITERAL ${name}`, `LITERAL ${WILDCARD}`, ...prefixPatterns].flatMap(
       (pattern) => aclsByPattern.get(`${resourceType} ${pattern}`) ?? [],
     );
-    // An ACL for the login's host would not apply to a test, so it explains nothing.
+    // Use only ACLs for all hosts. An ACL for the login's own host would not apply in a test, which
+    // runs on another host.
     const loginAcls = resourceAcls.filter(
       (acl) => acl.host === WILDCARD && [principal, 'User:*'].includes(acl.principal),
     );

@@ -145,8 +145,9 @@ export function deriveProfileSettings(
 }
 
 /**
- * A value may be outside of its limits if the cluster hides these, or if its release has none. A
- * broker would not start.
+ * Removes the settings of a group type if they contradict each other, because a broker would not
+ * start with them. A value may be outside its limits if the cluster hides those limits, or if its
+ * release has none.
  */
 function removeContradictions(settings: Map<string, string>, gaps: ReasonByUnreadablePart): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
@@ -190,8 +191,8 @@ function selectClientVisibleSettings(
 const UNLIMITED = String(2n ** 63n - 1n);
 
 /**
- * Releases 3.6 to 3.9 have three limits. The former one applies where one of its two successors is
- * unlimited (KIP-937).
+ * Releases 3.6 to 3.9 have three timestamp limits (KIP-937). Folds the legacy `difference.max.ms`
+ * into `before.max.ms` and `after.max.ms`: it applies where one of those is unlimited.
  */
 function withTimestampLimits(settings: Map<string, string>): Map<string, string> {
   const legacyName = 'log.message.timestamp.difference.max.ms';

@@ -26,7 +26,7 @@ export const explainReadErrorCode = (errorCode: number, requiredPermission: stri
   return `the cluster answers with ${errorName}`;
 };
 
-/** Throws an error again if the cluster has not caused it. */
+/** Returns the reason why a read has failed. Rethrows an error that the cluster has not caused. */
 export function explainReadError(error: unknown, requiredPermission: string): string {
   if (error instanceof DecodeError) return "the cluster's response is invalid";
   if (!(error instanceof Refusal)) throw error;

@@ -16,7 +16,10 @@ const MIN_VERSION_LISTING_GROUP_CONFIGS = 1;
 const GROUPS_PER_REQUEST = 200;
 const REQUIRED_PERMISSION = 'DESCRIBE_CONFIGS on the group';
 
-/** Adds the groups that the login sees. A failure becomes the gap `gapPath`. */
+/**
+ * Returns `namedIds` and the groups that the login can list. If listing fails, records the reason
+ * in `gaps` under `gapPath`.
+ */
 export async function withListedGroupIds(
   kafka: Kafka,
   namedIds: readonly string[],
@@ -91,7 +94,10 @@ export async function readGroupConfigs(
   return groups;
 }
 
-/** A group can have configs before it exists, and only this request finds such a group. */
+/**
+ * Lists groups with ListConfigResources, the only request that also finds a group that has configs
+ * but does not exist yet. Returns undefined if the request is unsupported or fails.
+ */
 async function listConfiguredGroupIds(
   kafka: Kafka,
   gaps: ReasonByUnreadablePart,

@@ -16,11 +16,17 @@ export interface ObservedRights {
   readonly resourceType: ReportedResourceType;
   readonly name: string;
   readonly canDescribe: boolean;
-  /** Undefined if the cluster does not report them, which it never does without DESCRIBE. */
+  /**
+   * The allowed operations. Undefined if the cluster does not report them, as for any resource that
+   * the login may not describe.
+   */
   readonly operations?: readonly OperationName[] | undefined;
 }
 
-/** No rule names this topic or group, so it shows what applies to names without a rule. */
+/**
+ * A made-up topic and group name. No access rule names it, so the responses show what applies to
+ * names without a rule.
+ */
 const PROBE_NAME = '0-blumfeld-profile-probe';
 
 const METADATA_VERSION_WITH_OPERATIONS = 8;
@@ -29,7 +35,10 @@ const DESCRIBE_GROUPS_VERSION_WITH_OPERATIONS = 3;
 const MAX_DESCRIBE_GROUPS_VERSION = 5;
 const GROUPS_PER_REQUEST = 200;
 
-/** A field without DESCRIBE was not filled in, since the resource has just been described. */
+/**
+ * Returns undefined for a bit field without DESCRIBE. The login has just described the resource, so
+ * such a field means that the broker has not filled it in.
+ */
 function decodeOperations(resourceType: ReportedResourceType, bitField = 0) {
   const hasBit = (operation: OperationName): boolean =>
     operation !== 'ALL' && (bitField & (1 << AclOperation[operation])) !== 0;
@@ -121,7 +130,10 @@ const hasClusterOperationsInMetadata = async (kafka: Kafka): Promise<boolean> =>
   (await kafka.supportsApi('metadata', METADATA_VERSION_WITH_OPERATIONS)) &&
   !(await kafka.supportsApi('metadata', METADATA_VERSION_WITHOUT_CLUSTER_OPERATIONS));
 
-/** Tries one broker after the other, because FindCoordinator may create `__consumer_offsets`. */
+/**
+ * Asks one broker after the other instead of looking up the coordinator, because FindCoordinator
+ * may create `__consumer_offsets`.
+ */
 async function observeGroups(kafka: Kafka, groupIds: readonly string[]): Promise<ObservedRights[]> {
   const includeAuthorizedOperations = await kafka.supportsApi(
     'describeGroups',
@@ -155,7 +167,10 @@ interface LoginRightsOptions {
   readonly isTopicSelected: (topic: string) => boolean;
   /** Whether rules for single topics may hide them from a login that sees all other names. */
   readonly mayHideTopics: boolean;
-  /** Among these, `app-*` stands for its prefix: the rules for the prefix cover that name, too. */
+  /**
+   * The group ids that were asked for by name. One such as `app-*` is kept as a prefix, because the
+   * rules for that prefix also cover this literal name.
+   */
   readonly namedGroupIds: readonly string[];
   readonly canDescribeBrokerConfigs: boolean;
 }

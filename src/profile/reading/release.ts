@@ -10,7 +10,7 @@ import { METADATA_VERSION } from '../../wire/special-values.ts';
 import { CANNOT_IMITATE_REASON } from '../profile.ts';
 import type { ReasonByUnreadablePart } from './gaps.ts';
 
-/** What Blumfeld has when it imitates a release. */
+/** The configs and features that Blumfeld supports when it imitates a release. */
 export interface ReleaseCapabilities {
   readonly name: string;
   readonly topicConfigs: ReadonlyMap<string, unknown>;
@@ -128,7 +128,7 @@ function explainUncertainty(
   return `${releaseList} have the same API versions`;
 }
 
-/** Only controllers notice this feature. */
+/** A profile leaves out this feature, because only controllers notice it. */
 const KRAFT_VERSION_FEATURE = 'kraft.version';
 
 function extractFeatureLevels(

@@ -1,6 +1,7 @@
 /**
- * Reads the ACLs, the login's rights and the quotas of a cluster. ACLs that cannot be read, or that
- * may not be what decides, are a gap, and never an empty list. The login's rights replace them.
+ * Reads the ACLs, the login's rights and the quotas of a cluster. If the ACLs cannot be read, or
+ * something else may decide about access, the profile lists them as unknown (a gap), never as an
+ * empty list. It then has the login's rights instead.
  */
 import { listAcls, type AclWithEnumNames } from '../../admin/acls.ts';
 import { listQuotas } from '../../admin/quotas.ts';
@@ -38,7 +39,10 @@ interface AccessReadingContext {
   readonly topicRights: readonly ObservedRights[];
   readonly isTopicSelected: (topic: string) => boolean;
   readonly namedGroupIds: readonly string[];
-  /** What this file has is returned in any case, so that it can be compared. */
+  /**
+   * The profile file to compare with. If it has ACLs or rights, the cluster's are returned even if
+   * they would otherwise be left out.
+   */
   readonly expectedProfile: Profile | undefined;
 }
 
@@ -79,7 +83,7 @@ export async function readAclsOrRights(
 
   let acls: AclWithEnumNames[] | undefined;
   if (Array.isArray(aclsOrGapReason)) {
-    // A shape validates a value in a profile file, so this drops ACLs that no profile can hold.
+    // Drop the ACLs that a profile file cannot hold, by validating each one as a file would.
     const validAcls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
     const evidence = collectAclEvidence(validAcls, observations, context.principal);
 
@@ -137,7 +141,11 @@ const hasApacheAuthorizer = (brokers: readonly BrokerConfigs[]): boolean =>
   brokers.some((configs) => configs.get(AUTHORIZER_CLASS_SETTING)) &&
   !usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING);
 
-/** Only some releases list the authorizer's settings that are set. `super.users` shows which. */
+/**
+ * Whether `allow.everyone.if.no.acl.found` is known not to be set. Only some releases list the
+ * authorizer's settings that are set. A listed `super.users` shows that this release does, so a
+ * missing setting is unset.
+ */
 const isAllowWithoutAclUnset = (brokers: readonly BrokerConfigs[]): boolean =>
   isListed(brokers, 'super.users') && !isListed(brokers, ALLOW_WITHOUT_ACL_SETTING);
 
@@ -146,7 +154,8 @@ function areAclsReliable(
   evidence: AclEvidence,
   brokers: readonly BrokerConfigs[],
 ): boolean {
-  // Apache Kafka's hidden settings concern only super users, and resources without any ACL.
+  // With Apache Kafka's authorizer, the listed ACLs decide. Its hidden settings concern only super
+  // users, and resources without any ACL.
   if (hasApacheAuthorizer(brokers)) return acls.length > 0 || isAllowWithoutAclUnset(brokers);
 
   const explainsUncoveredResources =
@@ -159,7 +168,8 @@ function inferAllowWithoutAcl({
   wasRefusedWithoutAcl,
   wasRefused,
 }: AclEvidence): boolean | undefined {
-  // A super user is allowed everything with either value.
+  // Infer the setting only if the login was refused something. A super user is allowed everything
+  // with either value.
   return wasRefused && wasAllowedWithoutAcl !== wasRefusedWithoutAcl
     ? wasAllowedWithoutAcl
     : undefined;
@@ -179,7 +189,8 @@ function recordAuthorizerSettings(
 
   const allowsWithoutAcl =
     settings.get(ALLOW_WITHOUT_ACL_SETTING) ?? inferAllowWithoutAcl(evidence);
-  // The setting would explain the login's rights as well as `super.users` would.
+  // The login was allowed something without an ACL. Either it is in `super.users`, or
+  // `allow.everyone.if.no.acl.found` is true.
   const mayHaveAllowedLogin =
     evidence.explainsCoveredResources &&
     evidence.wasAllowedWithoutAcl &&

@@ -65,8 +65,9 @@ export async function readSchemas(
 }
 
 /**
- * Without its schemas, a topic would refuse the ids that the cluster accepts. A config that
- * `expectedProfile` has stays, so that it can be compared.
+ * Turns off the schema validation of topics whose schemas were not read, because they would refuse
+ * the ids that the cluster accepts. A config that `expectedProfile` has is kept, so that it can be
+ * compared.
  */
 export function removeValidationWithoutSchemas(
   topics: Map<string, ProfileTopic>,
@@ -128,7 +129,8 @@ async function readCompatibilityLevel(
     .catch(createGapRecorder(gapPath, gaps));
   if (compatibility === undefined) return undefined;
 
-  // A subject in a context may inherit the level of this context, which a profile does not have.
+  // Omit an inherited level, except for a subject in a registry context. That subject may inherit
+  // the level of its context, which a profile does not store.
   const inheritsGlobalLevel =
     compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject;
   if (inheritsGlobalLevel) return undefined;
@@ -178,7 +180,10 @@ const listReferences = (name: string, { versions }: ProfileSubject) =>
     })),
   );
 
-/** A registry refuses a schema without its references. */
+/**
+ * Removes the subjects that refer to a schema that was not read, because a registry refuses a
+ * schema without its references.
+ */
 function removeUnresolvedSubjects(
   subjects: Map<string, ProfileSubject>,
   gaps: ReasonByUnreadablePart,

@@ -21,8 +21,8 @@ import type { ReleaseCapabilities } from './release.ts';
 export interface TopicSelection {
   readonly matches: (topic: string) => boolean;
   /**
-   * Are asked for by name if the cluster does not list them, which tells a deleted topic from a
-   * hidden one.
+   * These topics are requested by name if the cluster does not list them. The response then shows
+   * whether a topic is deleted or only hidden from the login.
    */
   readonly expectedTopics: ReadonlySet<string>;
 }
@@ -34,7 +34,10 @@ type DescribedConfig = ApiResponse<'describeConfigs'>['results'][number]['config
 
 const TOPICS_PER_REQUEST = 200;
 const REQUIRED_PERMISSION = 'DESCRIBE_CONFIGS on the topic';
-/** Reassignments set and remove these configs, which name brokers. */
+/**
+ * A profile leaves out these configs, because reassignments set and remove them, and they name
+ * brokers.
+ */
 const TRANSIENT_CONFIG_PATTERN = /\.replication\.throttled\.replicas$/;
 
 /** `gaps` collects a reason for each part of the cluster that the profile cannot capture. */
@@ -54,7 +57,8 @@ export async function readTopics(
     unlistedTopics = response.topics;
   }
 
-  // A broker that is down still has its replicas.
+  // Also count the brokers in replica lists, because Metadata omits a broker that is down but still
+  // lists its replicas.
   const brokerIds = new Set(cluster.brokers.map(({ nodeId }) => nodeId));
   const topics = new Map<string, ProfileTopic>();
   const allTopics = [...cluster.topics, ...unlistedTopics];
@@ -76,7 +80,8 @@ export async function readTopics(
       continue;
     }
 
-    // A partition has more replicas while it is reassigned.
+    // The lowest count is taken as the replication factor, because a partition has more replicas
+    // while it is reassigned.
     const replicaCounts = new Set(
       partitions.map(({ replicaNodes }) => Math.max(1, new Set(replicaNodes).size)),
     );
@@ -143,7 +148,7 @@ async function* describeTopicConfigs(
       kafka,
     ).catch((error: unknown) => explainReadError(error, REQUIRED_PERMISSION));
     if (typeof results === 'string') {
-      // Each further request could take a whole timeout.
+      // Give up on all remaining topics, because each further request could take a whole timeout.
       for (const name of names.slice(index)) gaps.set(`topics.${name}.configs`, results);
       return;
     }
@@ -163,7 +168,8 @@ async function* describeTopicConfigs(
 }
 
 /**
- * A value of an unknown source is kept with its topic, where it has the right effect in any case.
+ * Whether the config is set for the topic itself. A value of an unknown source counts as such,
+ * because as a topic config it has the right effect whatever its source is.
  */
 const isTopicOverride = ({ configSource, isDefault = false }: DescribedConfig): boolean =>
   configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG ||
