@@ -101,7 +101,9 @@ function listWrappedParts(letter: OutputRecord, depth: number): string[] {
     if (typeof leaf !== 'string') return [];
 
     const texts = [leaf];
-    if (BASE64_PATTERN.test(leaf)) texts.push(toTextOrBase64(Buffer.from(leaf, 'base64')));
+    // Spring's JsonSerializer writes bytes as Base64 between quotes.
+    const base64 = leaf.replace(/^"(.*)"$/, '$1');
+    if (BASE64_PATTERN.test(base64)) texts.push(toTextOrBase64(Buffer.from(base64, 'base64')));
     const json = leaf.slice(leaf.indexOf('{'), leaf.lastIndexOf('}') + 1);
     if (json !== leaf && tryParseJsonObjectOrArray(json) !== undefined) texts.push(json);
     return texts;

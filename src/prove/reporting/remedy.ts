@@ -322,6 +322,7 @@ function adviseOnWrongRecords(
   if (hasOnlyUnexpectedRecords) {
     return (
       `Good input has led to records in ${topic}. Probably a record that came again was taken for an error: treat it as done. ` +
+      'If a write has failed instead, let the producer retry it before the service gives up. ' +
       `If these records do no harm, pass --compare ${topic}=none.`
     );
   }

@@ -42,6 +42,7 @@ const LETTERS: Readonly<Record<string, (id: number, results: Results) => OutputR
   'an envelope with a number of its own': (id) => letter(null, { id: 13 - id, total: 2, failed: textOf(id) }),
   'text in an envelope': (id) => letter(null, { key: keyOf(id), payload: textOf(id), offset: String(13 - id) }),
   'Base64 in an envelope': (id) => letter(null, { payload: Buffer.from(textOf(id)).toString('base64') }),
+  "the bytes from Spring's JsonSerializer": (id) => letter(null, `"${Buffer.from(textOf(id)).toString('base64')}"`),
   'a message': (id) => letter(null, `gave up on ${orderOf(id).reference} after 3 tries`),
   'the refused result': (id, results) => ({ ...(results(id)[0] as OutputRecord), topic: 'invoices-dlq' }),
 };
