@@ -160,6 +160,13 @@ await (await open('admin')).describeGroups(['billing-audit']);`;
       expect(notChecked.join()).to.include("limits and schemas of orders.DLT (put --test-name 'orders-*.DLT=orders.DLT' before");
     });
 
+    it('only names a derived group, which is usually a reader of the tests', async () => {
+      const readTwice =
+        "const group = 'billing-' + Date.now(); await asTest(() => write('orders')); await read('orders', group); await read('orders', group + '-verify')";
+      const { code, notChecked } = await check(ADMINISTRATOR, readTwice, [...flags.slice(-2), ...withNames('billing-*=billing')]);
+      expect([code, notChecked.join().includes('allows billing-*-verify')]).to.deep.equal([0, true]);
+    });
+
     it('passes if production would let the application create it', async () => {
       const profile = { ...ADMINISTRATOR, acls: [...ACLS, allow('ALL', 'TOPIC', 'orders.DLT')] };
       const { code, notChecked } = await check(
@@ -170,6 +177,15 @@ await (await open('admin')).describeGroups(['billing-audit']);`;
 
       expect([code, notChecked.join().includes('itself creates orders.DLT')]).to.deep.equal([0, true]);
     });
+  });
+
+  it("names a group that reads the application's input, if a pattern for the tests' groups hides it", async () => {
+    const script =
+      "await asTest(() => write('orders')); await read('orders', 'billing'); await read('orders', 'run-' + Date.now())";
+    const { code, notChecked } = await check(ADMINISTRATOR, script, [...withNames(), '--test-only', 'orders:WRITE,group:run-*']);
+
+    expect(code).to.equal(0);
+    expect(notChecked.join()).to.match(/whether the application itself needs READ on the group run-\d+, which/);
   });
 
   it('does not warn of a short random number', async () => {

@@ -42,6 +42,8 @@ export interface Comparison {
   readonly setUpRights: readonly UsedRight[];
   /** What production would lack without `--test-only`. */
   readonly testOnlyLacks: readonly ResourceUse[];
+  /** The refused rights of groups that `--test-only` names, but that read the application's input. */
+  readonly testOnlyInputReaders: readonly UsedRight[];
   /** The names that `--test-only` has left out. */
   readonly testOnlyNames: readonly string[];
 }
@@ -129,6 +131,16 @@ export function compareWithProduction(
       .map((resourceName): ResourceUse => ({ resourceType: 'TOPIC', resourceName })),
     ...testOnlyRights.filter((right) => isRefused(right, production)),
   ];
+  const readsInput = (right: UsedRight): boolean =>
+    right.topics.some(
+      (topic) =>
+        !isTestOnly(topic, 'READ') &&
+        production.decide({ ...right, resourceType: 'TOPIC', resourceName: topic }) === 'allowed',
+    );
+  const testOnlyInputReaders = testOnlyRights
+    .filter(({ resourceType, operation }) => resourceType === 'GROUP' && operation === 'READ')
+    .filter((right) => isRefused(right, production) && readsInput(right));
+
   const isUsedInProfile = (name: string): boolean =>
     rightsByTopic.has(name) && production.profile.topics.has(name);
   const lackingRights = rightsByState.get('lacking') ?? [];
@@ -145,6 +157,7 @@ export function compareWithProduction(
     rightsOfTests: rightsByState.get('of-tests') ?? [],
     setUpRights: rightsByState.get('of-renamed-topic') ?? [],
     testOnlyLacks,
+    testOnlyInputReaders,
     testOnlyNames: [...new Set(testOnlyNames)],
   };
 }

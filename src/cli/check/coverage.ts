@@ -7,7 +7,12 @@ import { WILDCARD } from '../../wire/acl.ts';
 import { type Comparison, isRefused } from './comparison.ts';
 import { formatResource } from './lacks.ts';
 import type { Production, Right } from './production.ts';
-import { formatTestOnlyFlag, listAccidentalMatches, type ResourceUse } from './test-only.ts';
+import {
+  createTestOnlyMatcher,
+  formatTestOnlyFlag,
+  listAccidentalMatches,
+  type ResourceUse,
+} from './test-only.ts';
 import type { RunUsage } from './usage.ts';
 
 const MAX_LISTED_NAMES = 3;
@@ -59,7 +64,7 @@ function formatUses(uses: readonly ResourceUse[]): string {
  * the comparison although the application may need it.
  */
 export function* listHiddenByFlags(
-  { setUpRights, testOnlyLacks }: Comparison,
+  { setUpRights, testOnlyLacks, testOnlyInputReaders }: Comparison,
   testOnlyPatterns: readonly string[],
   production: Production,
 ): Iterable<string> {
@@ -70,6 +75,15 @@ export function* listHiddenByFlags(
   );
   if (refusedRights.length > 0) {
     yield `whether the application itself needs ${formatUses(refusedRights)}, which production refuses (to check it, start the application in one test with production's names, and let that test create no topic)`;
+  }
+
+  // The pattern for the tests' random groups may also fit the application's random group.
+  const isSpelledOut = createTestOnlyMatcher(testOnlyPatterns.filter((text) => !/[*?]/.test(text)));
+  const inputReaders = testOnlyInputReaders.filter(
+    ({ resourceName, operation }) => !isSpelledOut(resourceName, operation, 'GROUP'),
+  );
+  if (inputReaders.length > 0) {
+    yield `whether the application itself needs ${formatUses(inputReaders)}, which a pattern of --test-only hides (such a group reads the application's input; give it production's name, or map it with --test-name)`;
   }
 
   const accidentalMatches = listAccidentalMatches(testOnlyPatterns, testOnlyLacks);

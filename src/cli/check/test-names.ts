@@ -139,12 +139,10 @@ interface RunName {
  */
 function createRunNameLookup(usage: RunUsage, mappings: readonly NameMapping[]) {
   const findMapping = createNameLookup(mappings);
-  const namesByType = new Map<ResourceType, Set<string>>([
-    ['TOPIC', new Set(usage.configuredTopics)],
+  const topics = new Set([
+    ...usage.configuredTopics,
+    ...usage.rights.flatMap((right) => (right.resourceType === 'TOPIC' ? right.resourceName : [])),
   ]);
-  for (const { resourceType, resourceName } of usage.rights) {
-    getOrAdd(namesByType, resourceType, () => new Set()).add(resourceName);
-  }
 
   return function findRunName(resourceType: ResourceType, testName: string): RunName | undefined {
     const match = resourceType === 'CLUSTER' ? undefined : findMapping(testName);
@@ -152,11 +150,10 @@ function createRunNameLookup(usage: RunUsage, mappings: readonly NameMapping[]) 
 
     const { name, mapping } = match;
     if (!match.droppedTexts.some(hasFixedWord)) return { name, mapping, isDoubtful: false };
+    // A group that extends another's name is usually a reader of the tests, so it is only named.
+    if (resourceType !== 'TOPIC') return { name, mapping, isDoubtful: true };
 
-    for (const derivation of listDerivations(
-      testName,
-      namesByType.get(resourceType) ?? new Set(),
-    )) {
+    for (const derivation of listDerivations(testName, topics)) {
       const baseMatch = findMapping(derivation.base);
       if (baseMatch?.mapping !== mapping || baseMatch.name !== name) continue;
 
@@ -184,9 +181,7 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
 
     usedMappings.add(match.mapping);
     if (match.isDoubtful) doubtfulNames.add(toPattern(testName));
-    if (match.derivedMapping !== undefined && resourceType === 'TOPIC') {
-      derivedTopics.set(match.name, match.derivedMapping);
-    }
+    if (match.derivedMapping !== undefined) derivedTopics.set(match.name, match.derivedMapping);
     if (match.name !== testName) {
       const testNamesByName = getOrAdd(testNamesByType, resourceType, () => new Map());
       getOrAdd(testNamesByName, match.name, () => new Set()).add(testName);
