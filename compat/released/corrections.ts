@@ -22,7 +22,7 @@ export const CORRECTIONS: readonly Correction[] = [
   },
   {
     ifYou:
-      'use `check --test-name` with a pattern that also fits a longer name of the run, such as `orders-17-retry` beside `orders-17`',
+      'use `check --test-name` with a pattern that also fits a longer topic of the run, such as `orders-17-retry` beside `orders-17`',
     tests: [
       'test/cli/check-test-names.test.ts: blumfeld check --test-name says that a name is not checked if a pattern has dropped a word of it',
     ],
