@@ -5,7 +5,10 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { SchemaContent, SchemaMetadata, Rule, RuleSet } from './entities.ts';
 
-/** Separates a missing part from an empty one. */
+/**
+ * Hashed before the metadata and the rule set, so that an empty one gives another hash than a
+ * missing one.
+ */
 const PRESENCE_MARKER = Buffer.of(1);
 
 export function hashSchemaContent({

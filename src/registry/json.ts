@@ -1,4 +1,7 @@
-/** Reads values of parsed JSON. Clients send null for a missing value, and unknown fields. */
+/**
+ * Reads values of parsed JSON leniently, because clients send null for a missing value, and also
+ * send unknown fields.
+ */
 
 export type JsonRecord = Readonly<Record<string, unknown>>;
 

@@ -22,7 +22,7 @@ export interface RunningRegistry {
   readonly handleInProcessRequest: HttpHandler;
   /** Whether a registry of another vendor writes to the topic. */
   hasForeignWriter(): Promise<boolean>;
-  /** Ends the thread for large schemas. */
+  /** Stops the worker thread that processes large schemas. */
   close(): void;
 }
 

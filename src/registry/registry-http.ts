@@ -132,7 +132,8 @@ async function handleRequest(
   const searchParams = new URLSearchParams(target.slice(pathEnd));
   const { route, parameters } = findRouteWithContext(request.method, splitPath(path), searchParams);
 
-  // Any web page can send simple POST requests to this machine.
+  // Refuses cross-site writes, because a browser lets any web page send simple POST requests to
+  // this machine.
   if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site') {
     throw new RegistryError(403, 'A web page of another site sent this request');
   }

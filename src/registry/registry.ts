@@ -28,7 +28,7 @@ export interface RegistryOptions {
   readonly topic: string;
   readonly getTopicEnd?: SchemasTopicOptions['getTopicEnd'];
   readonly isReadOnlyIfForeignWriter?: SchemasTopicOptions['isReadOnlyIfForeignWriter'];
-  /** Process large schemas. Without threads, the event loop processes them. */
+  /** Worker threads for large schemas. Without them, the event loop processes those schemas. */
   readonly threads?: Threads | undefined;
   /** The compatibility level of subjects without a config. The default is BACKWARD. */
   readonly defaultCompatibilityLevel?: CompatibilityLevel | undefined;
@@ -105,8 +105,8 @@ export class Registry {
   }
 
   async register(registration: Registration): Promise<RegisteredVersion> {
-    // Serializers mostly register schemas that exist already, which need not wait for other
-    // changes.
+    // Looks for an existing version first, without queueing behind other changes, because
+    // serializers mostly register schemas that exist already.
     const nonMatchingVersions: NonMatchingVersionCache = new Map();
     const existingVersion = await findExistingRegistration(
       await this.readState(),

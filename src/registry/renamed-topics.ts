@@ -1,6 +1,7 @@
 /**
- * Under `blumfeld check --test-name`, the subject of a renamed topic begins as a copy of
- * production's. An alias would let one test change or delete the schemas of the next.
+ * Under `blumfeld check --test-name`, a test uses a topic of production under another name. Its
+ * subject begins as a copy of the production topic's subject. With an alias instead of a copy, one
+ * test could change or delete the schemas of the next.
  */
 import { createNameLookup, type NameMapping } from '../basics/name-mapping.ts';
 import type { SchemaVersion } from './entities.ts';
@@ -13,13 +14,16 @@ import type { NewRecord } from './topic/schemas-topic.ts';
 
 const TOPIC_SUBJECT_PATTERN = /^(.+)(-key|-value)$/;
 
-/** The result resolves when the subject is ready for a request. */
+/**
+ * Returns a function that copies a subject if needed, and resolves when the subject is ready for a
+ * request.
+ */
 export function createSubjectCopier(
   registry: Registry,
   testNames: readonly NameMapping[],
 ): (subject: string) => Promise<void> {
   const findProductionName = createNameLookup(testNames);
-  // A second request must not see half of a copy.
+  // Copies run one after another, so that a second request does not see a half-copied subject.
   let lastCopy = Promise.resolve();
 
   return async (subject) => {
@@ -45,7 +49,10 @@ async function copySubject(registry: Registry, source: string, subject: string):
   }
 }
 
-/** None once a copy was complete, because a test may have deleted them on purpose. */
+/**
+ * The versions of `source` that are still to be copied. Returns none once a copy has been
+ * completed, because a test may have deleted versions on purpose.
+ */
 function listMissingVersions(
   state: RegistryState,
   source: string,

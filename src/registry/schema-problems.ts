@@ -42,7 +42,8 @@ function findProblemRange(text: string, schema: string): SchemaProblem['range'] 
   const [, line, column] = /line:? (\d+),? column:? (\d+)/.exec(text) ?? [];
   if (line !== undefined) return findLineRange(schema, Number(line), Number(column));
 
-  // The path is a place in the schema that the message names first.
+  // The path refers to the schema that the message names first. If that is the old schema, there is
+  // no place to mark in the new one.
   const firstNamedSchema = /\b(new|old) (?:schema|has)\b/.exec(text)?.[1];
   if (firstNamedSchema === 'old') return undefined;
 

@@ -30,12 +30,15 @@ export function prettyPrintSchema(
     const template = parseJson(comparedSchema ?? 'null', { allowsComments: true });
     return layOutJson(reorderToMatch(json, template), '', 0);
   } catch {
-    // Other registries may accept more.
+    // Shows text that does not parse as it is. Another registry may have accepted it.
     return schema;
   }
 }
 
-/** Items with a name, such as fields, correspond to those with the same name. */
+/**
+ * Orders the members of each object as in `template`. Array items with a name, such as fields, are
+ * matched with the template's item of the same name.
+ */
 function reorderToMatch(json: Json, template: Json | undefined): Json {
   if (isArray(json) && isArray(template)) {
     const nameOf = (item: Json): Json | undefined =>
@@ -75,7 +78,8 @@ function layOutJson(json: Json, indent: string, usedColumns: number): string {
   );
 
   const line = isObject(json) ? `{ ${entryTexts.join(', ')} }` : `[${entryTexts.join(', ')}]`;
-  // Otherwise, a new field of a small record would change the line of all its fields.
+  // A list of objects gets one line per item, so that a new field of a small record adds one line
+  // to the diff instead of changing the line of all fields.
   const isListOfObjects = isArray(json) && entries.some(([, value]) => isObject(value));
   const fitsOnOneLine =
     !isListOfObjects && usedColumns + line.length <= MAX_LINE_LENGTH && !line.includes('\n');
@@ -97,8 +101,8 @@ export interface DiffLine {
 const MAX_LINE_PAIRS = 16_000_000;
 
 /**
- * Returns the lines of both texts in order. The comma after the last field of a record is no
- * difference.
+ * Returns the lines of both texts in order. Trailing commas are ignored, so that adding a field
+ * does not mark the previous last field as changed.
  */
 export function diffLines(oldText: string, newText: string): readonly DiffLine[] {
   const oldLines = oldText.split('\n');

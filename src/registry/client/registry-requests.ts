@@ -9,18 +9,20 @@ import type { HttpClient } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
 import { parseContextName } from '../subject.ts';
 
-/** Tells a missing schema from a missing topic. */
+/**
+ * An error of the registry. Its own class lets callers tell a missing schema from a missing topic.
+ */
 export class RegistryRefusal extends Refusal {}
 
-/** It concerns all schemas, unlike a refusal of one subject. */
+/** The registry rejected the user or password. That affects every request, not only one subject. */
 export class RejectedLogin extends RegistryRefusal {}
 
 export interface RegistryRequestOptions {
-  /** For each attempt. */
+  /** The timeout of each attempt. */
   readonly timeoutMs?: number;
   /**
-   * For the pauses between attempts. A registry in this process needs none, and gets each request
-   * once.
+   * Enables retries, and times the pauses between them. A registry in this process needs no
+   * retries, so without this option each request is sent once.
    */
   readonly retries?: {
     readonly clock: Pick<Clock, 'after'>;
@@ -42,7 +44,7 @@ interface RawResponse {
   readonly text: string;
 }
 
-/** JSON escapes the quotation marks of a schema, whose text may have 1 MiB. */
+/** Leaves room for a schema of 1 MiB, whose text grows when JSON escapes its quotation marks. */
 const MAX_RESPONSE_LENGTH = 3 * 1024 * 1024;
 
 const TIMEOUT_MS = 5000;
@@ -68,7 +70,8 @@ export class RegistryHttpClient {
     callHttp: HttpClient,
     { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions,
   ) {
-    // A URL would lose the dot that names the default context.
+    // Writes the default context as `:.:`, because `new URL` removes a path segment that is only a
+    // dot.
     const fullUrl = url.replace(/\/contexts\/\.\/*$/, '/contexts/:.:');
     const { protocol, host, pathname, username, password } = new URL(fullUrl);
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
@@ -231,7 +234,10 @@ function parseUrlContext(pathname: string): string | undefined {
 
 class LostConnection extends RegistryRefusal {}
 
-/** An address at which nothing listens is probably wrong, so that error is reported at once. */
+/**
+ * Swallows a lost connection, so that the request is retried. Other errors are thrown at once: an
+ * address at which nothing listens is probably wrong.
+ */
 function ignoreLostConnection(error: unknown): undefined {
   if (error instanceof LostConnection) return undefined;
   throw error;

@@ -55,7 +55,7 @@ export interface RegisteredSchema extends NewSchema, SubjectVersion {
   readonly registeredMs: number | undefined;
 }
 
-/** What a registry needs to contain the same schema as another one. */
+/** A schema with all parts that are needed to copy it to another registry. */
 export type SchemaWithMetadataAndRules = NewSchema & Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
 interface SchemaResponse extends Partial<SchemaWithMetadataAndRules>, SubjectVersion {
@@ -136,7 +136,10 @@ export class SchemaRegistry {
     return { id, ...(await this.#addReferences(response, context, resourceLabel, signal)) };
   }
 
-  /** `context` is that of the id. An alias or a subject without a context may lead to any. */
+  /**
+   * Also returns the context to which the id belongs. It can be any context if `subject` is an
+   * alias or has no context prefix.
+   */
   async getSchemaByVersion(
     subject: string,
     version: number | 'latest',
@@ -155,7 +158,8 @@ export class SchemaRegistry {
     const path = `/schemas/guids/${encodeURIComponent(guid)}`;
     const response = await this.#fetchSchema(path, resourceLabel, signal);
 
-    // The response does not name the context to which its references belong.
+    // References are resolved in the schema's context. The response does not name that context, so
+    // it is taken from the schema's ids.
     const ids = response.references?.length
       ? await ignoreNotFound(() => this.#listIdsByGuid(guid, signal))
       : undefined;
@@ -194,7 +198,8 @@ export class SchemaRegistry {
    * the default context, come first.
    */
   async listVersionsByGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
-    // Subjects of the default context have no prefix, so they would pass for those of the URL's.
+    // If the URL names another context, ids of the default context are left out. Their subjects
+    // have no prefix, so they would be mistaken for subjects of the URL's context.
     const ids = (await this.#listIdsByGuid(guid, signal)).filter(
       ({ context }) => context !== DEFAULT_CONTEXT || !this.#hidesDefaultContext,
     );
@@ -296,7 +301,8 @@ export class SchemaRegistry {
 
     if (ids.length === 0) return [];
 
-    // The registry returns the ids of referrers in all contexts, without their contexts.
+    // The registry returns the ids of referrers in all contexts, without their contexts. So with
+    // several contexts, each id is looked up in each of them.
     const contexts = await this.listContexts(signal);
     if (contexts.length === 1) {
       const context = this.#findNamedContext(subject);
@@ -321,7 +327,8 @@ export class SchemaRegistry {
 
   /**
    * Returns one of `contexts` in which the id means another schema than in the default context.
-   * Returns undefined also if `subject` has the id, because this selects its context.
+   * Returns undefined if there is none, or if `subject` has a version with the id: then the
+   * subject's context applies, and the id is not ambiguous.
    */
   async findConflictingContext(
     id: number,
@@ -369,7 +376,7 @@ export class SchemaRegistry {
       subject === undefined
         ? undefined
         : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
-    // A context without a config of its own responds with 404.
+    // Without `defaultToGlobal`, a context that has no config of its own responds with 404.
     const defaultPath = this.context === undefined ? '/config' : '/config?defaultToGlobal=true';
     const level = inheritedLevel ?? (await fetchLevel(defaultPath)) ?? null;
     return { level, isDefault: true };
@@ -412,7 +419,8 @@ export class SchemaRegistry {
         signal,
       });
 
-    // Some registries can only compare with a single version. A new subject has none.
+    // Falls back to the latest version, because some registries can only compare with a single
+    // version. For a new subject, both requests return 404.
     let response = await checkCompatibility('versions');
     response ??= await checkCompatibility('versions/latest');
 
@@ -439,7 +447,7 @@ export class SchemaRegistry {
       path: `${buildSubjectPath(subject)}/versions`,
     });
 
-    // Older registries return only the id.
+    // Older registries return only the id, so a second request looks up the version.
     const { id, version } =
       response.version === undefined
         ? await this.#http.request<SchemaResponse>({ ...request, path: buildSubjectPath(subject) })
@@ -448,8 +456,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * Registers a schema of another registry. That one may not have checked it: Debezium writes names
-   * with hyphens.
+   * Registers a schema that comes from another registry, which may have accepted it without
+   * validation: Debezium writes names with hyphens. If the schema is rejected as invalid, it is
+   * registered again with `validateNewSchemas` turned off.
    */
   async registerCopy(
     subject: string,
@@ -507,22 +516,28 @@ export class SchemaRegistry {
       return;
     }
 
-    // Registries delete permanently only what is deleted already.
+    // Soft-deletes first, because registries permanently delete only what is soft-deleted.
     await this.#http.requestOptional({ ...request, path });
     await this.#http.request({ ...request, path: `${path}?permanent=true` });
   }
 
-  /** Whether subjects without a context mean those of another context than the default one. */
+  /**
+   * Whether the URL names a context other than the default one. Then a subject without a context
+   * prefix belongs to the URL's context.
+   */
   get #hidesDefaultContext(): boolean {
     return this.context !== undefined && this.context !== DEFAULT_CONTEXT;
   }
 
-  /** The context that the subject names, or else the URL. */
+  /** The context that the subject names, or else the context that the URL names. */
   #findNamedContext(subject = ''): string | undefined {
     return subject.startsWith(':.') ? getSubjectContext(subject) : this.context;
   }
 
-  /** Older registries do not return the subject of an id. */
+  /**
+   * The context of the response's subject. Older registries do not return the subject of an id, so
+   * the context of the request is the fallback.
+   */
   #getContextOf({ subject }: Partial<SchemaResponse>, requestedSubject?: string): string {
     if (typeof subject === 'string') return getSubjectContext(subject);
     return this.#findNamedContext(requestedSubject) ?? DEFAULT_CONTEXT;
@@ -538,13 +553,15 @@ export class SchemaRegistry {
     const context = this.#findNamedContext(subject);
     if (context === undefined) return request(toSubjectQuery(subject));
 
-    // With a subject of the default context, the registry would search all other contexts, too.
+    // Asks by context: given a subject of the default context, the registry would search all other
+    // contexts, too.
     if (context === DEFAULT_CONTEXT || parseSubject(subject).name === '') {
       return request(toContextQuery(context));
     }
 
-    // In other contexts, it searches only the subject. That still comes first, since it may be an
-    // alias, and since permissions are granted by subject.
+    // Given a subject of another context, the registry searches only that subject, so the whole
+    // context is the fallback. The subject is still tried first, since it may be an alias, and
+    // since permissions are granted by subject.
     const result = await ignoreNotFound(() => request(toSubjectQuery(subject)));
     return result ?? request(toContextQuery(context));
   }
@@ -571,7 +588,7 @@ export class SchemaRegistry {
     return ids.toSorted((a, b) => rank(a) - rank(b));
   }
 
-  /** Returns undefined also if the client may not read the schema. */
+  /** Returns undefined if the context has no such schema, or if the client may not read it. */
   async #findSchemaInContext(
     id: number,
     context: string,
@@ -586,7 +603,10 @@ export class SchemaRegistry {
     }
   }
 
-  /** `context` is that of the schema. */
+  /**
+   * Fetches the texts of all direct and indirect references. `context` is the schema's context, in
+   * which they are resolved.
+   */
   async #addReferences(
     response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'>,
     context: string,
@@ -642,7 +662,8 @@ export class SchemaRegistry {
     const resourceLabel = describeVersion(subject, version);
     const response = await this.#fetchSchema(path, resourceLabel, signal);
 
-    // The registry also searches other contexts for a subject that the default context lacks.
+    // The registry also searches other contexts for a subject that the default context lacks. Such
+    // a result counts as not found if the default context was requested.
     const isFromOtherContext =
       this.#findNamedContext(subject) === DEFAULT_CONTEXT &&
       this.#getContextOf(response, subject) !== DEFAULT_CONTEXT &&
@@ -686,8 +707,8 @@ const describeVersion = (subject: string, version: number | 'latest'): string =>
   version === 'latest' ? describeSubject(subject) : `version ${version} of ${subject}`;
 
 /**
- * Clients resolve `.` and `..` in URLs, even if they are encoded, so a request would reach another
- * path.
+ * Rejects the subjects "", "." and "..". HTTP clients resolve dots in URLs, even if they are
+ * encoded, so the request would reach another path.
  */
 function buildSubjectPath(subject: string, root = 'subjects'): string {
   if (/^\.{0,2}$/.test(subject)) {
@@ -699,7 +720,7 @@ function buildSubjectPath(subject: string, root = 'subjects'): string {
   return `/${root}/${encodeURIComponent(subject)}`;
 }
 
-/** Leaves out what old registries do not know. */
+/** Leaves out fields that have their default values, because old registries do not know them. */
 const toRequestBody = ({
   schemaType,
   schema,
@@ -709,7 +730,7 @@ const toRequestBody = ({
 }: SchemaWithMetadataAndRules): object => ({
   ...(schemaType === 'AVRO' ? {} : { schemaType }),
   ...(references.length === 0 ? {} : { references }),
-  // JSON leaves out undefined fields.
+  // Turns null into undefined, so that `JSON.stringify` leaves the field out.
   metadata: metadata ?? undefined,
   ruleSet: ruleSet ?? undefined,
   schema,

@@ -17,7 +17,7 @@ export interface ParsedSchema {
   /** The canonical text with `normalize=true`. */
   toNormalizedText(): string;
   /**
-   * Two schemas with the same value are the same schema. In contrast to `text`, it includes
+   * Two schemas with the same key are the same schema. Unlike `text`, the key includes the
    * referenced schemas.
    */
   toIdentityKey(): string;
@@ -27,7 +27,10 @@ export interface ParsedSchema {
   toFormat(format: string): string | undefined;
 }
 
-/** How messages name the two schemas: the registry compares in both directions. */
+/**
+ * `reader` and `writer` say which schema error messages call "new" and which "old", since the
+ * registry compares in both directions.
+ */
 export interface ComparisonOptions {
   readonly reader: 'new' | 'old';
   readonly writer: 'new' | 'old';
@@ -63,5 +66,8 @@ export interface SchemaFormat {
 
 export class InvalidSchema extends Error {}
 
-/** Even short schemas can have very many pairs of parts to compare. */
+/**
+ * Thrown by a comparison with `hasWorkLimit` that takes too long. Even short schemas can have very
+ * many pairs of parts to compare.
+ */
 export class ComparisonWorkLimitExceeded extends Error {}

@@ -48,7 +48,8 @@ export function buildAvroExample(
       return branch === undefined ? null : buildAvroExample(branch, enclosingRecords, budget);
     }
     case 'record':
-      // A record that always contains itself cannot be written.
+      // Stops with null at a record that contains itself, since it would never end, and when the
+      // budget is used up.
       if (isRecursive(type, enclosingRecords) || budget.remainingFields <= 0) return null;
 
       budget.remainingFields -= type.fields.length;

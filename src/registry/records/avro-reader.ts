@@ -14,7 +14,10 @@ import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
 import { decodeUtf8Strictly, tryDecodePrintableText } from './utf8.ts';
 
-/** Items such as null take no bytes, so that a few bytes could describe an endless array. */
+/**
+ * Limits the items that take no bytes, such as null. Otherwise a few bytes could describe an
+ * endless array.
+ */
 const MAX_EMPTY_ITEMS = 10_000;
 /** Decimals with more digits are treated as bytes. */
 const MAX_DECIMAL_DIGITS = 1000;
@@ -24,7 +27,7 @@ export class AvroReader {
   readonly #view: DataView;
   readonly #isHumanReadable: boolean;
   readonly #keepsLogicalBytes: boolean;
-  /** The place of the value that is being read. */
+  /** The field names and indexes that lead to the value that is being read, for error messages. */
   readonly #path: (string | number)[] = [];
   #position = 0;
   #emptyItemCount = 0;
@@ -39,7 +42,7 @@ export class AvroReader {
     this.#keepsLogicalBytes = keepsLogicalBytes;
   }
 
-  /** Its errors name the field. */
+  /** Reads the top-level value. An error names the path of the field that could not be read. */
   readRoot(type: AvroType): string {
     try {
       return this.#readValue(type);
@@ -123,7 +126,8 @@ export class AvroReader {
     }
 
     const text = decodeLatin1(bytes);
-    // The writer refuses such bytes, or takes them for the number that they look like.
+    // Prints a decimal as a number if its bytes look like text. `AvroWriter` would refuse that
+    // text, or take it for the number that it looks like.
     return isDecimal && looksLikeText(text)
       ? formatDecimal(bytes, scaleOf(props))
       : JSON.stringify(text);
@@ -150,7 +154,7 @@ export class AvroReader {
     }
   }
 
-  /** Each value has its own scale, after its digits. */
+  /** Reads Avro's `big-decimal`: the unscaled value as bytes, followed by the scale. */
   #tryReadBigDecimal(): string | undefined {
     try {
       const unscaledBytes = this.#readBytes(this.#readSize());
@@ -161,7 +165,8 @@ export class AvroReader {
         ? formatDecimal(unscaledBytes, scale)
         : `${formatDecimal(unscaledBytes, 0)}E${-scale}`;
     } catch {
-      // The rest of the record can still be read.
+      // The caller shows a malformed value as plain bytes, so that the rest of the record stays
+      // readable.
       return undefined;
     }
   }
@@ -254,8 +259,8 @@ export class AvroReader {
 }
 
 /**
- * Whether people could have written this for a decimal, such as `1,50`, `£5` or `n/a`. In Avro's
- * JSON, it would be the bytes of quite another number.
+ * Whether a string for a decimal looks like text that a person typed, such as `1,50`, `£5` or
+ * `n/a`. Avro's JSON encoding would take its characters as the bytes of quite another number.
  */
 export const looksLikeText = (text: string): boolean =>
   /^[\t\n\r -~]*$/.test(text) ||

@@ -43,7 +43,10 @@ export function formatAvroDateOrTime(value: bigint, logicalType: string): string
   return toIsoTimestamp(value, format.unitsPerMs)?.slice(format.sliceStart, format.sliceEnd);
 }
 
-/** The inverse function. Returns undefined for a time that is more precise than the type. */
+/**
+ * The inverse of `formatAvroDateOrTime`. Returns undefined for a time that is more precise than the
+ * type.
+ */
 export function parseAvroDateOrTime(text: string, logicalType: string): bigint | undefined {
   if (logicalType === 'date') {
     return isValidDate(text) ? BigInt(Date.parse(text)) / MS_PER_DAY : undefined;
@@ -81,7 +84,10 @@ const isTimeOfDay = ({ sliceStart }: TimeFormat): boolean => sliceStart === TIME
 const isWithinDay = (value: bigint, { unitsPerMs }: TimeFormat): boolean =>
   value >= 0n && value < MS_PER_DAY * unitsPerMs;
 
-/** JavaScript accepts February 30 as March 1. */
+/**
+ * Prints the parsed date and compares it with the text, because `Date.parse` rolls a day such as
+ * February 30 over into March.
+ */
 function isValidDate(text: string): boolean {
   const epochMs = /^(?:\d{4}|[+-]\d{6})-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
   return !Number.isNaN(epochMs) && new Date(epochMs).toISOString().startsWith(text);

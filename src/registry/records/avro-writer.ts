@@ -33,7 +33,7 @@ type BytesType = PrimitiveType | FixedType;
 interface Branch {
   readonly index: number;
   readonly json: Json;
-  /** The JSON names the type. */
+  /** Whether the JSON names the type, as in `{"int": 1}`. */
   readonly isNamed?: boolean;
 }
 
@@ -55,7 +55,10 @@ export class AvroWriter {
   #lossRank = LOSS_RANK.none;
   /** The fields whose defaults are being written. */
   readonly #defaultsInProgress = new Set<AvroField>();
-  /** Without it, unions within unions would be tried exponentially often. */
+  /**
+   * The branch that was chosen for each value and union. Without this cache, unions within unions
+   * would be tried exponentially often.
+   */
   #branchCache: Map<Json, Map<UnionType, Branch | Error>> | undefined;
 
   toBytes(): Uint8Array<ArrayBuffer> {
@@ -108,7 +111,7 @@ export class AvroWriter {
     }
   }
 
-  /** Without their length. */
+  /** Writes the bytes without a length prefix. */
   writeRawBytes(type: BytesType, json: Json, path: string): void {
     this.#append(this.#toBytesTrackingLoss(type, json, path));
   }
@@ -155,12 +158,17 @@ export class AvroWriter {
     }
   }
 
-  /** Defaults have Avro's own form: bytes are always bytes, and values of unions have no name. */
+  /**
+   * Whether a field's default is being written. Defaults follow Avro's own rules: a string for
+   * bytes is always taken as bytes, and the value of a union does not name its type.
+   */
   get #isWritingDefault(): boolean {
     return this.#defaultsInProgress.size > 0;
   }
 
-  /** Schemas that are already registered may have defaults without an end. */
+  /**
+   * Throws if a default contains itself, which is possible in a schema that is already registered.
+   */
   #writeDefault(field: AvroField, json: Json, path: string): void {
     if (this.#defaultsInProgress.has(field)) {
       throw createErrorAtJsonPath(
@@ -310,7 +318,8 @@ function findCandidateBranches(
     ? [...matchingBranches, ...namedBranches]
     : [...namedBranches, ...matchingBranches];
 
-  // If there is only one other type, its own error is more precise.
+  // No type matches. If the union has only one type besides null, that type is tried anyway,
+  // because its own error is more precise.
   if (candidates.length === 0 && nonNullBranches.length === 1 && json !== null) {
     return nonNullBranches;
   }
@@ -391,7 +400,8 @@ function parseInteger(type: PrimitiveType, json: Json, path: string): bigint {
 
 function parseFloatingPoint(kind: 'float' | 'double', json: Json, path: string): number {
   if (json instanceof JsonNumber) {
-    // The parser of schemas writes defaults that are not numbers with quotes.
+    // The schema parser stores a default of NaN or Infinity as a `JsonNumber` whose text is in
+    // quotes.
     if (json.text.startsWith('"')) return Number(json.text.replaceAll('"', ''));
     const value = kind === 'float' ? roundToFloat(json) : Number(json.text);
     if (Number.isFinite(value)) return value;

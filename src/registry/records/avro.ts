@@ -12,7 +12,8 @@ export function parseAvroType({ schema, references }: SchemaWithReferences): Avr
   const referencedSchemas = new Map(
     references.map((reference) => [reference.name, reference.schema]),
   );
-  // `false` skips the validation of the schema.
+  // Skips the validation of names and defaults, because the records of a schema that breaks those
+  // rules must still be readable.
   return parseAvroSchema(schema, referencedSchemas, false).type;
 }
 
@@ -25,7 +26,7 @@ export function createAvroCodec(
   usesRegistrySerializer = true,
 ): RecordCodec {
   const type = parseAvroType(schema);
-  // With the schema `bytes`, these serializers write the bytes without a length.
+  // With the schema `bytes`, the serializers of a registry write the bytes without a length.
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
 
   return {

@@ -19,7 +19,10 @@ export interface DecodeOptions {
    * without the names of their types. `encode` accepts most of this form, too.
    */
   readonly isReadable?: boolean;
-  /** Leaves Avro's big-decimal, duration and uuid as bytes, which released tests may compare. */
+  /**
+   * With `isReadable`, leaves Avro's big-decimal, duration and uuid as bytes, because users'
+   * existing tests may compare them in that form.
+   */
   readonly keepsLogicalBytes?: boolean;
 }
 
@@ -33,15 +36,16 @@ export type FieldAndJsonNamePairs = readonly (readonly [string, string])[];
 export const MAX_EXAMPLE_FIELDS = 1000;
 
 /**
- * With a schema of a registry, the data begins after the schema's id, and for Protobuf with the
- * message indexes.
+ * Converts the data of a record. With a schema of a registry, the data is what follows the schema's
+ * id. For Protobuf, it begins with the message indexes.
  */
 export interface RecordCodec {
   /** Returns JSON in one line. Throws an Error if the data does not match the schema. */
   decode(data: Uint8Array, options?: DecodeOptions): string;
   /**
-   * Throws an Error that names the path of the wrong field, and what is expected there. `message`
-   * is the full name of a Protobuf message; the default is the first one of the schema.
+   * Throws an Error that names the path of the wrong field, and what is expected there.
+   * `messageName` is the full name of a Protobuf message; the default is the first one of the
+   * schema.
    */
   encode(json: string, messageName?: string): Uint8Array<ArrayBuffer>;
   /**
@@ -49,9 +53,13 @@ export interface RecordCodec {
    * examples.
    */
   buildExample(messageName?: string): string;
-  /** Only Protobuf's fields have two names. */
+  /**
+   * Only Protobuf codecs have this method, because only their fields have a second name in JSON.
+   */
   listJsonNames?(): FieldAndJsonNamePairs;
-  /** Only Protobuf schemas have several types of messages. */
+  /**
+   * Only Protobuf codecs have this member, because only their schemas have several message types.
+   */
   readonly messages?: {
     /** The full names in the order of the schema. */
     readonly names: readonly string[];

@@ -20,13 +20,14 @@ import { compileSchemaPattern } from './json-patterns.ts';
 
 /**
  * Gives the validator a small substitute for each number, because JavaScript's numbers would lose
- * digits. Equal numbers have the same substitute, and only integers have an integer.
+ * digits. Equal numbers get the same substitute. A substitute is an integer only if its number is
+ * one.
  */
 export class NumberSubstitutes {
   readonly #substituteByKey = new Map<string, number>();
   readonly #numbers: JsonNumber[] = [];
 
-  /** JavaScript's own values, with substitutes. */
+  /** Converts JSON to plain JavaScript values, with a substitute in place of each number. */
   toPlainValue(json: Json): unknown {
     if (json instanceof JsonNumber) return this.#substitute(json);
     if (isArray(json)) return json.map((item) => this.toPlainValue(item));
@@ -36,7 +37,7 @@ export class NumberSubstitutes {
     );
   }
 
-  /** The inverse function. */
+  /** The inverse of `toPlainValue`. */
   toExactJson(value: unknown): Json {
     if (typeof value === 'number') return this.#numbers[Math.floor(value)] as JsonNumber;
     if (Array.isArray(value)) return value.map((item) => this.toExactJson(item));
@@ -44,7 +45,10 @@ export class NumberSubstitutes {
     return new Map(Object.entries(value).map(([name, member]) => [name, this.toExactJson(member)]));
   }
 
-  /** Forgets the numbers of the record afterwards. */
+  /**
+   * Calls `callback` with the record as a plain value. Then drops the substitutes that the record
+   * added, so that they do not pile up.
+   */
   runWithSubstitutedNumbers<T>(record: Json, callback: (plainValue: unknown) => T): T {
     const { length } = this.#numbers;
     try {
@@ -73,7 +77,10 @@ function toNumberKey(number: JsonNumber): string {
   return `${digits}e${exponent}`;
 }
 
-/** The validator would find inherited members such as `toString`. */
+/**
+ * Creates an object without a prototype, so that the validator does not find inherited members such
+ * as `toString`.
+ */
 const toNullPrototypeObject = (
   members: readonly (readonly [string, unknown])[],
 ): Record<string, unknown> =>
@@ -103,8 +110,8 @@ const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSc
 ]);
 
 /**
- * Up to draft 7, these keywords have no effect beside `$ref`. Other members stay, because
- * references may point into them.
+ * Up to draft 7, these keywords have no effect beside `$ref`, so they are removed. Other members
+ * stay, because references may point into them.
  */
 const IGNORED_BESIDE_REF_PATTERN =
   /^(?:\$?id|type|enum|const|format|pattern|required|not|if|(?:all|any|one|multiple)Of|(?:m|exclusiveM)(?:in|ax)[a-zA-Z]+|(?:additional|unique)Items|items|contains|(?:additional|pattern)Properties|propertyNames|dependencies)$/;
@@ -112,7 +119,10 @@ const IGNORED_BESIDE_REF_PATTERN =
 /** The validator skips this member, which holds `properties` that have no effect beside `$ref`. */
 export const IGNORED_SCHEMA_KEYWORD = '~ignored';
 
-/** The members of these keywords have names that users chose. */
+/**
+ * The members of these keywords have names that users chose, so their names must not be treated as
+ * keywords.
+ */
 const NAMED_MEMBERS_KEYWORD_PATTERN =
   /^(?:properties|definitions|\$defs|dependencies|dependentSchemas|dependentRequired)$/;
 
@@ -183,7 +193,10 @@ export function toValidatorSchema(
   return schema;
 }
 
-/** The keywords that have an effect in the draft, with the names of later drafts. */
+/**
+ * The keywords that have an effect in the draft. Those of draft 4 get their later names, such as
+ * `$id` for `id`.
+ */
 function listEffectiveKeywords(
   json: JsonObject,
   draft: JsonSchemaDraft,
@@ -222,8 +235,9 @@ function createPatternCheck(pattern: string): Refinement {
 }
 
 /**
- * The validator takes only the text of a pattern in `patternProperties`. One that needs flags, or
- * does not compile, stays as it is, and the validator refuses it when it needs it.
+ * For `patternProperties`, the validator takes the text of a pattern, without flags. A pattern that
+ * needs flags, or does not compile, is returned unchanged; the validator fails on it only when it
+ * has to apply it.
  */
 function toValidatorPattern(pattern: string): string {
   const regExp = compileSchemaPattern(pattern);

@@ -1,6 +1,6 @@
 /**
- * Reads the patterns of JSON schemas. Java's validators accept more than JavaScript does for
- * Unicode text, such as `\_`.
+ * Compiles the patterns of JSON schemas. Java's validators accept syntax that JavaScript's Unicode
+ * mode rejects, such as `\_`, so such patterns are rewritten.
  */
 
 /**
@@ -8,7 +8,10 @@
  * these.
  */
 const TOKEN_PATTERN = /\\[pPu]\{[^}]*\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]|\{\d+(?:,\d*)?\}|[{}\]]/gu;
-/** A hyphen beside a class such as `\w` is no range. */
+/**
+ * Within `[…]`, matches an escape sequence. A class such as `\w` is matched with the hyphens beside
+ * it, which are literal and get escaped.
+ */
 const CLASS_TOKEN_PATTERN = /-?\\[dDsSwW]-?|\\[^]/gu;
 
 const JAVA_ANCHOR_REPLACEMENTS: Readonly<Record<string, string>> = {
@@ -17,7 +20,7 @@ const JAVA_ANCHOR_REPLACEMENTS: Readonly<Record<string, string>> = {
   '\\Z': '(?=\\n?(?![^]))',
 };
 
-/** Returns undefined if JavaScript has no such pattern. */
+/** Returns undefined if JavaScript cannot compile the pattern, even after it is rewritten. */
 export function compileSchemaPattern(pattern: string): RegExp | undefined {
   const [flagPrefix = '', flags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? [];
   const body = pattern.slice(flagPrefix.length);
@@ -35,7 +38,10 @@ function toStrictToken(token: string): string {
   );
 }
 
-/** After a backslash, all characters but letters and digits mean themselves. */
+/**
+ * Rewrites an escape such as `\_` as `\u{5f}`. In Java, an escaped character other than a letter or
+ * digit means itself.
+ */
 function toStrictEscape(token: string): string {
   if (!/^\\[^a-zA-Z\d]$/u.test(token)) return token;
 

@@ -90,8 +90,9 @@ export function createJsonSchemaCodec(schemaWithReferences: SchemaWithReferences
 }
 
 /**
- * The validator looks for the fragment of `other.json#/definitions/Id` in the current document
- * first, unless it knows the whole address.
+ * Adds an entry for each reference with a fragment, such as `other.json#/definitions/Id`. Without
+ * an entry for the whole address, the validator looks for the fragment in the current document
+ * first.
  */
 function addFragmentsOfReferences(
   schemasByAddress: Record<string, Schema>,
@@ -106,7 +107,8 @@ function addFragmentsOfReferences(
 
     try {
       const document = documents.get(address) ?? documents.get(new URL(address, baseUri).href);
-      // With the same file name in two folders, the place of the reference decides.
+      // Skips a file name that exists in two folders, because its meaning depends on the document
+      // that contains the reference.
       const isAmbiguous = [...documents].some(
         ([otherAddress, other]) => other !== document && otherAddress.endsWith(`/${address}`),
       );
@@ -127,16 +129,24 @@ function listReferences(schema: unknown): readonly string[] {
   );
 }
 
-/** Beside `$ref`, the validator gets no `$id`. The names of references are still relative to it. */
+/**
+ * Reads `$id` from the text. The schema for the validator lacks it if it stands beside `$ref`, but
+ * the names of references are still relative to it.
+ */
 function readSchemaId(schema: string): string {
   const { $id } = Object(JSON.parse(schema)) as { readonly $id?: unknown };
   return typeof $id === 'string' ? $id : '';
 }
 
-/** These errors only say that there are others. */
+/**
+ * Errors of these keywords only say that a subschema failed, so more specific errors are preferred.
+ */
 const SUMMARY_KEYWORDS = new Set(['boolean', 'anyOf', 'oneOf', 'allOf', '$ref']);
 
-/** Returns an error for one place. The types in `anyOf` have an error each. */
+/**
+ * Returns one error for the first place that failed. It joins all messages for that place, since
+ * each alternative of `anyOf` has its own.
+ */
 function toFirstError(errors: readonly SchemaError[], substitutes: NumberSubstitutes): Error {
   const specificErrors = errors.filter(({ keyword }) => !SUMMARY_KEYWORDS.has(keyword));
   const firstError = specificErrors[0] ?? errors[0];

@@ -29,7 +29,7 @@ export const parseRecordJson = (text: string): Json =>
     },
   });
 
-/** UTF-8 cannot contain half of a surrogate pair. */
+/** Also refuses half of a surrogate pair, because UTF-8 cannot encode it. */
 export function requireString(json: Json, path: string): string {
   if (typeof json !== 'string') throw createMismatchError(path, 'text', json);
   if (/\p{Surrogate}/u.test(json)) {

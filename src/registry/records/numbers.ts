@@ -2,10 +2,13 @@
 import { compareNumbers } from '../formats/json/decimal.ts';
 import { JsonNumber } from '../../basics/json-text.ts';
 
-/** JSON has no such numbers, so they are strings. */
+/** JSON has no numbers for these values, so they are written as strings. */
 export const NON_FINITE_NUMBER_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 
-/** Large numbers have an exponent, unlike integers. */
+/**
+ * Prints a double as JSON. A value beyond 2^53 gets an exponent, so that it does not look like an
+ * exact integer.
+ */
 export function formatDouble(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
   if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return value.toExponential();
@@ -29,7 +32,8 @@ export function formatFloat(value: number): string {
 }
 
 /**
- * Rounds once, as Java does. The nearest double can be halfway between two floats although the
+ * Rounds the decimal text directly to a float, as Java does. Rounding to a double first can give
+ * the wrong float, because that double can be exactly halfway between two floats although the
  * number is not.
  */
 export function roundToFloat(number: JsonNumber): number {
@@ -47,8 +51,8 @@ export function roundToFloat(number: JsonNumber): number {
 }
 
 /**
- * Whether a double keeps all digits of the number. Programs read 0.1 as 0.1 again, although no
- * double is a tenth.
+ * Whether the number survives a conversion to a double and back to text. 0.1 does, although no
+ * double is exactly a tenth.
  */
 export function fitsInDouble(number: JsonNumber): boolean {
   const value = Number(number.text);
@@ -57,7 +61,10 @@ export function fitsInDouble(number: JsonNumber): boolean {
   return compareNumbers(number, new JsonNumber(String(value))) === 0;
 }
 
-/** Floats, and the numbers halfway between them, are multiples of 2^-150. */
+/**
+ * The exact decimal value of a float, or of a number halfway between two floats. All of them are
+ * multiples of 2^-150.
+ */
 function toExactDecimal(value: number): JsonNumber {
   const digits = BigInt(value * 2 ** 150) * 5n ** 150n;
   return new JsonNumber(`${digits}e-150`);

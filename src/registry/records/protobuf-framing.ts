@@ -1,4 +1,7 @@
-/** What the bytes after the id of a Protobuf schema tell without the schema. */
+/**
+ * Checks, without the schema, whether the data of a Protobuf record begins with the message
+ * indexes.
+ */
 import protobuf from 'protobufjs/light.js';
 import { readProtobufFields } from '../../wire/protobuf-fields.ts';
 
@@ -24,8 +27,9 @@ function readMessageIndexes(bytes: Uint8Array): {
 }
 
 /**
- * Indexes are not mistaken for fields, unless their message is nested four levels deep: a smaller
- * count would be a field with the number 0.
+ * Whether the data parses as Protobuf fields from its first byte. Data with message indexes does
+ * not, unless its message is nested at least four levels deep: a smaller count of indexes reads as
+ * a field with the invalid number 0.
  */
 export function isMessageWithoutIndexes(data: Uint8Array): boolean {
   try {

@@ -1,7 +1,7 @@
 /**
- * Reads Protobuf's JSON format into the messages of protobufjs. Its own reader takes JavaScript's
- * numbers, which have lost digits already, drops the sign of -0.0, and does not name the wrong
- * field.
+ * Reads Protobuf's JSON format into the messages of protobufjs. The library's own reader is not
+ * used, because it takes JavaScript's numbers, which have lost digits already, drops the sign of
+ * -0.0, and does not name the wrong field.
  */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
@@ -65,7 +65,8 @@ function selectValueField(json: Json, path: string): string {
   if (typeof json === 'boolean') return 'bool_value';
   if (!(json instanceof JsonNumber)) return isArray(json) ? 'list_value' : 'struct_value';
 
-  // Nothing tells users that the id in a Struct is a double.
+  // A Value stores every number as a double, which users may not know. So an integer that would
+  // lose digits, such as a long id, is refused.
   if (json.isInteger && !fitsInDouble(json) && !isShortestDouble(json)) {
     throw createMismatchError(path, 'a number that a double holds with all digits, or text', json);
   }
@@ -112,7 +113,7 @@ function parseFields(
   if (!isObject(json)) throw createMismatchError(path, `an object for ${type.name}`, json);
 
   const { fieldsArray: fields } = type;
-  // Fields may have names such as `toString`.
+  // The object has no prototype, because fields may have names such as `toString`.
   const message = Object.create(null) as Record<string, unknown>;
   const jsonNameByFieldOrOneof = new Map<object, string>();
 
@@ -149,7 +150,9 @@ function parseFields(
   return message;
 }
 
-/** For other fields, null means that they are not set. */
+/**
+ * Only a `Value` or `NullValue` can hold null. For other fields, null means that they are not set.
+ */
 const canHoldNull = ({ repeated, map, resolvedType }: Field): boolean =>
   !repeated && !map && /^\.google\.protobuf\.(?:Null)?Value$/.test(resolvedType?.fullName ?? '');
 
@@ -223,8 +226,8 @@ function parseEnumValue(type: Enum, json: Json, path: string): number {
 }
 
 /**
- * Both alphabets of base64 are allowed, and the padding is optional. Text with bits that no byte
- * holds is not base64.
+ * Accepts the standard and the URL-safe alphabet, with or without padding. Refuses text whose last
+ * character has leftover bits that are not zero.
  */
 function parseBase64(json: Json, path: string): Uint8Array {
   if (typeof json !== 'string') throw createMismatchError(path, 'bytes in base64', json);
@@ -239,7 +242,7 @@ function parseBase64(json: Json, path: string): Uint8Array {
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }
 
-/** All numbers may be in quotes. */
+/** Also accepts a number in quotes, as Protobuf's JSON format does. */
 function toJsonNumber(json: Json): JsonNumber | undefined {
   if (json instanceof JsonNumber) return json;
   if (typeof json !== 'string' || json.length > MAX_DIGITS) return undefined;
@@ -259,7 +262,7 @@ function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string):
   return value;
 }
 
-/** The library takes large integers as text. */
+/** Returns an integer beyond 2^53 as text, which the library accepts without losing digits. */
 function parseInteger(type: string, json: Json, path: string): number | string {
   const number = toJsonNumber(json);
   const value = number && toUnscaledInteger(number, 0);

@@ -1,7 +1,7 @@
 /**
  * Writes Protobuf's JSON format. Fields with the default value are included, as in Confluent's
- * console tools. Fields that know whether they are set are left out if they are not, so that the
- * JSON can be converted back.
+ * console tools. Fields with explicit presence are left out if they are not set, so that the JSON
+ * can be converted back.
  */
 import protobuf, { type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
@@ -11,9 +11,15 @@ import { formatDouble, formatFloat } from './numbers.ts';
 import { getJsonForm, type ProtobufFieldValues, type ProtobufTypes } from './protobuf-types.ts';
 import { tryDecodeUtf8 } from './utf8.ts';
 
-/** No valid text is decoded as half of a surrogate pair. */
+/**
+ * Stands for a string that is not valid UTF-8. It is half of a surrogate pair, which valid text
+ * never decodes to.
+ */
 const INVALID_UTF8_MARKER = '\ud800';
-/** The library limits the depth of each message, but an Any begins a new one. */
+/**
+ * Limits nested Any messages. The library's own depth limit does not cover them, because the
+ * content of each Any is decoded separately.
+ */
 const MAX_ANY_DEPTH = 100;
 
 /** Keeps unknown fields and marks invalid text, so that errors can name their place. */
@@ -33,7 +39,7 @@ function decodeMessage(type: Type, data: Uint8Array, path: string): ProtobufFiel
   try {
     return type.decode(new LosslessReader(data));
   } catch (error) {
-    // The library reports only positions in its buffer.
+    // Replaces the library's message for truncated data, which names only positions in its buffer.
     if (!getErrorMessage(error).startsWith('index out of range')) throw error;
     throw createErrorAtJsonPath(path, 'the data is truncated, or has another schema');
   }
@@ -57,7 +63,8 @@ export class ProtobufPrinter {
     // Well-known types appear as a string ('text'), as their only field, as a Value or as an Any.
     const jsonForm = getJsonForm(type);
     const unknownFields = (message['$unknowns'] ?? []) as readonly Uint8Array[];
-    // JSON that is meant to be encoded again must not lose fields unnoticed.
+    // Only the readable form shows unknown fields. Other JSON may be encoded again and would
+    // silently lose them, so they are an error.
     const canShowUnknownFields = this.#isHumanReadable && jsonForm === 'fields';
     if (unknownFields[0] !== undefined && !canShowUnknownFields) {
       throw createUnknownFieldError(type, unknownFields[0], path);
@@ -204,8 +211,8 @@ function printAsString(type: Type, message: ProtobufFieldValues, path: string): 
 }
 
 /**
- * `bytes` begins with the tag. Values that the type of their field does not have are unknown
- * fields, too.
+ * `bytes` is the unknown field, beginning with its tag. The library also counts a known field as
+ * unknown if its value does not fit its type.
  */
 function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): Error {
   const fieldNumber = protobuf.Reader.create(bytes).uint32() >>> 3;

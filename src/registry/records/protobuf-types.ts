@@ -40,7 +40,7 @@ export function getJsonForm({
     : 'fields';
 }
 
-/** The place of a declaration. */
+/** What a declaration inherits from its file and its enclosing messages. */
 interface DeclarationContext {
   readonly scope: string;
   readonly edition: string;
@@ -48,9 +48,9 @@ interface DeclarationContext {
 }
 
 /**
- * The types of a file, of its references, and of the files that every registry knows. A file is
- * added when one of its types is needed, so that files with options, such as those of
- * protovalidate, have no effect.
+ * The types of a file, of its references, and of the well-known files. A file is added only when
+ * one of its types is needed, so files that only define options, such as those of protovalidate,
+ * are never loaded.
  */
 export class ProtobufTypes {
   readonly #root = new protobuf.Root();
@@ -262,7 +262,10 @@ const getFieldName = ({ name, group }: ProtoField): string =>
 
 type Features = Readonly<Record<string, string>>;
 
-/** Since 2023, features such as the encoding of repeated fields are options. */
+/**
+ * Collects the `features` options. In Protobuf's editions, they select behavior such as the
+ * encoding of repeated fields.
+ */
 function extractFeatures(options: readonly ProtoOption[]): Features {
   const entries = options.flatMap(({ path, value }): (readonly [string, unknown])[] => {
     const [optionName = '', featureName] = path[0].name.split('.');

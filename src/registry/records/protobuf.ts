@@ -93,8 +93,8 @@ export function createProtobufMessageCodec(
 }
 
 /**
- * An import may be missing if the messages use none of its types, as with files that only declare
- * options.
+ * Reports missing imports only if the types cannot be loaded. An import may be missing if the
+ * messages use none of its types, as with files that only declare options.
  */
 function loadTypes(file: ProtoFile, references: SchemaWithReferences['references']): ProtobufTypes {
   try {
@@ -112,7 +112,7 @@ function loadTypes(file: ProtoFile, references: SchemaWithReferences['references
   }
 }
 
-/** The well-known types are built in. */
+/** The imports that the user has to supply. Those of `google/protobuf/` are built in. */
 const listImports = (file: ProtoFile): readonly string[] =>
   [...file.imports, ...file.publicImports].filter((path) => !path.startsWith('google/protobuf/'));
 

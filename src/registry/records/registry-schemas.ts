@@ -18,10 +18,10 @@ export interface TopicValidationConfig {
 export class RegistrySchemas {
   readonly #topic: SchemasTopic;
   #state = new RegistryState();
-  /** Checks know which ids they have accepted, so they are kept until a schema changes. */
+  /** A check caches the ids that it has accepted, so it is reused until a schema changes. */
   #checkByTopic = new WeakMap<TopicValidationConfig, RecordCheck>();
 
-  /** Without `getTopicEnd`, each `catchUp` sends a request. */
+  /** Without `getTopicEnd`, each `catchUp` sends a request for the end offset of the topic. */
   constructor(kafka: Kafka, getTopicEnd?: SchemasTopicOptions['getTopicEnd']) {
     this.#topic = new SchemasTopic(
       { kafka, name: SCHEMAS_TOPIC, getTopicEnd },

@@ -17,7 +17,10 @@ import {
   parseSchemaIdPrefix,
 } from './schema-id.ts';
 
-/** The class whose errors clients of Confluent Server see. */
+/**
+ * The class of Confluent Server's validator. Error messages begin with it, so that clients see the
+ * same name here.
+ */
 const INTERCEPTOR_CLASS_NAME = 'io.confluent.kafka.schemaregistry.validator.RecordSchemaValidator';
 
 type SubjectNameStrategy = (
@@ -143,8 +146,8 @@ class RecordPartCheck {
   }
 
   /**
-   * All versions with this id in the context of the subject, also those before a reset: serializers
-   * do not register again.
+   * All versions with this id in the context of the subject. Includes those from before a test
+   * reset the broker, because running serializers keep their ids and do not register again.
    */
   #findVersions(id: number | string, subject: string): readonly SchemaVersion[] {
     const context = getSubjectContext(subject);

@@ -62,7 +62,7 @@ export class QueryParameters {
     return this.#searchParams.getAll(name);
   }
 
-  /** Python and .NET send `True` and `False`. */
+  /** Ignores case, because the clients for Python and .NET send `True` and `False`. */
   getBoolean(name: string): boolean {
     return asBoolean(this.#searchParams.get(name)) === true;
   }

@@ -163,12 +163,15 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
   },
 ];
 
-/** No subject has an association, so of these filters only `lifecycle=NONE` matches any. */
+/**
+ * Whether the query asks only for subjects that are associated with a resource. This registry
+ * stores no associations, so the result is empty unless the filters include `lifecycle=NONE`.
+ */
 const requiresAssociation = (query: RouteRequest['query']): boolean =>
   ['resourceType', 'associationType', 'lifecycle'].some((name) => query.getString(name)) &&
   !query.getAll('lifecycle').some((lifecycle) => lifecycle.toUpperCase() === 'NONE');
 
-/** The names under which clients also find subjects, by subject. */
+/** The aliases of each subject. */
 function collectAliases(state: RouteRequest['state'], prefix: string): Map<string, string[]> {
   const aliasesBySubject = new Map<string, string[]>();
   for (const [subject, { alias }] of state.listSubjectConfigs()) {

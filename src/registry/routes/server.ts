@@ -83,8 +83,8 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
       });
     },
   },
-  // Serializers first request the topic's associations. If there are none, they derive the subject
-  // from the topic.
+  // Responds with an empty list. Serializers first request the topic's associations, and if there
+  // are none, they derive the subject from the topic.
   ...ASSOCIATION_PATHS.map((path): RegistryRoute => ({ method: 'GET', path, handle: () => [] })),
   ...(['POST', 'PUT', 'DELETE'] as const).flatMap((method) =>
     ['/associations', '/associations/resources/{resourceId}'].map(

@@ -46,7 +46,8 @@ import { refuseTagChanges, refuseTagSearch } from './tag-requests.ts';
  */
 export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): SchemaContent {
   const { schema } = body;
-  // An empty text would mean the schema of the previous version.
+  // Refuses a schema that is sent as JSON instead of a string. It must not be treated as an empty
+  // text, which means the schema of the previous version.
   if (typeof schema === 'object' && schema !== null) {
     throw new RegistryError(
       400,
@@ -72,7 +73,7 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
   };
 }
 
-/** Clients store ids in 32 bits. */
+/** Refuses values above 2^31-1, because clients store ids in 32 bits. */
 function readInt32Field({ body }: RouteRequest, name: 'id' | 'version'): number | undefined {
   const value = asInteger(body[name]);
   if (value !== undefined && value > 2 ** 31 - 1) {
@@ -92,7 +93,8 @@ function findRequestedVersion(request: RouteRequest): SchemaVersion {
   const version = parseVersionParameter(request);
   const schemaVersion = requireVersion(state, subject, version, query.getBoolean('deleted'));
 
-  // Confluent's registry ignores unknown formats, but converts the schema to this one.
+  // Refuses `format=logical` instead of ignoring it like an unknown format, because Confluent's
+  // registry would return a converted schema.
   if (query.getString('format')?.toLowerCase() === 'logical') {
     throw invalidSchemaError(
       'This registry does not support format=logical; leave it out to get the schema as it was registered',
@@ -146,7 +148,8 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
             return toVersionResponse(schemaVersion, await formatSchemaText(request, schemaVersion));
           }
         } catch (error) {
-          // In other contexts, the schema may lack its references.
+          // Skips another context in which the schema is invalid, since its references may not
+          // exist there.
           if (subject === request.subject || !isInvalidSchemaError(error)) throw error;
         }
       }

@@ -1,6 +1,7 @@
 /**
- * The registry stores the tags in a schema's text, but neither edits nor searches them. Rules
- * encrypt fields by their tags, so a request whose result depends on this work is refused.
+ * The registry stores the tags in a schema's text, but neither edits nor searches them. It refuses
+ * a request whose result would depend on editing or searching tags. Ignoring the request would be
+ * unsafe, because rules encrypt fields by their tags.
  */
 import type { SchemaContent, SchemaVersion } from '../entities.ts';
 import { invalidSchemaError } from '../errors.ts';
@@ -45,7 +46,7 @@ export async function refuseTagChanges(
     );
   }
 
-  // An import keeps each schema as it is.
+  // `propagateSchemaTags` does not apply to an import, which keeps each schema as it is.
   if (!shouldPropagate || isImporting(getEffectiveMode(state, subject))) return;
 
   const keptTags = new Set(newTags.map(describeTag));

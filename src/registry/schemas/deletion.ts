@@ -95,9 +95,9 @@ export function deleteSubject(
 }
 
 /**
- * A schema cannot be parsed without those to which it refers. A soft-deleted one is still served by
- * its id, so it prevents a permanent deletion, too. `deletedSubject` is deleted as a whole, so its
- * versions may refer to each other.
+ * Refuses to delete a version that another schema refers to, because that schema could no longer be
+ * parsed. A soft-deleted referrer is still served by its id, so it prevents a permanent deletion,
+ * too. Referrers in `deletedSubject` do not count, since that subject is deleted as a whole.
  */
 function requireUnreferenced(
   state: RegistryState,

@@ -91,7 +91,8 @@ export function findSchemaById(
     if (match !== undefined) return match;
   }
 
-  // Clients may still use ids from before a test reset the broker or restored a snapshot.
+  // Falls back to the versions from before a test reset the broker or restored a snapshot, because
+  // clients may still use their ids.
   const preResetVersions = state
     .listPreResetVersions()
     .filter(

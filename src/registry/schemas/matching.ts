@@ -45,8 +45,9 @@ export async function buildCandidateSchema(
 }
 
 /**
- * The id of equal content in the same context, also in other subjects or before a reset. A GUID
- * covers only the names of references, which may have meant other schemas then.
+ * The id of equal content in the same context, also in other subjects or from before a reset. For a
+ * schema from before a reset, the targets of its references are compared, too: the GUID covers only
+ * their subjects and versions, which may have held other schemas then.
  */
 export function findExistingSchemaId(
   state: RegistryState,
@@ -106,8 +107,8 @@ function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersi
 }
 
 /**
- * The versions that differ from a schema, with its GUID. Registrations search twice, but compare
- * each version only once.
+ * Maps a version to the GUID of a schema that it does not match. A registration searches the
+ * versions twice, and this cache saves the second comparison.
  */
 export type NonMatchingVersionCache = Map<SchemaVersion, string>;
 

@@ -25,7 +25,10 @@ import { SCHEMA_WORK_MESSAGE_KIND } from './thread.ts';
 const MAX_SCHEMA_LENGTH = 1024 * 1024;
 /** The total length of the schemas to which one schema refers. */
 const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
-/** Work on schemas of this total length takes some milliseconds, so a thread does it. */
+/**
+ * From this total length on, work on schemas takes some milliseconds, so it goes to the worker
+ * thread.
+ */
 const WORKER_THRESHOLD_LENGTH = 20_000;
 
 export interface ParsedSchemaContent {

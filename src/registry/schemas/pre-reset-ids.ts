@@ -1,7 +1,7 @@
 /**
- * The records that keep ids valid after a test has reset the broker or restored a snapshot. A
- * former schema belongs to no subject. Its references name ids, because their subjects are gone, or
- * contain other schemas by now.
+ * Builds the records that keep schema ids valid after a test has reset the broker or restored a
+ * snapshot. A schema from before the reset is not listed under any subject. Its references name
+ * ids, because the subjects that they named are gone, or contain other schemas by now.
  */
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import { tryParseJson } from '../../basics/json.ts';
@@ -98,8 +98,8 @@ function buildSchemaRecords(versions: Iterable<SchemaVersion>): readonly NewReco
 }
 
 /**
- * The records that tell this state something new. If it has another schema with an id, that schema
- * keeps the id.
+ * Selects the records from `buildIdPreservingRecords` that add something to `state`. A record is
+ * dropped if `state` uses its id for another schema.
  */
 export function selectRecordsMissingFromState(
   state: RegistryState,

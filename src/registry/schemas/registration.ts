@@ -178,8 +178,9 @@ export async function planRegistration(
     isDeleted: false,
   };
 
-  // The new version keeps the id readable, so soft-deleted versions with that id can go. One that a
-  // schema refers to has to stay, because a reference names the version number.
+  // Removes older soft-deleted versions with the same id, since the new version keeps that id
+  // readable. A version that a schema refers to has to stay, because a reference names the version
+  // number.
   const replacedVersions = allVersions.filter(
     (existingVersion) =>
       existingVersion.isDeleted &&
@@ -221,7 +222,7 @@ function completeContent(
   };
 }
 
-/** An id identifies only one schema. */
+/** Throws if the id already belongs to another schema. */
 function requireSameContent(
   state: RegistryState,
   subject: string,
@@ -261,7 +262,8 @@ export const buildSchemaRecord = (
 });
 
 /**
- * A tombstone for each spelling of the key, so that the schema does not return after compaction.
+ * Writes a tombstone for each way in which the key was serialized in the topic. Compaction compares
+ * keys byte for byte, so a missed one would bring the schema back.
  */
 export const buildVersionTombstones = (
   state: RegistryState,

@@ -99,8 +99,9 @@ export function changeMode(
 }
 
 /**
- * Imported schemas keep their ids, so the scope must contain no other schemas. Permanently deletes
- * its soft-deleted versions.
+ * Prepares a subject or context for IMPORT mode. Imported schemas keep their ids, so it must
+ * contain no other schemas: live versions are an error, and soft-deleted ones are deleted
+ * permanently.
  */
 function buildClearRecords(state: RegistryState, scope: string): readonly NewRecord[] {
   const subjects = state.expandSubjectOrContext(scope);

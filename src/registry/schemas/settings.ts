@@ -16,9 +16,8 @@ const INHERITED_FIELDS = new Set<string>([
 ] satisfies (keyof RegistryConfig)[]);
 
 /**
- * The config of a subject inherits the switches, the policy and the group from the default context,
- * but no metadata, rules or level. A subject without a config has the config of the next wider
- * scope.
+ * The config of a subject inherits `INHERITED_FIELDS` from the default context, but no metadata,
+ * rules or level. A subject without a config has the config of the next wider scope.
  */
 export function getEffectiveConfig(
   state: RegistryState,

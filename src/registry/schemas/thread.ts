@@ -7,8 +7,8 @@ import type { SchemaOutcome, SchemaWork, SchemaWorker } from './schema-work.ts';
 export const SCHEMA_WORK_MESSAGE_KIND = 'schemaWork';
 
 /**
- * The first schema loads the formats. An error does not end the thread, because other clients may
- * wait for their schemas.
+ * Loads the schema formats when the first request arrives. An error is returned instead of ending
+ * the thread, because other clients may be waiting for their schemas.
  */
 export function serveSchemaWork(port: Port): void {
   let workerPromise: Promise<SchemaWorker> | undefined;

@@ -30,7 +30,10 @@ export class SchemaIdIndex {
     this.highestId = Math.max(this.highestId, version.id);
   }
 
-  /** An import may give the id to another schema. */
+  /**
+   * Forgets the pre-reset version that the given one replaces. Forgets all pre-reset versions of
+   * the id if they have another GUID, because an import may give the id to another schema.
+   */
   #dropPreResetVersions({ id, subject, guid }: SchemaVersion): void {
     const versionBySubject = this.#preResetVersionsById.get(id);
     versionBySubject?.delete(subject);

@@ -18,8 +18,9 @@ export type RecordKey =
 const TENANT = 'default';
 
 /**
- * The key of the highest ids. Registries ignore the value of a NOOP. The space makes this key
- * differ from the one of other NOOPs, so that compaction keeps this record.
+ * The key of the record that stores the highest assigned ids. It is a NOOP, whose value other
+ * registries ignore. The space makes this key differ from the one of other NOOPs, so that
+ * compaction keeps this record.
  */
 export const HIGHEST_SCHEMA_IDS_RECORD_KEY = '{"keytype":"NOOP", "magic":0}';
 
@@ -34,7 +35,10 @@ export function serializePreResetSchemaKey(id: number, subjects: readonly string
   return JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id, subjectsHash });
 }
 
-/** The key of the NOOP that ends the copy of a subject for a renamed topic. */
+/**
+ * The key of the NOOP record which marks that a subject has been copied completely for a topic that
+ * `--test-name` renames.
+ */
 export const serializeCopiedSubjectKey = (subject: string): string =>
   JSON.stringify({ keytype: 'NOOP', subject, magic: 0, isCopied: true });
 

@@ -95,7 +95,7 @@ export function parseSchemaValue(
 
 /**
  * `otherVersions`: the same schema with the same id in other subjects. The GUID is stored, because
- * the references are no longer those from which it was computed.
+ * it cannot be computed again: the references have been rewritten to name ids.
  */
 export function serializePreResetSchemaValue(
   { timestamp: _timestamp, isDeleted, ...schemaVersion }: SchemaVersion,

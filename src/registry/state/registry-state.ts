@@ -65,7 +65,10 @@ export class RegistryState {
   readonly #copiedSubjects = new Set<string>();
   /** The versions that refer to a version, by subject and number. */
   readonly #referrersByVersionKey = new Map<string, Set<SchemaVersion>>();
-  /** Keys that other registries have spelled differently, by the usual spelling. */
+  /**
+   * The other serializations of a key that occur in the topic, by its canonical serialization.
+   * Other registries may order the fields differently, or add spaces.
+   */
   readonly #spellingsByCanonicalKey = new Map<string, Set<string>>();
 
   constructor(defaultLevel: CompatibilityLevel = 'BACKWARD') {
@@ -117,7 +120,10 @@ export class RegistryState {
     }
   }
 
-  /** NOOPs carry the schemas from before a reset, the highest ids, and the end of a copy. */
+  /**
+   * NOOP records carry the schemas from before a reset, the highest ids, and the marker that a
+   * subject has been copied completely.
+   */
   #applyNoop(value: unknown, timestamp: number): void {
     const copiedSubject = isObject(value) ? asString(value['copiedSubject']) : undefined;
     if (copiedSubject !== undefined) this.#copiedSubjects.add(copiedSubject);
@@ -151,7 +157,8 @@ export class RegistryState {
     if (version !== undefined) {
       const firstWithId = ids.getFirstVersion(version.id);
       ids.highestId = Math.max(ids.highestId, version.id);
-      // Clients may have written records with the first schema, so the id must keep its meaning.
+      // Ignores a record that gives an id to another schema. Clients may have written records with
+      // the first schema, so the id must keep its meaning.
       if (firstWithId !== undefined && firstWithId.schema !== version.schema) return;
     }
 
@@ -242,7 +249,10 @@ export class RegistryState {
     return [...this.#versionsBySubject.keys()];
   }
 
-  /** Whether the subject of a renamed topic has had all versions of production's. */
+  /**
+   * Whether all versions of a production subject were copied to this one, for a topic that
+   * `--test-name` renames.
+   */
   hasCopiedSubject(subject: string): boolean {
     return this.#copiedSubjects.has(subject);
   }

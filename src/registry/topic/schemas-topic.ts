@@ -26,7 +26,10 @@ import { TopicWriter } from './topic-writer.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 export interface TopicEnd {
-  /** A different object means a different log, for example after a snapshot was restored. */
+  /**
+   * Identifies the partition's log. Another object means that the log was replaced, for example by
+   * the restore of a snapshot.
+   */
   readonly log: object;
   readonly startOffset: number;
   readonly endOffset: number;
@@ -62,14 +65,20 @@ const RETRY_TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 50;
 const REQUEST_TIMEOUT_MS = 10_000;
 
-/** Errors after another registry has taken over, or after the topic was replaced. */
+/**
+ * The errors of a write after another registry has become the topic's writer, or after the topic
+ * was replaced.
+ */
 const FENCED_ERROR_CODES: readonly number[] = [
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
 ];
 
-/** How often a registry tries to write while others take over, and how long it waits in between. */
+/**
+ * The attempts to write while other registries keep taking over as the writer, and the backoff
+ * between them.
+ */
 const MAX_ATTEMPTS = 30;
 const FIRST_DELAY_MS = 5;
 const MAX_DELAY_MS = 300;
@@ -78,12 +87,15 @@ export class SchemasTopic {
   readonly #options: SchemasTopicOptions;
   readonly #listener: RecordListener;
   #topicId: string | undefined;
-  /** Negative if it is unknown. */
+  /** The broker that leads the topic's partition. Negative if it is unknown. */
   #leader = -1;
   #log: object | undefined;
   #startOffset = 0;
   #nextOffset = 0;
-  /** The end of the topic when it was opened for the current change. */
+  /**
+   * The end offset at the last `prepareForWriting`. `write` refuses records if the topic has
+   * changed since then.
+   */
   #endOffsetAtOpen = 0;
   #lastBatch: Pick<RecordBatch, 'baseOffset' | 'crc'> | undefined;
   readonly #writer: TopicWriter;
@@ -124,7 +136,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Whether a registry of another vendor writes to the topic, as far as its records are applied.
+   * Whether a registry of another vendor writes to the topic, judged by the records that have been
+   * read so far.
    */
   get hasForeignWriter(): boolean {
     return this.#nextOffset > this.#startOffset && !this.#writer.hasSeenBlumfeldWriter;
@@ -183,7 +196,8 @@ export class SchemasTopic {
    */
   async write(records: readonly NewRecord[]): Promise<boolean> {
     await this.catchUp();
-    // The records were planned for an older state, so they could assign an id or a version twice.
+    // The topic has changed since the records were planned, so they could assign an id or a version
+    // twice.
     if (this.#nextOffset !== this.#endOffsetAtOpen) return false;
 
     const state = this.#writer.reserveSequences(records.length);
@@ -201,7 +215,8 @@ export class SchemasTopic {
     const tryToWrite = async (): Promise<boolean> => {
       if (this.#leader < 0) {
         const location = await this.#findTopic();
-        // A broker may not know a new topic yet. Only the controller can tell that it was deleted.
+        // A broker may not know a new topic yet, so its metadata does not prove a deletion.
+        // Creating the topic asks the controller, and succeeds only if the topic was deleted.
         const wasDeleted =
           location === undefined && (await this.#withTimeout(createSchemasTopic(kafka, topic)));
         if (wasDeleted) return false;
@@ -220,7 +235,8 @@ export class SchemasTopic {
     } catch (error) {
       if (!FENCED_ERROR_CODES.includes(errorCodeOf(error))) throw error;
     } finally {
-      // It may be unknown which sequence number the leader expects now. A takeover begins at 0.
+      // After a failed write, it is unknown which sequence number the leader expects. Resigning
+      // makes the next write take over again, with a new epoch and sequence 0.
       if (!isWritten) this.#writer.resign();
     }
 
@@ -228,7 +244,10 @@ export class SchemasTopic {
     return isWritten;
   }
 
-  /** A topic that deletes old records would lose schemas. */
+  /**
+   * Throws unless the topic is only compacted, because a topic that deletes old records would lose
+   * schemas.
+   */
   async #checkCleanupPolicy(): Promise<void> {
     const { kafka, name } = this.#options;
     const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, [
@@ -277,8 +296,8 @@ export class SchemasTopic {
     this.#log = log;
     if (location === undefined) return;
 
-    // The log of another broker may have been restored. Then it no longer has the last batch that
-    // was read.
+    // If the log is on another broker, a restore of it cannot be seen directly. So the read begins
+    // at the last batch that was read, and starts over if that batch has changed.
     let expectedBatch = log === undefined ? this.#lastBatch : undefined;
     let isAtEnd = false;
     while (!isAtEnd) {
@@ -359,7 +378,10 @@ export class SchemasTopic {
     );
   }
 
-  /** A broker that is killed in this process never responds. */
+  /**
+   * Rejects after `REQUEST_TIMEOUT_MS`, because a broker that is killed in this process never
+   * responds.
+   */
   #withTimeout<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timeoutError = new Refusal('unavailable', 'the broker does not respond', {

@@ -12,12 +12,16 @@ import { asInteger, isObject, asString } from '../json.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 /**
- * Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs
- * for compaction.
+ * The key of the record with which a registry takes over. It is a NOOP, whose value other
+ * registries ignore. The space makes the key differ from those of other NOOPs, so that compaction
+ * keeps the record.
  */
 const WRITER_RECORD_KEY = '{"keytype":"NOOP","magic": 0}';
 
-/** Brokers assign producer ids from 0 upwards, and never reach this one. */
+/**
+ * The producer id that all registries share. Brokers assign producer ids from 0 upwards, and never
+ * reach this one.
+ */
 const FIRST_PRODUCER_ID = 2 ** 52;
 
 interface Writer {
@@ -29,8 +33,8 @@ interface Writer {
 export class TopicWriter {
   readonly #generateName: () => string;
   /**
-   * The name under which this registry has taken over. A restored topic may contain its earlier
-   * names.
+   * The name under which this registry has taken over. Each takeover uses a new name, because a
+   * restored topic may contain the earlier ones.
    */
   #name: string | undefined;
   /** The last registry that has taken over, according to the topic. */
@@ -79,8 +83,8 @@ export class TopicWriter {
   }
 
   /**
-   * Returns the record that makes this registry the writer. It is the writer if it then observes
-   * this record as the last one.
+   * Returns the record that makes this registry the writer. The takeover has succeeded if the
+   * registry then reads this record as the topic's last writer record.
    */
   takeOver(): {
     readonly record: { readonly key: string; readonly value: string };
@@ -88,8 +92,8 @@ export class TopicWriter {
   } {
     const { producerId = FIRST_PRODUCER_ID, producerEpoch = -1 } = this.#currentWriter ?? {};
 
-    // If no other registry has taken over, the epoch was too low: the topic may have lost a record
-    // with a higher epoch.
+    // If the last attempt failed although no other registry has taken over, its epoch was too low:
+    // the topic may have lost a record with a higher epoch. So the epoch is doubled.
     const wasEpochTooLow =
       this.#lastAttempt !== undefined && this.#lastAttempt.previousWriter === this.#currentWriter;
     const epoch = wasEpochTooLow ? 2 * (this.#lastAttempt?.epoch ?? 0) + 1 : producerEpoch + 1;

@@ -20,7 +20,9 @@ export const avroFormat: SchemaFormat = {
   findIncompatibilities,
 };
 
-/** `isNew` asks for stricter checks. `isRegistered`: some registry has accepted the schema. */
+/**
+ * Only new schemas are validated strictly, and not those that some registry has already accepted.
+ */
 const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean =>
   isNew && !isRegistered;
 

@@ -39,7 +39,7 @@ export function findAvroDifferences(
   return new Comparison(hasWorkLimit).compare(reader, writer, undefined);
 }
 
-/** Where a type is in the schema. The root has no place. */
+/** The path to a type in the schema, as a linked list. The location of the root is undefined. */
 interface SchemaLocation {
   readonly parent: SchemaLocation | undefined;
   readonly name: string;
@@ -50,7 +50,10 @@ const MAX_PAIRS = 1_000_000;
 const MAX_PAIRS_WITH_WORK_LIMIT = 2000;
 const MAX_NESTED_PAIRS = 500;
 
-/** The same difference may appear once for each path to it. Their number can grow exponentially. */
+/**
+ * Limits the list of differences. The same difference may appear once for each path to it, and the
+ * number of paths can grow exponentially.
+ */
 const MAX_DIFFERENCES = 1000;
 
 /**
@@ -90,7 +93,8 @@ class Comparison {
     }
 
     this.#resultsByReader.set(reader, resultsByWriter);
-    // In a recursive schema, a pair is compatible unless a difference is found elsewhere.
+    // Marks the pair as compatible while it is being compared, so that a recursive schema does not
+    // recurse forever. A real difference is still found by this outer comparison.
     resultsByWriter.set(writer, []);
 
     this.#depth++;
@@ -174,7 +178,7 @@ class Comparison {
     ];
   }
 
-  /** Differences within a branch have no place in the whole schema. */
+  /** Passes no location, because the differences within a branch of a union are not reported. */
   #canRead(reader: AvroType, writer: AvroType): boolean {
     return this.compare(reader, writer, undefined).length === 0;
   }
@@ -204,7 +208,8 @@ class Comparison {
       }
 
       if (field.default !== undefined) return [];
-      // Avro compares the enum with the whole record here, which never fits.
+      // Copies a quirk of Avro for Java: it compares the enum with the writer's whole record here,
+      // which always gives a type mismatch.
       if (field.type.kind === 'enum' && field.type.default !== undefined) {
         return this.compare(field.type, writer, toChildLocation(fieldLocation, 'type'));
       }
@@ -234,7 +239,7 @@ const PROMOTIONS: Readonly<Partial<Record<AvroType['kind'], readonly AvroType['k
   string: ['bytes'],
 };
 
-/** Types may move to another namespace. */
+/** Compares the names without namespaces, because Avro lets a type move to another namespace. */
 const namesMatch = (reader: NamedType, writer: NamedType): boolean =>
   reader.name.simpleName === writer.name.simpleName ||
   reader.aliases.some((alias) => toFullName(alias) === toFullName(writer.name));

@@ -19,7 +19,7 @@ export function validateAvroFieldDefaults(fields: readonly AvroField[]): void {
 }
 
 class DefaultValueValidator {
-  /** Unions in recursive types could require exponential time otherwise. */
+  /** Caches the results. Without it, unions in recursive types could take exponential time. */
   readonly #resultsByValue = new Map<Json, Map<AvroType, boolean>>();
   /** The fields whose defaults are being checked. */
   readonly #fieldsInProgress = new Set<AvroField>();

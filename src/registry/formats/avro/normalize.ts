@@ -59,7 +59,10 @@ const LOGICAL_TYPE_VALIDATORS: Readonly<
   variant: ({ kind }) => kind === 'record',
 };
 
-/** Avro ignores a logical type that does not fit its type. */
+/**
+ * Returns undefined for a logical type that does not fit the underlying type, because Avro ignores
+ * it.
+ */
 function findValidLogicalType(props: JsonObject, type: AvroType): string | undefined {
   const name = props.get('logicalType');
   if (typeof name !== 'string' || !Object.hasOwn(LOGICAL_TYPE_VALIDATORS, name)) return undefined;

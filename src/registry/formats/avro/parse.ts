@@ -104,7 +104,9 @@ interface UnresolvedReference {
 class Parser {
   readonly #shouldValidate: boolean;
   readonly #typesByName = new Map<string, NamedType>();
-  /** Names may be used before the type is defined, and by the type itself. */
+  /**
+   * Uses of names that are not defined yet. A type may be used before its definition, or within it.
+   */
   readonly #unresolvedReferences: UnresolvedReference[] = [];
   readonly #unions: UnionType[] = [];
   readonly #fieldsWithDefaults: AvroField[] = [];

@@ -133,7 +133,8 @@ class Printer {
   #printTypeBody(type: NamedType, depth: number): string {
     switch (type.kind) {
       case 'record': {
-        // In JSON, the type of a field is inside the record, its array of fields and the field.
+        // `depth` grows by 3, because the type of a field is three levels deeper in JSON: in the
+        // record, its array of fields and the field.
         const fields = type.fields.map((field) =>
           this.#printField(field, type.name.namespace, depth + 3),
         );
@@ -178,7 +179,7 @@ class Printer {
   }
 }
 
-/** The functions for optional members return an empty text if there is nothing to print. */
+/** Like `printAliases`, returns an empty text if there is nothing to print. */
 const printStringMember = (member: string, text: string | undefined): string =>
   text === undefined ? '' : `,"${member}":${printString(text)}`;
 

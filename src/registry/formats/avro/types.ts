@@ -82,6 +82,8 @@ export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedTy
 
 export const isNamedAvroType = (type: AvroType): type is NamedType => 'name' in type;
 
-/** A union cannot contain two types with the same key. */
+/**
+ * The name that identifies a type in a union. A union cannot contain two types with the same one.
+ */
 export const getUnionBranchName = (type: AvroType): string =>
   isNamedAvroType(type) ? toFullName(type.name) : type.kind;

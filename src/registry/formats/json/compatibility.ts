@@ -75,7 +75,10 @@ const STEPS_PER_PAIR = 10;
 const STEPS_PER_PATTERN = 20;
 const MAX_NESTED_PAIRS = 500;
 
-/** The same difference may appear once for each path to it. Their number can grow exponentially. */
+/**
+ * Limits the list of differences. The same difference may appear once for each path to it, and the
+ * number of paths can grow exponentially.
+ */
 const MAX_DIFFERENCES = 1000;
 
 const countPairs = (pairs: DifferencesByPair): number =>
@@ -202,7 +205,8 @@ class Comparison {
     }
 
     if (reader.kind === writer.kind || reader.kind === 'any' || writer.kind === 'none') return [];
-    // Decimals of Kafka Connect may be written as strings or numbers.
+    // Ignores the change of type if both are `bytes` for Kafka Connect, whose decimals may be
+    // written as strings or as numbers.
     if (reader.connectType === 'bytes' && writer.connectType === 'bytes') return [];
     return [createDifference('TYPE_CHANGED')];
   }
@@ -313,8 +317,8 @@ class Comparison {
         : [createDifference('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
     }
 
-    // Only the reader lists it. If the writer's model is open, its records may already have a value
-    // of any type under this name.
+    // Only the reader lists the property. If the writer's content model is open, its records may
+    // already have a value of any type under this name.
     if (readerSchema === undefined) return [];
     const isRequired = reader.required.has(name);
     if (hasOpenContentModel(writer)) {
@@ -348,7 +352,10 @@ class Comparison {
     return differences.length === 0 ? [] : [...differences, createDifference(failureType)];
   }
 
-  /** The schema of properties that are not listed, if the object allows only some. */
+  /**
+   * The schema for a property that `properties` does not list: that of a matching pattern, or else
+   * that of additional properties.
+   */
   #findUnlistedPropertySchema(name: string, schema: ObjectSchema): JsonSchema | undefined {
     for (const [pattern, property] of schema.patternProperties) {
       this.#spendSteps(STEPS_PER_PATTERN);
@@ -486,7 +493,10 @@ class Comparison {
   }
 }
 
-/** If the target is a reference again, Confluent's registry does not follow it. */
+/**
+ * Follows only one `$ref`. Like Confluent's registry, it stops even if the target is a reference
+ * again.
+ */
 const dereference = (schema: JsonSchema): JsonSchema =>
   schema.kind === 'reference' ? schema.getTarget() : schema;
 
@@ -526,7 +536,8 @@ function findAdditionalSchema({ additional, unevaluated }: ContentModel): JsonSc
 }
 
 /**
- * Patterns that RE2 does not support, or that are very large, match nothing. RE2 takes linear time.
+ * Matches property names against patterns with RE2, which takes linear time. Patterns that RE2 does
+ * not support, or that are very large, match nothing.
  */
 class PatternCache {
   readonly #compiledByPattern = new Map<string, Re2Pattern | undefined>();

@@ -41,7 +41,7 @@ export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber):
 
 const signOf = (value: bigint): number => Math.sign(Number(value));
 
-/** Without zeros at the end of its digits. Equal numbers give equal results. */
+/** Removes the trailing zeros of the digits, so that equal numbers give equal results. */
 export function toDecimalWithoutTrailingZeros(number: JsonNumber): Decimal {
   const { digits, exponent } = parseDecimal(number);
   if (digits === 0n) return { digits, exponent: 0 };
@@ -52,8 +52,8 @@ export function toDecimalWithoutTrailingZeros(number: JsonNumber): Decimal {
 }
 
 /**
- * The number times 10 to the power of `scale`, or undefined if that is no integer. Huge exponents
- * are cut.
+ * The number times 10 to the power of `scale`, or undefined if that is no integer. The exponent is
+ * capped at `MAX_EXPONENT`.
  */
 export function toUnscaledInteger(number: JsonNumber, scale: number): bigint | undefined {
   const { digits, exponent } = toDecimalWithoutTrailingZeros(number);
@@ -62,7 +62,7 @@ export function toUnscaledInteger(number: JsonNumber, scale: number): bigint | u
     : digits * 10n ** BigInt(Math.min(exponent + scale, MAX_EXPONENT));
 }
 
-/** Doubles have smaller exponents. */
+/** Limits the powers of ten that are computed. The exponent of every double is smaller. */
 const MAX_EXPONENT = 1000;
 
 /** As Java prints a `BigDecimal`: 1.50 as it is, 1e3 as 1E+3. */

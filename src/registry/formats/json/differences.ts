@@ -134,7 +134,10 @@ export interface Difference {
 
 export const createDifference = (type: DifferenceType, path = ''): Difference => ({ type, path });
 
-/** The quotation marks do not match in Confluent's registry either. */
+/**
+ * The description opens with `"` and closes with `'` on purpose: Confluent's registry does the
+ * same.
+ */
 export const describeDifference = (
   { type, path }: Difference,
   { reader, writer }: ComparisonOptions,

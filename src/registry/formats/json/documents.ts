@@ -39,10 +39,10 @@ export interface ScopedSchema {
   readonly scope: DocumentScope;
 }
 
-/** Relative URIs refer to this one unless the schema has an id. */
+/** The base for relative URIs if the schema has no `$id`. */
 const DEFAULT_BASE_URI = 'mem://input/';
 
-/** Each `$id` in a document is stored as an absolute URI. */
+/** Limits memory use, because each `$id` in a document is stored as an absolute URI. */
 const MAX_BASE_URI_LENGTH = 2000;
 
 export class SchemaDocuments {
@@ -72,7 +72,7 @@ export class SchemaDocuments {
     return { ...scope, baseUri: resolveBaseUri(id, scope.baseUri), root: json };
   }
 
-  /** Undefined for the schemas of JSON Schema itself. */
+  /** Finds the target of a `$ref`. Returns undefined for a meta-schema at json-schema.org. */
   resolveReference(reference: string, scope: DocumentScope): ScopedSchema | undefined {
     const uri = resolveUri(reference, scope.baseUri);
     const indexedSchema = this.#schemasByUri.get(uri);
@@ -171,7 +171,7 @@ export class SchemaDocuments {
   }
 }
 
-/** Both keywords for definitions are accepted, whichever the schema uses. */
+/** A pointer into `$defs` that finds nothing is tried with `definitions`, and vice versa. */
 const ALTERNATE_DEFINITIONS_KEYWORD: Readonly<Record<string, string>> = {
   $defs: 'definitions',
   definitions: '$defs',

@@ -15,8 +15,8 @@ export interface RawSchema {
 }
 
 /**
- * Checks only the syntax, which is that of JavaScript, or of Java with flags at the start. Only RE2
- * runs the pattern.
+ * Checks only the syntax of a pattern: that of JavaScript, optionally after Java's inline flags
+ * such as `(?i)`. The `RegExp` is never run; only RE2 runs patterns.
  */
 export function validateRegexSyntax(pattern: string, { path }: RawSchema): void {
   const patternWithoutFlags = pattern.replace(/^\(\?[a-z]+\)/, '');

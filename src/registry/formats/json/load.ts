@@ -174,7 +174,8 @@ class Loader {
     // Before the draft of 2019, the keywords beside a reference are ignored.
     if (references.length > 0 && !isModernDraft) return references;
 
-    // Unused definitions are checked, too.
+    // Loads `$defs` only to validate them, so that an invalid definition is refused even if it is
+    // unused.
     if (isModernDraft) this.#loadSchemaMap(source, '$defs');
 
     const combiningKeywords = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword));
@@ -208,7 +209,10 @@ class Loader {
     return { kind: 'reference', getTarget: () => target, ...commonFields };
   }
 
-  /** The schemas for `type`, and one for each other type of value that has keywords. */
+  /**
+   * Returns a schema for the `type` keyword, and one for each other type whose keywords appear,
+   * such as a string schema for `minLength`.
+   */
   #loadTypedSchemas(source: SchemaSource): readonly JsonSchema[] {
     const { json, scope, commonFields } = source;
     const rawType = json.get('type');
@@ -411,8 +415,8 @@ const createCombinedSchema = (
 });
 
 /**
- * For the latest drafts, Confluent's registry counts the parts of such a schema as separate
- * schemas.
+ * Splits an implicit `allOf` into its parts. From the draft of 2019 on, Confluent's registry counts
+ * these parts as separate schemas.
  */
 const flattenImplicitAllOf = (schema: JsonSchema): readonly JsonSchema[] =>
   schema.kind === 'combined' && schema.isImplicitAllOf ? schema.schemas : [schema];
@@ -468,7 +472,8 @@ function loadNumberSchema(source: SchemaSource, isInteger: boolean): NumberSchem
     return value === undefined ? undefined : Number(value.text);
   };
 
-  // In draft 4 these are booleans that refer to the other limits.
+  // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans that modify `minimum` and
+  // `maximum`, so they give no limit of their own.
   const readExclusiveLimit = (keyword: string): number | undefined =>
     scope.draft === 4 && readBooleanKeyword(source, keyword) !== undefined
       ? undefined

@@ -81,7 +81,10 @@ export interface NotSchema extends SchemaBase {
 export interface CombinedSchema extends SchemaBase {
   readonly kind: 'combined';
   readonly combiningKeyword: 'allOf' | 'anyOf' | 'oneOf';
-  /** Whether the schema has no such keyword, but keywords for several types of values. */
+  /**
+   * True if the schema has no `allOf` keyword of its own for this list, but several parts that must
+   * all hold, such as keywords for several types of values.
+   */
   readonly isImplicitAllOf: boolean;
   readonly schemas: readonly JsonSchema[];
 }

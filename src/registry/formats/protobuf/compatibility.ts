@@ -35,7 +35,10 @@ interface ReaderAndWriter<T> {
   readonly reader: T;
 }
 
-/** Each use of a changed type repeats its differences, so their number can grow exponentially. */
+/**
+ * Limits the list of differences. Each use of a changed type repeats its differences, so their
+ * number can grow exponentially.
+ */
 const MAX_DIFFERENCES = 1000;
 
 export function findProtobufIncompatibilities(
@@ -60,9 +63,15 @@ export function findProtobufIncompatibilities(
 class Comparison {
   readonly #schemas: ReaderAndWriter<ComparedSchema>;
   #differences: Difference[] = [];
-  /** Messages of the writer whose fields are being compared. They may contain themselves. */
+  /**
+   * Messages of the writer whose fields are being compared. Stops the recursion for messages that
+   * contain themselves.
+   */
   readonly #messagesInProgress = new Set<ProtoMessage>();
-  /** The differences between messages of other files. */
+  /**
+   * Caches the differences between imported messages, by the writer's and then the reader's
+   * message.
+   */
   readonly #differencesByPair = new Map<ProtoMessage, Map<ProtoMessage, readonly Difference[]>>();
 
   constructor(schemas: ReaderAndWriter<ComparedSchema>) {
@@ -162,7 +171,10 @@ class Comparison {
     }
   }
 
-  /** Fields that a writer could set at the same time must not become alternatives. */
+  /**
+   * Reports fields that the writer can set at the same time, but that share a oneof in the reader's
+   * schema.
+   */
   #compareOneofs(
     writerFields: FieldsByNumber,
     readerMessage: ProtoMessage,
@@ -260,8 +272,8 @@ class Comparison {
   }
 
   /**
-   * The messages of the schemas themselves are compared anyway, and a file has no differences from
-   * itself.
+   * Whether two message types need no comparison of their own. That is so if both come from the
+   * same file, or if they come from the two main files, whose messages are all compared anyway.
    */
   #isAlreadyCompared(writerDeclaration: DeclaredType, readerDeclaration: DeclaredType): boolean {
     const { writer, reader } = this.#schemas;
@@ -295,7 +307,7 @@ class Comparison {
 
 type TypedField = Pick<ProtoField, 'label' | 'type'>;
 
-/** A field without a label does not differ from any other. */
+/** Labels differ only if both fields have one. */
 const haveDifferentLabels = (writerField: TypedField, readerField: TypedField): boolean =>
   writerField.label !== readerField.label &&
   writerField.label !== undefined &&

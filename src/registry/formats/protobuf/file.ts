@@ -1,6 +1,9 @@
 /** The contents of a `.proto` file without its comments and layout. */
 
-/** `word`: a number, a constant of an enum, or true or false, as written. */
+/**
+ * The value of an option. `word` is an unquoted literal as written: a number, a constant of an
+ * enum, true or false.
+ */
 export type ProtoValue =
   | string
   | { readonly word: string }
@@ -33,7 +36,7 @@ export interface ProtoField {
   readonly type: string;
   readonly name: string;
   readonly number: number;
-  /** As `moveDefaultAndJsonNameLast` returns them. */
+  /** With `default` and `json_name` last, as `moveDefaultAndJsonNameLast` orders them. */
   readonly options: readonly ProtoOption[];
   /** A group declares a message and a field at once. */
   readonly group?: ProtoMessage;
@@ -69,7 +72,7 @@ export interface Declarations {
   readonly extends: readonly ExtendBlock[];
 }
 
-/** Since edition 2024. */
+/** A modifier of messages and enums, from Protobuf's edition 2024 on. */
 export type Visibility = 'export' | 'local';
 
 export interface ProtoMessage extends Declarations {
@@ -113,7 +116,7 @@ export interface Service {
 
 export interface ProtoFile extends Declarations {
   readonly syntax?: 'proto2' | 'proto3';
-  /** Replaces the syntax since 2023. */
+  /** Such as `2023`. A file with an edition has no `syntax`. */
   readonly edition?: string;
   readonly package?: string;
   readonly imports: readonly string[];

@@ -1,6 +1,6 @@
 /**
- * Reads a schema from a FileDescriptorProto, as the clients for Python send it. Confluent's
- * registry gives the same schema.
+ * Reads a schema from a FileDescriptorProto, as the clients for Python send it. The result is the
+ * same schema that Confluent's registry derives from it.
  */
 import type { Buffer } from 'node:buffer';
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
@@ -33,7 +33,10 @@ const IGNORED_OPTIONS: ReadonlySet<string> = new Set([
   'uninterpreted_option',
 ]);
 
-/** Fields and methods without a value have their default, which is not in a descriptor. */
+/**
+ * Reads the fields of a decoded descriptor. A descriptor omits fields that have their default
+ * value, so the getters return "", 0, false or [] for a missing field.
+ */
 class DecodedDescriptor {
   readonly #entries: MessageFields;
 
@@ -98,7 +101,7 @@ class DecodedDescriptor {
   }
 }
 
-/** `types`: those of the files that every schema can import. */
+/** `types` are the well-known types, which include FileDescriptorProto itself. */
 export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
   const type = types.getTypeByName('google.protobuf.FileDescriptorProto');
   if (type === undefined) throw new InvalidSchema('The type of descriptors is missing');
@@ -134,7 +137,8 @@ class DescriptorReader {
 
   readMessage(descriptor: DecodedDescriptor): ProtoMessage {
     const fields = descriptor.mapChildren('field', (field) => {
-      // A descriptor puts each optional field of proto3 into a oneof that the schema does not have.
+      // Ignores the `oneof_index` of a proto3 `optional` field. The descriptor puts each such field
+      // into a synthetic oneof that the schema does not have.
       const index = field.getBoolean('proto3_optional')
         ? undefined
         : field.getOptionalString('oneof_index');
@@ -265,8 +269,8 @@ function readRange(range: DecodedDescriptor, endAdjustment: number): number | Nu
 }
 
 /**
- * The value of one of Confluent's own options. For decimals, Confluent's converters have always
- * written the value of a parameter before its key.
+ * In an option of Confluent, puts the value of the parameters `precision` and `scale` before their
+ * key, because Confluent's converters write decimals in that order.
  */
 function reorderMetadataParams(value: ProtoValue): ProtoValue {
   if (!(value instanceof Map)) return value;

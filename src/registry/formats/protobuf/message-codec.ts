@@ -45,7 +45,7 @@ const listAllFields = ({ fields, oneofs }: ProtoMessage): readonly ProtoField[] 
   ...oneofs.flatMap((oneof) => oneof.fields),
 ];
 
-/** Extensions have names in brackets. */
+/** Finds a field of a message. A name in brackets means an extension. */
 export function findFieldByName(
   name: string,
   { name: scope, message }: NamedType,
@@ -206,7 +206,7 @@ export function decodeMessage(
   return message;
 }
 
-/** A field can contain several packed numbers. */
+/** Returns a list, because one encoded field can contain several packed numbers. */
 function decodeField(
   encodedField: EncodedField,
   scopedField: ScopedField,

@@ -77,7 +77,7 @@ function normalizeValue(value: ProtoValue, scopeName: string, types: TypeScope):
   return normalizeNestedValue(value, scopeName, types);
 }
 
-/** Inside of a value, a list of one item is the item itself. */
+/** Within the value of an option, a list of one item is replaced by that item. */
 function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
   if (typeof value === 'string') return value;
   if (isList(value)) {
@@ -112,7 +112,7 @@ function normalizeLiteral(literal: string): string {
   return isFloat ? expandExponent(String(Number(literal))) : literal;
 }
 
-/** JavaScript writes numbers from 10^21 on with an exponent. */
+/** Writes `1e+21` with all its digits. JavaScript uses an exponent for numbers from 10^21 on. */
 function expandExponent(number: string): string {
   const [, leadingDigit, fractionDigits = '', exponent] =
     /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(number) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Rewrites schemas so that those with the same meaning have the same text. The order of messages
- * stays, because records refer to it.
+ * Rewrites schemas so that those with the same meaning have the same text. Messages keep their
+ * order, because records identify their message by its index.
  */
 import { compareStrings } from '../../../basics/compare-texts.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
@@ -60,7 +60,7 @@ function normalizeDeclarations(
   };
 }
 
-/** Descriptors declare a message for the entries of each map. */
+/** Whether this is the synthetic message that a descriptor declares for the entries of a map. */
 export const isMapEntry = ({ options }: ProtoMessage): boolean =>
   findOptionText(options, 'map_entry') === 'true';
 

@@ -71,7 +71,7 @@ function mergeFieldValues(
     : lastValue;
 }
 
-/** Like Confluent's registry, leaves out repeated values. */
+/** Joins the values into one list. Like Confluent's registry, leaves out duplicates. */
 function mergeDistinctValues(values: readonly ProtoValue[]): ProtoValue {
   const flatValues = values.flatMap((value) =>
     Array.isArray(value) ? (value as readonly ProtoValue[]) : [value],

@@ -34,7 +34,7 @@ export function parseProtoFile(text: string): ProtoFile {
 
 class Parser {
   readonly #scanner: ProtoScanner;
-  /** Only in proto2, each field has a label. */
+  /** Only proto2 requires a label on each field. A file without `syntax` is proto2. */
   #isProto2 = true;
   #isProto3 = false;
   #hasEdition = false;

@@ -49,7 +49,10 @@ export function printProtoFile(file: ProtoFile): string {
 
 const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
 
-/** An empty line separates the sections. The block around this one indents it, too. */
+/**
+ * Prints `header { … }`, with an empty line between the sections. In a nested block, the enclosing
+ * block indents that empty line, too.
+ */
 function printBlock(header: string, sections: readonly Lines[]): string[] {
   const [firstSection, ...otherSections] = sections.filter((lines) => lines.length > 0);
   if (firstSection === undefined) return [`${header} {}`];

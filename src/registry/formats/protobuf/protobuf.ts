@@ -19,7 +19,10 @@ import { TypeScope } from './scope.ts';
 import { encodeDescriptor } from './to-descriptor.ts';
 import { withoutExtensions } from './without-extensions.ts';
 
-/** A base64 descriptor. The text of a `.proto` file always contains a space or a semicolon. */
+/**
+ * Recognizes a base64 descriptor. The text of a `.proto` file never matches, because it always
+ * contains a space or a semicolon.
+ */
 const BASE64_PATTERN = /^[A-Za-z\d+/]+={0,2}$/;
 
 class ProtobufSchema implements ParsedSchema {
@@ -81,7 +84,7 @@ export const protobufFormat: SchemaFormat = {
   type: 'PROTOBUF',
   parse(text, referencedSchemas, { isRegistered = false } = {}) {
     const schema = new ProtobufSchema(text, referencedSchemas);
-    // Throws if a type does not exist.
+    // Normalizes only to validate the schema: `toNormalizedText` throws if a type does not exist.
     if (!isRegistered) schema.toNormalizedText();
     return schema;
   },

@@ -93,7 +93,10 @@ export class ProtoScanner {
     return this.readWord(description, URL_PATTERN);
   }
 
-  /** A word whose last character is not a dot: an extension in parentheses can follow it. */
+  /**
+   * Reads a word without its trailing dots, which stay unread. In `a.(b)`, the dot precedes an
+   * extension in parentheses.
+   */
   readName(description: string): string {
     const word = this.readWord(description);
     const name = word.replace(/\.+$/, '');
@@ -101,7 +104,10 @@ export class ProtoScanner {
     return name;
   }
 
-  /** Unlike protoc, the parser of Confluent's registry (Wire) reads `010` as ten here. */
+  /**
+   * Reads `010` as ten, as the parser of Confluent's registry (Wire) does. protoc reads it as
+   * octal.
+   */
   readInteger(): number {
     const word = this.readWord('a number');
     if (INTEGER_PATTERN.test(word)) {

@@ -28,7 +28,7 @@ export interface DeclaredExtension {
 export const qualifyName = (scope: string, name: string): string =>
   scope === '' ? name : `${scope}.${name}`;
 
-/** The search for a name tries each outer scope, so its time depends on both limits. */
+/** These limits bound the time to resolve a name, since the search tries each outer scope. */
 const MAX_NAME_PARTS = 100;
 const MAX_NAME_LENGTH = 1000;
 

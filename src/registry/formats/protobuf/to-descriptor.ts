@@ -22,7 +22,9 @@ import { buildOptionsMessage } from './options-message.ts';
 import { qualifyName, type TypeScope } from './scope.ts';
 
 const FILE_DESCRIPTOR_TYPE = 'google.protobuf.FileDescriptorProto';
-/** Readers replace it by the name under which they know the file. */
+/**
+ * A placeholder. Libraries that load the descriptor replace it with their own name for the file.
+ */
 const FILE_NAME = 'default';
 
 export function encodeDescriptor(file: ProtoFile, types: TypeScope): Buffer {
@@ -207,7 +209,8 @@ class DescriptorBuilder {
     }
 
     const declaredType = this.#types.resolveType(type, scopeName);
-    // Libraries determine whether an unknown type is a message or an enum.
+    // Leaves out `type` for an unknown type. The library that loads the descriptor determines
+    // whether it is a message or an enum.
     if (declaredType === undefined) return { type_name: type };
     return {
       type: toUnquotedLiteral(declaredType.enum === undefined ? 'TYPE_MESSAGE' : 'TYPE_ENUM'),

@@ -11,7 +11,10 @@ export async function loadFormatCodec(format: DataFormat): Promise<RecordCodec> 
   return codec;
 }
 
-/** What users choose from, and what they have to add, for the text of a `.proto` file. */
+/**
+ * Lists the messages of a `.proto` file, from which the user chooses one, and its imports, which
+ * the user has to supply.
+ */
 export async function loadProtoOutline(
   schema: string,
 ): Promise<{ messages: readonly string[]; imports: readonly string[] }> {

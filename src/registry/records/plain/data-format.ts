@@ -42,7 +42,7 @@ export interface DataFormat {
 
 const MAX_WRAPPERS = 3;
 
-/** Kafka's names for the same formats. */
+/** Other names that users may type, such as those of Kafka's serializers. */
 const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['string', 'text'],
   ['int', 'integer'],
@@ -104,7 +104,10 @@ export function stringifyDataFormat({ wrappers, name, file, message }: DataForma
   return [...wrappers, file ?? name].join(':') + messageSuffix;
 }
 
-/** Without a schema, JSON does not tell the types of Protobuf's fields. */
+/**
+ * `raw-protobuf` can only be decoded: without a schema, JSON does not tell the types of Protobuf's
+ * fields.
+ */
 export const canEncodeDataFormat = ({ name }: DataFormat): boolean => name !== 'raw-protobuf';
 
 /**

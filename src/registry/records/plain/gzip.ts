@@ -1,6 +1,6 @@
 /**
- * Converts data that the application has compressed with gzip. Browsers have no synchronous
- * functions for this.
+ * Converts data that the application has compressed with gzip. Uses a library, because browsers
+ * have no synchronous functions for gzip.
  */
 import crc32 from 'crc-32';
 import { Gunzip, gzipSync } from 'fflate';
@@ -10,7 +10,10 @@ import type { RecordCodec } from '../codec.ts';
 
 const MAX_MEBIBYTES = 16;
 const MAX_BYTES = MAX_MEBIBYTES * 1024 * 1024;
-/** A chunk expands to at most about a thousand times its size. */
+/**
+ * The input is decompressed in chunks of this size. A chunk expands to at most about a thousand
+ * times its size, which bounds the memory used between two checks of the limit.
+ */
 const INPUT_CHUNK_BYTES = 4096;
 const TRAILER_BYTES = 8;
 const MIN_GZIP_BYTES = 20;
@@ -29,7 +32,7 @@ export const createGzipCodec = (innerCodec: RecordCodec): RecordCodec => ({
       throw new Error(`the data has more than ${MAX_MEBIBYTES} MiB before its compression`);
     }
 
-    // Without a time in the header, equal keys have equal bytes.
+    // `mtime: 0` keeps the time out of the gzip header, so that equal keys have equal bytes.
     return Uint8Array.from(gzipSync(content, { mtime: 0 }));
   },
   buildExample: () => innerCodec.buildExample(),
@@ -75,7 +78,7 @@ function decompress(data: Uint8Array): Uint8Array {
   return content;
 }
 
-/** The library ignores the checksum and the size at the end of each member. */
+/** Checks the CRC-32 and the size at the end of each member, because the library ignores them. */
 function verifyTrailers(
   data: Uint8Array,
   content: Uint8Array,

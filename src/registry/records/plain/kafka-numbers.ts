@@ -10,7 +10,7 @@ import { formatDouble, formatFloat, roundToFloat, NON_FINITE_NUMBER_NAMES } from
 import type { NumberFormatName } from './data-format.ts';
 
 interface NumberType {
-  /** With its article. */
+  /** The name with its article, such as "a Long". */
   readonly displayName: string;
   readonly sizeBytes: number;
   read(view: DataView): string;

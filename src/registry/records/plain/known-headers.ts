@@ -15,8 +15,8 @@ const MAX_INTEGER_BYTES = 8;
 export const isTimeHeader = (name: string): boolean => TIMESTAMP_HEADER_PATTERN.test(name);
 
 /**
- * Returns the digits, or undefined for other headers. Some applications write text under the same
- * names.
+ * Returns the number as decimal text. Returns undefined for other headers, and for printable bytes,
+ * because some applications write text under the same names.
  */
 export function decodeNumericHeader(name: string, bytes: Uint8Array): string | undefined {
   if (bytes.length > MAX_INTEGER_BYTES) return undefined;

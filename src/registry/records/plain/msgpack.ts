@@ -1,8 +1,9 @@
 /**
- * Converts MessagePack. What JSON does not have is an object with one member: `$binary`,
- * `$timestamp`, `$extension`, `$float` or `$map`. The library converts single values. Arrays and
- * maps are converted here, because the library's objects lose the order and the types of keys and
- * the difference between 1 and 1.0, and because it allocates any length that an array claims.
+ * Converts MessagePack. A value that JSON cannot express becomes an object with one member:
+ * `$binary`, `$timestamp`, `$extension`, `$float` or `$map`. The library converts single values.
+ * Arrays and maps are converted here, because the library's objects lose the order and the types of
+ * keys and the difference between 1 and 1.0, and because it allocates any length that an array
+ * claims.
  */
 import {
   decodeTimestampToTimeSpec,
@@ -74,15 +75,15 @@ class Unpacker {
     if (depth > MAX_DEPTH) throw new Error(`more than ${MAX_DEPTH} arrays and maps are nested`);
     const typeByte = this.#readUnsigned(1);
 
-    // These bytes contain the value itself, or its length.
+    // In these ranges, the type byte contains the value itself, or its length.
     if (typeByte < 0x80 || typeByte >= 0xe0) return this.#readScalar(0);
     if (typeByte < 0x90) return this.#readMap(typeByte - 0x80, depth);
     if (typeByte < 0xa0) return this.#readArray(typeByte - 0x90, depth);
     if (typeByte < 0xc0) return this.#readString(typeByte - 0xa0);
     if (typeByte < 0xc4) return this.#readScalar(0);
 
-    // Within each of these ranges, the size of the value or of its length doubles from one byte to
-    // the next.
+    // Within each of the following ranges, the size of the value or of its length doubles from one
+    // type byte to the next.
     if (typeByte < 0xc7) {
       const length = this.#readUnsigned(2 ** (typeByte - 0xc4));
       const base64 = bytesToBase64(this.#readBytes(length));
@@ -103,13 +104,19 @@ class Unpacker {
     return String(this.#decodeWithLibrary(size));
   }
 
-  /** `size`: the bytes after the first one, which has been read. */
+  /**
+   * Steps back to the type byte, which has already been read, and decodes it with the `size` bytes
+   * that follow.
+   */
   #decodeWithLibrary(size: number): unknown {
     this.#position--;
     return DECODER.decode(this.#readBytes(1 + size));
   }
 
-  /** The library would turn invalid UTF-8 into other letters. */
+  /**
+   * Decodes strictly here, because the library would silently turn invalid UTF-8 into other
+   * letters.
+   */
   #readString(length: number): string {
     return JSON.stringify(decodeUtf8Strictly(this.#readBytes(length)));
   }
@@ -213,7 +220,7 @@ function encodeNumber(number: JsonNumber, path: string): Uint8Array {
     throw createMismatchError(path, 'an integer of at most 64 bits', number);
   }
 
-  // The library gives 64 bits to every bigint.
+  // Passes small values as numbers, because the library encodes every bigint with 64 bits.
   const fitsIn32Bits = value >= -(2n ** 31n) && value < 2n ** 32n;
   return ENCODER.encode(fitsIn32Bits ? Number(value) : value);
 }

@@ -5,7 +5,7 @@ import type { DataFormat, WrapperFormatName } from './data-format.ts';
 
 type Samples = readonly Uint8Array[];
 
-/** The years 2001 to 2100. */
+/** A number counts as a timestamp if it lies in the years 2001 to 2100. */
 const EARLIEST_MS = 1e12;
 const LATEST_MS = 4.1e12;
 const MIN_PROTOBUF_FIELDS = 6;
@@ -38,7 +38,10 @@ const isText = (bytes: Uint8Array): boolean => tryDecodePrintableText(bytes) !==
 const isGzip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
 
-/** Real numbers rarely need the highest bytes of their type. */
+/**
+ * Guesses an integer type if the highest bytes of all samples are 0x00 or 0xff, since numbers in
+ * practice rarely need them.
+ */
 function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
   const views = samples.map(toDataView);
   if (views.every((view) => view.byteLength === 4 && [0, -1].includes(view.getInt8(0)))) {
@@ -48,7 +51,8 @@ function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
   if (views.some((view) => view.byteLength !== 8)) return undefined;
   if (views.every((view) => [0, -1].includes(view.getInt16(0)))) return 'long';
 
-  // The large ids of a generator look like doubles, too, but not like doubles with few digits.
+  // Requires a sample with few significant digits. Large generated ids also look like doubles, but
+  // not like doubles with few digits.
   const doubles = views.map((view) => Math.abs(view.getFloat64(0)));
   const hasPlausibleMagnitude = doubles.every(
     (value) => value === 0 || (value > 1e-9 && value < 1e15),

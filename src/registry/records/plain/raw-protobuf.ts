@@ -35,7 +35,8 @@ function formatMessage(data: Uint8Array, depth: number): string {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} messages are nested`, 0);
 
   const textsByFieldNumber = new Map<number, string[]>();
-  // The whole message is checked first, so that no time is spent within bytes that are no message.
+  // `Array.from` parses all fields before any is formatted, so that no time is spent on nested
+  // values if the bytes are not a message.
   for (const field of Array.from(readProtobufFields(data))) {
     getOrAdd(textsByFieldNumber, field.number, () => []).push(formatField(field, depth));
   }
@@ -65,7 +66,8 @@ function formatField(field: ProtobufField<Uint8Array>, depth: number): string {
   }
 
   const text = tryDecodePrintableText(content);
-  // A message begins with a line break if its first field has a length.
+  // Text that begins with a tab or a line break is tried as a message first, because these bytes
+  // are also tags: 0x0a, for example, is field 1 with a length.
   if (text !== undefined && !/^[\t\n\r]/.test(text)) return JSON.stringify(text);
 
   try {

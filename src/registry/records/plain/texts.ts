@@ -18,7 +18,10 @@ const TEXT_CODEC: RecordCodec = {
   buildExample: () => '""',
 };
 
-/** Numbers, escapes and repeated members stay as they are. */
+/**
+ * Checks the syntax but does not print the JSON anew, so numbers, escapes and repeated members stay
+ * as they are.
+ */
 const JSON_CODEC: RecordCodec = {
   decode(data) {
     const text = decodeUtf8Strictly(data);
@@ -34,7 +37,10 @@ const JSON_CODEC: RecordCodec = {
   buildExample: () => '{}',
 };
 
-/** Java writes lowercase digits, and a key with other digits would go to another partition. */
+/**
+ * Converts UUIDs to lowercase, as Java writes them. A key with uppercase digits would go to another
+ * partition.
+ */
 const UUID_CODEC: RecordCodec = {
   decode(data) {
     if (data.length !== UUID_BYTES) {

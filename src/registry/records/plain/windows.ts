@@ -46,8 +46,8 @@ const LAYOUTS: Readonly<Record<Exclude<WrapperFormatName, 'gzip'>, WindowLayout>
 
 const MILLIS_LOGICAL_TYPE = 'timestamp-millis';
 /**
- * The latest time of JavaScript. Eight letters at the end of a key without a window are a larger
- * number.
+ * The latest time of JavaScript's `Date`. The limit also rejects a text key without a window, whose
+ * last eight letters would be a larger number.
  */
 const MAX_TIME_MS = 8_640_000_000_000_000n;
 const MAX_SEQUENCE = 0x7fff_ffffn;
