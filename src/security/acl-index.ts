@@ -17,7 +17,10 @@ export type AclsOfPattern = ReadonlyMap<string, readonly IndexedAcl[]>;
 
 export const ANY_PRINCIPAL = 'User:*';
 
-/** The key for all ACLs whose host is an address range. The notation of ranges contains a slash. */
+/**
+ * Replaces the host in the key of every ACL whose host is an address range. A host with this
+ * character is a range, such as 10.0.0.0/8.
+ */
 export const ADDRESS_RANGE_KEY = '/';
 
 export function toIndexedAcl(acl: Acl): IndexedAcl {
@@ -84,7 +87,8 @@ export class AclIndex {
 
     acls.splice(acls.indexOf(acl), 1);
     if (acls.length === 0) pattern.delete(key);
-    // An empty pattern would still match, and so deny what allow.everyone.if.no.acl.found allows.
+    // Removes a pattern without ACLs. It would still match, and so deny what
+    // allow.everyone.if.no.acl.found allows.
     if (pattern.size === 0) {
       patterns.delete(name);
       if (isPrefix) this.#prefixes.splice(this.#countPrefixesUpTo(name) - 1, 1);
@@ -101,7 +105,7 @@ export class AclIndex {
   }
 
   /**
-   * The keys for which there is an ACL. Most requesters have only one or two, which makes it cheap
+   * Keeps only the keys for which there is an ACL. Usually one or two remain, which makes it cheap
    * to check many patterns.
    */
   filterKeysThatHaveAcls(keys: readonly string[]): readonly string[] {

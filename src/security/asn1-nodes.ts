@@ -22,7 +22,10 @@ function loadLibrary(): Asn1Library {
 export const getChildNodes = (node: Asn1Node | undefined): readonly Asn1Node[] =>
   Array.isArray(node?.value) ? node.value : [];
 
-/** The only type whose values node-forge decodes. */
+/**
+ * node-forge decodes the values of this type to text, unlike all others, so `readNodeBytes` encodes
+ * them again.
+ */
 const BMP_STRING = 30;
 const UNIVERSAL_TAG_CLASS = 0;
 

@@ -60,7 +60,8 @@ const isAllowed = (rule: AuthorizationRule): boolean =>
 const aclOf = (rule: AuthorizationRule): Acl | undefined =>
   typeof rule === 'string' ? undefined : rule;
 
-// `kind` is undefined if the client named the resource.
+// Reports a denial only if it refuses the client: the client named the resource (`kind` is
+// undefined), or the refusal is merely kept out of the log. Other checks only filter results.
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
   auditContext?.kind === undefined || auditContext.kind === 'denialRefusesQuietly';
 
@@ -217,7 +218,8 @@ export class StandardAuthorizer {
       }
     }
 
-    // The authorizer for ZooKeeper does not check whether any resource is without an ACL.
+    // Imitates Kafka's AclAuthorizer for ZooKeeper. With allow.everyone.if.no.acl.found, it allows
+    // the operation without checking that a resource without ACLs exists.
     if (this.#options.hasZooKeeper === true && this.#options.allowsWithoutAcl) return true;
 
     return allowAcls.some((acl) => isWildcard(acl) || !isOverridden(acl, deniedPatterns));
@@ -259,7 +261,8 @@ export class StandardAuthorizer {
       return evaluatePatterns(patterns, keys, identity.host, operation);
     }
 
-    // Names may contain any character. The length makes the key unambiguous.
+    // The key includes the length of the name, because names may contain any character, also the
+    // separator.
     const key = `${operation},${resourceType},${identity.host},${name.length},${name}${identity.principal}`;
     let rule = this.#decisionCache.get(key);
     if (rule === undefined) {
@@ -291,7 +294,8 @@ function evaluatePatterns(
 }
 
 /**
- * Apache Kafka checks this name first, to find out whether the operation is allowed for every name.
+ * An arbitrary resource name that Apache Kafka's `authorizeByResourceType` checks first, to find
+ * out whether the operation is allowed for every name.
  */
 const PROBE_RESOURCE_NAME = 'hardcode';
 

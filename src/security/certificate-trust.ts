@@ -1,7 +1,8 @@
 /**
- * While the stores of brokers change one after another, brokers with the old stores must be able to
- * connect to those with the new ones. Apache Kafka's SslFactory tries both handshakes. These checks
- * only refuse a change of configs: OpenSSL decides who connects.
+ * Checks that a dynamic change of a key store or trust store keeps brokers able to connect to each
+ * other. Brokers change one after another, so the old stores must work with the new ones; Apache
+ * Kafka's SslFactory tries both handshakes. These checks only refuse a change of configs. OpenSSL
+ * decides who connects.
  */
 import { X509Certificate } from 'node:crypto';
 import type { TlsIdentity, TlsTerms } from '../world/network.ts';
@@ -14,7 +15,8 @@ export function findHandshakeProblem(
   next: TlsTerms,
   nowMs: number,
 ): string | undefined {
-  // Apache Kafka does not start with such stores. A broker without peers works with them.
+  // Skips the checks if the current trust store does not even trust the current certificate. Apache
+  // Kafka does not start with such stores, but a broker without peers works with them.
   if (findUntrustedIssuer(current, current) !== undefined) return undefined;
 
   const newIssuer = findUntrustedIssuer(next, current);
@@ -41,8 +43,8 @@ const isSameIdentity = (a: TlsIdentity, b: TlsIdentity): boolean =>
   a.certificates === b.certificates;
 
 /**
- * Returns the name of a CA if no identity is trusted. A handshake needs only one of them. Without a
- * trust store, nothing is checked.
+ * Returns the name of the missing CA if the trust store trusts none of the identities. One trusted
+ * identity is enough for a handshake. Without a trust store, nothing is checked.
  */
 function findUntrustedIssuer({ identities }: TlsTerms, { trusted }: TlsTerms): string | undefined {
   if (trusted === undefined) return undefined;

@@ -67,7 +67,10 @@ export function parseJaasSections(text: string, origin: string): JaasSections {
   return sections;
 }
 
-/** `${{...}}` is no placeholder. */
+/**
+ * Matches a placeholder `${name}`. Also matches `${{...}}`, without a name, so that it is left
+ * unchanged.
+ */
 const PLACEHOLDER_PATTERN = /\$\{\{.*?\}\}|\$\{([^}]*)\}/g;
 
 /**

@@ -15,6 +15,9 @@ export function parseSystemProperties(options: string): SystemProperties {
   );
 }
 
-/** Java also accepts a URL, and a second `=`, which excludes its default files. */
+/**
+ * Returns the path of the JAAS file. Strips the prefixes that Java also accepts: `file:` of a URL,
+ * and a second `=`, which excludes Java's default files.
+ */
 export const findJaasFile = (systemProperties: SystemProperties): string | undefined =>
   systemProperties.get(JAAS_FILE_PROPERTY)?.replace(/^=?(?:file:(?:\/\/)?)?/, '');

@@ -73,7 +73,8 @@ function findHostMismatch(pairs: EntryPairs): string | undefined {
   for (const [existingEntry, newEntry] of pairs) {
     const existingNames = readAlternativeNames(existingEntry.certificate);
     const newNames = readAlternativeNames(newEntry.certificate);
-    // More names do no harm, but clients that use a removed one would reject the certificate.
+    // The new certificate may add names, but must keep the old ones: clients that use a removed
+    // name would reject it.
     if (existingNames.every((name) => newNames.includes(name))) continue;
 
     const existingText = `{alias=${existingEntry.alias}, SAN=[${existingNames.join(', ')}]}`;

@@ -18,7 +18,10 @@ export const LOGIN_MODULES = {
 
 type Mechanism = keyof typeof LOGIN_MODULES;
 
-/** A section may also list Java's own modules, such as the module for Kerberos. */
+/**
+ * Java's own modules, such as the one for Kerberos, may appear in a JAAS section, so they do not
+ * count as unknown.
+ */
 const JDK_MODULE_PREFIX = 'com.sun.security.auth.module.';
 const KNOWN_MODULE_CLASSES: ReadonlySet<string> = new Set(Object.values(LOGIN_MODULES));
 
@@ -26,8 +29,8 @@ export const isSupportedSaslMechanism = (name: string): name is Mechanism =>
   Object.hasOwn(LOGIN_MODULES, name);
 
 /**
- * Throws SettingsError, as Java does, for a module of an unknown class, with which no client could
- * authenticate.
+ * Returns the login module of the mechanism. If there is none, but a module of an unknown class,
+ * throws SettingsError, as Java does: no client could authenticate with that module.
  */
 export function selectLoginModule(
   mechanism: string,

@@ -72,10 +72,11 @@ function compileJavaPattern(pattern: string): RegExp {
   const body = pattern.slice(flagPrefix.length);
 
   const attempts = [
-    // The translation knows only the default meanings of `.` and `$`.
+    // Skips `translateJavaPattern` with the flags `m` and `s`, because it knows only the default
+    // meanings of `.` and `$`.
     ...(/[ms]/.test(flags) ? [] : [() => new RegExp(translateJavaPattern(body), `gu${flags}`)]),
     () => new RegExp(body, `gu${flags}`),
-    // The flag `u` does not allow unnecessary escapes.
+    // The last attempt drops the flag `u`, which rejects unnecessary escapes that Java allows.
     () => new RegExp(body, `g${flags}`),
   ];
   for (const compile of attempts) {

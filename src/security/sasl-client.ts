@@ -24,7 +24,10 @@ export function createPlainResponder({ username, password }: Login): SaslRespond
 
 const GS2_HEADER = 'n,,';
 
-/** If a broker rejects the token, its response has no error code but contains the reason. */
+/**
+ * A broker that rejects the token responds without an error code, but with the reason as a
+ * challenge. So the responder throws for any challenge that is not empty.
+ */
 export function createBearerResponder(
   token: string,
   extensions: readonly (readonly [string, string])[],

@@ -38,7 +38,8 @@ export function createListenerSasl(
   const enabledMechanisms = getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG);
   const names = splitCommaList(enabledMechanisms ?? '');
 
-  // IAM has a second form, unless the listener uses OAUTHBEARER for tokens of its own.
+  // AWS's IAM login can also be sent as an OAUTHBEARER token. A listener with IAM offers that form,
+  // too, unless it has a login module of its own for OAUTHBEARER.
   const hasOwnBearerModule = (): boolean =>
     names.includes(BEARER_MECHANISM) &&
     readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined;

@@ -19,8 +19,9 @@ import {
 import { readKeyOrTrustStore } from './stores/store.ts';
 
 /**
- * The TLS configs that change while a node runs. Apache Kafka changes only the stores, but released
- * programs may rely on the last three to keep clients out.
+ * The TLS configs that can change while a node runs. Apache Kafka applies only changes of the
+ * stores. The last three are applied here, too, because users of earlier releases may rely on them
+ * to keep clients out.
  */
 const RECONFIGURABLE_NAMES = [
   'ssl.keystore.type',
@@ -68,7 +69,7 @@ function readModifiedMs(path: string, files: Files): number | undefined {
 
 export class TlsConfigError extends SettingsError {
   readonly setting: string;
-  /** The rest of the message. */
+  /** The message without the name of the setting. */
   readonly problem: string;
 
   constructor(setting: string, value: string | null, problem: string) {
@@ -236,7 +237,8 @@ function loadStore(
     const { message, passwordKind } = error;
     if (passwordKind === undefined) throw new TlsConfigError(...source, message);
 
-    // Without a password of their own, keys are decrypted with that of the store.
+    // Decides which password setting the error names. Without `ssl.key.password`, keys are
+    // decrypted with the store's password, so that one is at fault.
     const concernsStorePassword =
       passwordKind === 'store' || (keyPassword === undefined && storePassword !== undefined);
     const setting = concernsStorePassword ? (`ssl.${kind}.password` as const) : 'ssl.key.password';

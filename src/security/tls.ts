@@ -131,7 +131,8 @@ export class ListenerTls {
   /** Applies the reconfigurable configs. Reads stores again if their files have changed. */
   configure(brokerConfigs: ExplicitConfigs): void {
     const configs = this.#readReconfigured(brokerConfigs);
-    // New values have been validated before they were stored, but new files have not.
+    // Checks the handshake only if the values are unchanged, so that only the files can be new. New
+    // values were already validated before they were stored.
     const hasSameValues = serializeTlsConfigs(configs) === serializeTlsConfigs(this.#configs);
     this.#apply(configs, hasSameValues);
   }
@@ -237,7 +238,10 @@ export class ListenerTls {
 export const DAY_MS = 24 * 60 * 60 * 1000;
 const EXPIRY_WARNING_DAYS = 30;
 
-/** Clients reject expired certificates, and without this warning only they would report it. */
+/**
+ * Warns of a certificate that has expired or expires soon. Without this warning, only the clients
+ * that reject it would report the problem.
+ */
 export function buildCertificateExpiryWarning(
   { identities }: TlsTerms,
   listenerName: string,

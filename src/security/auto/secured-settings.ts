@@ -20,8 +20,8 @@ export interface AutoSecurityOptions {
 }
 
 /**
- * All users can authenticate with each of these mechanisms, because the broker knows their
- * passwords.
+ * The mechanisms that `--user` enables. All users can authenticate with each of them, because the
+ * broker knows their passwords.
  */
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
@@ -158,7 +158,10 @@ const STORE_BY_LOCATION_CONFIG = {
   'ssl.truststore.location': 'a trust store with only its CA',
 };
 
-/** The listener would refuse two stores, too, but name a setting that the user has not written. */
+/**
+ * Refuses `--tls auto` for a listener that has a key store or trust store file. The listener would
+ * fail later anyway, but its error would name a generated setting that the user has not written.
+ */
 function requireNoStoreFiles(
   settings: ReadonlyMap<string, string>,
   name: string,
@@ -183,7 +186,10 @@ function upgradeProtocol(protocol: string, addsTls: boolean, addsUsers: boolean)
 const toClientAuthConfig = (listenerName: string): string =>
   `listener.name.${listenerName.toLowerCase()}.${CLIENT_AUTH_CONFIG}`;
 
-/** A listener that gets its TLS from the flag may have the setting under a name that it gets. */
+/**
+ * Finds `ssl.client.auth` for a listener. If the flags rename the listener, as from PLAINTEXT to
+ * SSL or SASL_SSL, the user may have set it under the new name.
+ */
 function findClientAuth(
   settings: ReadonlyMap<string, string>,
   name: string,

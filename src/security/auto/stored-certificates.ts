@@ -21,14 +21,17 @@ const PRIVATE_KEY_PATTERN =
 
 const IP_ADDRESS_PATTERN = /^[\d.]+$|:/;
 
-/** The clocks of containers and virtual machines may be slow. */
+/**
+ * Certificates are valid from a day ago, because the clocks of containers and virtual machines may
+ * be behind.
+ */
 const BACKDATE_MS = DAY_MS;
 const CA_VALIDITY_DAYS = 3650;
 /** Some systems reject server certificates that are valid for more than 825 days. */
 const SERVER_VALIDITY_DAYS = 800;
 /**
- * On startup, a certificate that is valid for fewer days is replaced, because the process may run
- * for a long time.
+ * On startup, the server certificate is replaced if it has fewer days left, because the process may
+ * run for a long time.
  */
 const MIN_REMAINING_DAYS = 400;
 

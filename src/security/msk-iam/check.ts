@@ -1,7 +1,7 @@
 /**
  * Checks the message of an IAM login. A refusal repeats no text of the message, since a client may
- * have found real keys on its machine. The session outlasts the signature: otherwise, a test that
- * advances the broker's time would lose its connections.
+ * have used real AWS keys from its machine. The session does not end when the signature expires:
+ * otherwise, a test that advances the broker's time would lose its connections.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { randomCanonicalUuid } from '../../wire/uuid.ts';
@@ -85,7 +85,10 @@ export function authenticateIamBearerToken(message: Buffer, context: IamCheckCon
   );
 }
 
-/** Counts from the end, because the name of a user may contain slashes. */
+/**
+ * Splits `KEY/DAY/REGION/SERVICE/aws4_request` from the end, because the key is the name of a user,
+ * which may contain slashes.
+ */
 function parseCredential({ query }: SignedRequest): {
   readonly accessKeyId: string;
   readonly region: string;
@@ -116,7 +119,7 @@ function findFormatProblem(request: SignedRequest): string | undefined {
     return `${CREDENTIAL_PARAMETER} is not KEY/${scopeTemplate}, with the day of ${DATE_PARAMETER}`;
   }
 
-  // A signer may send the remaining lifetime of its keys, with a fraction.
+  // Accepts a fraction, because a signer may send the remaining lifetime of its keys.
   const seconds = query.get(EXPIRES_PARAMETER) ?? '';
   if (!/^\d+(?:\.\d+)?$/.test(seconds) || Number(seconds) > MAX_LIFETIME_SECONDS) {
     return `${EXPIRES_PARAMETER} is not a number of seconds from 0 to ${MAX_LIFETIME_SECONDS}`;
@@ -134,7 +137,8 @@ function findSignatureProblem(
   const { accessKeyId, region } = parseCredential(request);
   const secret = secrets.get(accessKeyId);
 
-  // An unknown user takes as long as a known one.
+  // Computes a signature for an unknown user, too, so that the response time does not reveal which
+  // users exist.
   const isSignatureValid = timingSafeEqual(
     Buffer.from(computeSignature(request, region, secret ?? '')),
     Buffer.from(request.signature),

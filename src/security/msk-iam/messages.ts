@@ -25,7 +25,10 @@ const SIGNED_PARAMETERS = [
   SESSION_TOKEN_PARAMETER,
 ];
 
-/** A token is valid for all brokers of a region. Nobody connects to this host. */
+/**
+ * The host for which a token is signed, which makes it valid for all brokers of a region. Nobody
+ * connects to this host.
+ */
 export const getIamTokenSigningHost = (region: string): string => `kafka.${region}.amazonaws.com`;
 
 const buildParameters = ({ query, signature }: SignedRequest): ReadonlyMap<string, string> =>
@@ -87,7 +90,8 @@ export function decodeIamToken(token: string): SignedRequest | undefined {
   const hasRepeatedParameter = query.size < parameters.size;
   if (host === undefined || hasRepeatedParameter) return undefined;
 
-  // Clients add these two after they have signed.
+  // Removes the two parameters that clients add after signing, since the signature does not cover
+  // them.
   query.delete(SIGNATURE_PARAMETER);
   query.delete(USER_AGENT_PARAMETER);
   return { host, query, signature: parameters.get(SIGNATURE_PARAMETER) ?? '' };

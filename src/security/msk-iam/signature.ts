@@ -89,7 +89,10 @@ export const formatCanonicalQuery = (query: ReadonlyMap<string, string>): string
     .map((name) => `${percentEncode(name)}=${percentEncode(query.get(name) ?? '')}`)
     .join('&');
 
-/** `encodeURIComponent` escapes too few characters, and throws for half of a surrogate pair. */
+/**
+ * Does not use `encodeURIComponent`, which escapes too few characters for AWS, and throws for half
+ * of a surrogate pair.
+ */
 const percentEncode = (text: string): string =>
   text.replaceAll(/[^\w.~-]+/g, (characters) =>
     Buffer.from(characters).toString('hex').toUpperCase().replaceAll(/../g, '%$&'),

@@ -1,6 +1,7 @@
 /**
- * The error for a custom class that validates tokens. It leads to Apache Kafka's own validator,
- * because a listener without a handler accepts unsigned tokens.
+ * Builds the error for a custom class that validates tokens, which this broker cannot load. The
+ * error recommends Apache Kafka's own validator rather than removing the setting, because a
+ * listener without a handler accepts unsigned tokens.
  */
 import type { MechanismSettings } from '../sasl/mechanism.ts';
 import {
@@ -25,7 +26,7 @@ const SIGNED_HANDLER_CLASS =
 interface Replacement {
   readonly keysUrl: string;
   readonly otherSettings: readonly string[];
-  /** Sentences without a full stop. */
+  /** Sentences to append to the error, each without its full stop. */
   readonly notes: readonly string[];
 }
 
@@ -37,7 +38,7 @@ const GENERAL_REPLACEMENT: Replacement = {
   notes: [],
 };
 
-/** `prefix` is that of the listener and the mechanism. */
+/** `prefix` is the prefix of the settings, such as `listener.name.external.oauthbearer.`. */
 export function explainCustomHandler(
   className: string,
   prefix: string,
@@ -95,7 +96,7 @@ function translateStrimziOptions(settings: MechanismSettings): Replacement {
   const refreshSeconds =
     Number(read('oauth.jwks.refresh.seconds')) || STRIMZI_DEFAULT_REFRESH_SECONDS;
   const userClaim = read(STRIMZI_USER_OPTION);
-  // Strimzi reads such a value as a path to a nested claim.
+  // Strimzi reads a value that begins with `[` as a path to a nested claim.
   const isUserClaimNested = userClaim?.startsWith('[') === true;
   const otherSettings = [
     translateIssuerCheck(read),
@@ -137,7 +138,8 @@ function translateAudienceCheck(read: OptionReader): string {
     return `${AUDIENCE_CONFIG}=${read('oauth.client.id') ?? '<audience>'}`;
   }
 
-  // The check is off by default. But if the keys are configured elsewhere, it may be as well.
+  // Strimzi's audience check is off by default. But if the URL of the keys was not found either,
+  // both may be set elsewhere, such as in variables. Then the advice keeps the check.
   return read(STRIMZI_URL_OPTION) === undefined
     ? `${AUDIENCE_CONFIG}=<audience>`
     : `${ALLOW_ANY_AUDIENCE_CONFIG}=true`;

@@ -20,14 +20,17 @@ export interface KeySetOptions {
   readonly refreshMs: number;
   readonly retryBackoffMs: number;
   readonly retryBackoffMaxMs: number;
-  /** With it, the keys are also requested while no client logs in, until it is aborted. */
+  /** If set, the keys are also refreshed in the background, until this signal is aborted. */
   readonly stopSignal?: AbortSignal | undefined;
 }
 
 /** For this long after a failed request, logins do not wait for the token server. */
 const FAILURE_GRACE_MS = 60_000;
 const MIN_BACKGROUND_REFRESH_MS = 100;
-/** Clients with invented key ids must not cause constant requests. */
+/**
+ * An unknown key id causes a request at most once in this time, so that clients with invented key
+ * ids cannot cause constant requests.
+ */
 const MISSING_KEY_RETRY_MS = 60_000;
 const MAX_MISSING_KEYS = 16;
 const MAX_KEY_ID_LENGTH = 1000;
@@ -73,7 +76,10 @@ export class KeySet {
     return this.#keys;
   }
 
-  /** Otherwise, an outage of the token server could bring back keys that it revoked long ago. */
+  /**
+   * Keeps the keys fresh while no client logs in. Otherwise, a login during an outage of the token
+   * server could be checked with keys that were revoked long ago.
+   */
   async #refreshInBackground(): Promise<void> {
     const { clock, refreshMs, stopSignal } = this.#options;
     if (stopSignal === undefined) return;

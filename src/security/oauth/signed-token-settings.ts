@@ -1,7 +1,8 @@
 /**
  * The settings for signed tokens. As in Apache Kafka 4.4, keys are read only from URLs that a Java
  * system property allows. Otherwise, users who may change configs could make the broker read
- * arbitrary files or servers. A broker that imitates an older release makes only its demands.
+ * arbitrary files or servers. A broker that imitates an older release requires only the settings
+ * that this release requires.
  */
 import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
@@ -29,7 +30,7 @@ const SUPPORTED_VALIDATOR_PATTERN = /\.(?:Default|Broker)JwtValidator$/;
 
 export const ALLOWED_URLS_PROPERTY = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 
-/** Belongs to each advice that replaces a custom class. */
+/** A warning for each error that advises replacing a custom class with Apache Kafka's validator. */
 export const VALIDATOR_LIMITS =
   "Apache Kafka's validator checks only a token's signature, times, issuer and audience, so it may admit clients that this class refuses";
 
@@ -51,7 +52,8 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
   const audience = splitCommaList(readString(settings, AUDIENCE_CONFIG));
   const isTrue = (name: string): boolean => readString(settings, name).toLowerCase() === 'true';
   const allowsAnyAudience = audience.length === 0 && isTrue(ALLOW_ANY_AUDIENCE_CONFIG);
-  // Older releases then accept any issuer, but only tokens without an audience.
+  // Only Apache Kafka 4.4 and later require an expected issuer and audience. Without them, older
+  // releases accept any issuer, but only tokens without an audience.
   const demandsClaims = !settings.imitatesReleaseBefore(4, 4);
 
   if (demandsClaims && audience.length === 0 && !allowsAnyAudience) {
@@ -110,7 +112,10 @@ export function readKeySetSettings(settings: MechanismSettings): JwksSettings {
   };
 }
 
-/** Apache Kafka 3.9 has introduced the list, and 4.0 demands it. */
+/**
+ * Checks the URL against `ALLOWED_URLS_PROPERTY`. Apache Kafka 3.9 applies that list only if it is
+ * set; from 4.0 on, it must be set.
+ */
 function isUrlAllowed(url: string, settings: MechanismSettings): boolean {
   if (settings.imitatesReleaseBefore(3, 9)) return true;
 
@@ -120,8 +125,8 @@ function isUrlAllowed(url: string, settings: MechanismSettings): boolean {
 }
 
 /**
- * As in Apache Kafka, these options configure TLS for the token server, not the stores of the
- * listeners.
+ * As in Apache Kafka, the `ssl.` options of the login module configure TLS for the token server.
+ * The key and trust stores of the listeners are not used for it.
  */
 function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
   const options = settings.loginModule?.options ?? new Map<string, string>();

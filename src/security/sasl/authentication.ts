@@ -105,7 +105,8 @@ export class Authentication {
         return this.#refuse('respondAfterDelay', step.message, step.reason);
       }
 
-      // Raw tokens have no field for an error, so the client only sees its connection close.
+      // Without SaslAuthenticate, tokens are sent raw and have no field for an error, so the client
+      // only sees its connection close.
       const isReasonHidden = step.message === undefined;
       return this.#refuse(
         isReasonHidden ? 'closeImmediately' : 'closeAfterDelay',

@@ -14,7 +14,10 @@ import type { JaasModule } from '../jaas.ts';
 export interface SaslResources {
   readonly documentFetcher: DocumentFetcher;
   readonly files: Files;
-  /** Clients sign with this time, even if the broker has a virtual clock. */
+  /**
+   * The machine's real time. Clients sign IAM logins with it, even if the broker has a virtual
+   * clock.
+   */
   readonly machineClock: Pick<Clock, 'now'>;
   /** Aborted when the node stops. Without it, nothing runs in the background. */
   readonly stopSignal?: AbortSignal | undefined;

@@ -1,6 +1,6 @@
 /**
- * Amazon MSK's IAM login, as AWS_MSK_IAM and as OAUTHBEARER. The first client that uses it loads
- * the check.
+ * Amazon MSK's IAM login, as AWS_MSK_IAM and as OAUTHBEARER. The code that checks signatures is
+ * loaded only when the first client logs in with it.
  */
 import { IAM_MECHANISM, requirePasswordsByUser } from '../login-modules.ts';
 import type { MechanismSetup } from './mechanism.ts';
@@ -16,7 +16,7 @@ const createIamSetup =
 
     return ({ random }) => ({
       evaluateResponse: async (token) => {
-        // The memory of the request may be reused meanwhile.
+        // Copies the token, because the buffer of the request may be reused during the `await`.
         const message = Buffer.from(token);
         const checks = await import('../msk-iam/check.ts');
         // Clients sign with the machine's real time, even if the broker has a virtual clock.

@@ -44,7 +44,7 @@ function listLogins(
   const mechanisms = getListenerConfig(settings, listenerName, 'sasl.enabled.mechanisms') ?? '';
   if (!splitCommaList(mechanisms).includes(mechanism)) return [];
 
-  // Both SCRAM mechanisms have the same login module.
+  // Passes SCRAM-SHA-256 for either mechanism, because both have the same login module.
   const module = readLoginModule(settings, listenerName, mechanism);
   return [...readJaasPasswordsByUser(module, 'SCRAM-SHA-256')];
 }

@@ -36,7 +36,8 @@ export interface StorePasswords {
 }
 
 /**
- * The message ends a sentence that starts with the name of the store. It never contains a secret.
+ * A store cannot be read. The message ends a sentence that starts with the name of the store. It
+ * never contains a secret.
  */
 export class StoreProblem extends Error {
   override readonly name = 'StoreProblem';

@@ -54,7 +54,6 @@ function verifyDigest(bytes: Buffer, password: string): void {
     bytes.subarray(0, digestPosition),
   );
   if (!timingSafeEqual(digest, bytes.subarray(digestPosition))) {
-    // The second argument names the password at fault: that of the store, or that of a key.
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
   }
 }

@@ -44,8 +44,8 @@ export function buildKeyEntry(
   const chain = [leafCertificate];
   let lastInChain = leafCertificate;
   for (;;) {
-    // A root certificate is its own issuer, so the chain would never end if certificates could
-    // repeat.
+    // Skips certificates that are already in the chain. A root certificate is its own issuer, so
+    // the loop would otherwise never end.
     const issuer = parsedCertificates.find(
       (certificate) => !chain.includes(certificate) && lastInChain.checkIssued(certificate),
     );

@@ -89,7 +89,7 @@ function decryptMd5Des(
     digest = hash('md5', digest, 'buffer');
   }
 
-  // Node.js lacks DES, which is the same as Triple DES with three equal keys.
+  // Uses Triple DES with three equal keys, which is the same as DES. Node.js lacks DES itself.
   const key = Buffer.alloc(24, digest.subarray(0, -IV_BYTES));
   return decipher('des-ede3-cbc', key, digest.subarray(-IV_BYTES), data);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads PKCS#12. Node.js itself reads only the first key, and cannot read keys that older tools
- * have encrypted.
+ * Reads PKCS#12. Node.js's own support is not enough: it reads only the first key, and cannot read
+ * keys that older tools have encrypted.
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import {
@@ -61,7 +61,6 @@ export function readPkcs12(
   const hasEncryptedContent = contentInfos.some(isEncrypted);
   const shouldCheckMac = !hasEncryptedContent && mac !== undefined && storePassword !== undefined;
   if (shouldCheckMac && !isMacValid(authenticatedSafe, mac, storePassword)) {
-    // The second argument names the password at fault: that of the store, or that of a key.
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
   }
 

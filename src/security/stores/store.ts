@@ -22,7 +22,8 @@ export function readKeyOrTrustStore(
   } catch (error) {
     if (passwords.storePassword !== undefined) throw error;
 
-    // The password may be empty, since an empty variable counts as not set.
+    // Tries again with an empty password. A variable that is set to an empty password counts as not
+    // set, so it arrives as undefined.
     const withEmptyPassword = { ...passwords, storePassword: '' };
     const contents = tryOrUndefined(() => readStore(bytes, withEmptyPassword, shouldReadKeys));
     if (contents === undefined) throw error;
