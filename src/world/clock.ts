@@ -20,13 +20,13 @@ export interface GivenClock {
    */
   readonly steady?: GivenClock;
   /**
-   * @internal The most items in a slice of long work. Simulations set a small number, so that small
-   * work gives way, too.
+   * @internal The most items that a long loop processes before it yields to the event loop.
+   * Simulations set a small number, so that short loops yield, too.
    */
   readonly maxItemsPerSlice?: number | undefined;
 }
 
-/** A `GivenClock` is what a caller gives to the broker, which fills in `steady`. */
+/** The clock that the broker uses: a caller's `GivenClock`, with `steady` filled in. */
 export interface Clock extends GivenClock {
   readonly steady: Clock;
 }

@@ -1,7 +1,7 @@
 /**
- * Tells which bytes of a file the disk may still be delivering. The quick check of the page cache
- * counts their pages as present, although a read would wait for them. Only these bytes need the
- * slow check.
+ * Tells which bytes of a file the disk may still be reading into the page cache. The quick check of
+ * whether bytes are in the page cache counts such pages as present, although a read would wait for
+ * them. So only these bytes need the slower, exact check.
  */
 
 /**

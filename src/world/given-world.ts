@@ -1,6 +1,6 @@
 /**
- * Fills in the optional members of the clock and the network that a program passes. Each call still
- * goes to its objects.
+ * Fills in the optional members of the clock and the network that a program passes to the broker.
+ * The adapters forward each call to the program's own objects.
  */
 import type { Clock, GivenClock } from './clock.ts';
 import type { GivenNetwork, Network } from './network.ts';
@@ -8,7 +8,8 @@ import { NodeClock } from './node/node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export function adaptCustomClock(customClock: GivenClock): Clock {
-  // `broker.time` recognizes the clocks that it can move by their class.
+  // Returns the built-in clocks unwrapped, because `broker.time` recognizes the clocks that it can
+  // move by their class.
   if (customClock instanceof NodeClock || customClock instanceof VirtualClock) return customClock;
 
   let steadyClock: Clock | undefined;
@@ -37,7 +38,8 @@ function createConnectUnsupportedError(): Error {
 
 export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),
-  // The nodes of a cluster in this process get their network in the same way as a program's broker.
+  // Passes on internal members that `GivenNetwork` lacks. The nodes of a cluster in this process
+  // get a full `Network` through the same option as a program's own network.
   udpStartupNotices: (customNetwork as Network).udpStartupNotices,
   get maxSockets() {
     return (customNetwork as Network).maxSockets;

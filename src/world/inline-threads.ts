@@ -1,6 +1,6 @@
 /**
- * Threads on the event loop of this process, for simulations, whose disk exists only here and whose
- * order is fixed.
+ * Implements `Threads` on the event loop of this process. Simulations need this, because their disk
+ * exists only in this thread's memory and their events must run in a fixed order.
  */
 import type { Clock } from './clock.ts';
 import type { Port, Threads } from './threads.ts';

@@ -19,7 +19,10 @@ interface InFlightBytes {
 }
 
 export class InterNodeTrafficTracker {
-  /** Connections by their two ports, since all nodes have the same address. */
+  /**
+   * The key is the pair of ports of a connection. Addresses would add nothing, since all nodes have
+   * the same one.
+   */
   readonly #inFlightByPorts = new Map<string, InFlightBytes>();
 
   trackConnection({ localPort, remotePort }: Connection, isInitiator: boolean): TrafficCounter {

@@ -12,7 +12,10 @@ const ADDRESS_UNAVAILABLE_CODES = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EIN
 
 export type ListeningSocketOpener = (address: string, port: number) => Promise<ListeningSocket>;
 
-/** One of the addresses, but not the first. Nobody has asked for it, so it may fail. */
+/**
+ * An additional address that the user has not asked for, so a failure to listen on it is tolerated.
+ * It must not be the first address.
+ */
 export interface OptionalAddress {
   readonly address: string;
   onPortInUse(port: number): void;
@@ -21,8 +24,8 @@ export interface OptionalAddress {
 /**
  * Opens the same port on all addresses. Skips an address that the machine does not have, for
  * instance because IPv6 is disabled, unless it is the only address. Any other error, such as a port
- * in use, fails the whole call, except on the optional address: otherwise some clients would not
- * reach this process.
+ * in use, fails the whole call, because some clients would not reach this process. Only on the
+ * `optional` address are such errors tolerated.
  */
 export async function listenOnAllAddresses(
   addresses: readonly string[],
@@ -55,7 +58,8 @@ async function openAll(
   let unavailableError: unknown;
   for (const address of addresses) {
     const isOptional = address === optional?.address;
-    // Clients are sent to another address, so this one is useless alone.
+    // Skips the optional address if no other one is open. It is useless alone, because the broker
+    // advertises another address to clients.
     if (isOptional && sockets.length === 0) continue;
 
     try {

@@ -261,7 +261,7 @@ export class KillableWorld implements GivenWorld {
       localPort,
       remoteHost,
       remotePort,
-      // The peer is known only after the handshake.
+      // A getter, because the peer is known only after the TLS handshake.
       get tlsPeer() {
         return connection.tlsPeer;
       },

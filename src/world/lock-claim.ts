@@ -11,7 +11,8 @@ import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 export interface LockClaimant {
   readonly pid: number;
   /**
-   * In system ticks, since process ids are reused. This and the next fields are null if unknown.
+   * The start time of the process in system ticks. It tells apart processes with the same id. This
+   * field and the next two are null if they are unknown.
    */
   readonly startedAt: string | null;
   /** Identifies the operating system, and on Linux also its current boot. */
@@ -59,7 +60,8 @@ export function determineLockStatus(
   if (claim === undefined) return 'free';
 
   const isSameSystem = currentProcess.boot !== null && claim.boot === currentProcess.boot;
-  // The system grants the file lock to only one process, so the owner no longer holds it.
+  // The current process has got the system's file lock, which the owner held. Only one process can
+  // hold it, so the owner has ended.
   if (isSameSystem && claim.hasSystemLock === true && currentProcess.hasSystemLock) return 'free';
 
   const sharesProcessIds = isSameSystem && claim.pidNamespace === currentProcess.pidNamespace;
@@ -67,7 +69,8 @@ export function determineLockStatus(
     return isRunning(claim.pid, claim.startedAt ?? null) ? 'taken' : 'free';
   }
 
-  // The system has been restarted since the claim was written, and no other machine uses its disk.
+  // A claim from another boot on a local disk is stale: the machine has restarted since then, and
+  // no other machine uses that disk.
   const isFromOtherBoot =
     !isSameSystem && typeof claim.boot === 'string' && currentProcess.boot !== null;
   if (isFromOtherBoot && claim.hasOwnDisk === true && currentProcess.hasOwnDisk) return 'free';

@@ -1,6 +1,7 @@
 /**
- * Clients' clocks do not move, so their requests wait until the move is over, as if the machine had
- * been suspended. Otherwise, their sessions would expire every few seconds of a skipped week.
+ * Moves the clock of a running broker forward. Clients' clocks do not move, so their requests wait
+ * until the move is over, as if the machine had been suspended. Otherwise, their sessions would
+ * expire every few seconds of a skipped week.
  *
  * Periodic timers would make long moves slow, so the clock moves in steps that grow with the time
  * already skipped. A timer therefore fires late by at most half a percent of the skipped time, and
@@ -9,7 +10,7 @@
 import type { NodeClock } from './node/node-clock.ts';
 
 export interface ClockMoveOptions {
-  /** While true, the clock waits for the disk. */
+  /** Whether the disk is at work. The clock does not move on while it is. */
   isBusy(): boolean;
   /** Holds client requests back until the returned function is called. */
   pauseRequests(): () => void;
@@ -21,8 +22,8 @@ const DISK_WAIT_TIMEOUT_MS = 30_000;
 /** All work is considered done after this many idle turns of the event loop. */
 const REQUIRED_IDLE_TURNS = 3;
 /**
- * Real time is reported in pieces of at least this length, since each report visits all members of
- * groups.
+ * `onRealTimeElapsed` is called only after at least this much real time, since each call visits all
+ * members of consumer groups.
  */
 const MIN_REPORT_INTERVAL_MS = 100;
 

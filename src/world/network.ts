@@ -48,7 +48,10 @@ export type Network = Required<GivenNetwork> & {
   readonly listenForContainers?: GivenNetwork['listen'] | undefined;
 };
 
-/** Short texts that say why a port refuses connections. Kafka's clients do not see them. */
+/**
+ * Short texts that tell Blumfeld's tools why a TCP port refuses connections. Kafka's clients do not
+ * see them.
+ */
 export interface PortNotices {
   /** Shows the current `getText` to readers until the socket is closed. Rejects like `listen`. */
   post(host: string, port: number, getText: () => string): Promise<ListeningSocket>;
@@ -91,7 +94,10 @@ export interface TlsCaller {
   readonly terms: TlsTerms;
   /** Whether the host name in the server's certificate is verified. */
   readonly checksHost: boolean;
-  /** Selects the remedies in `reason`. Default: the caller is a node. */
+  /**
+   * Whether the caller is a client. The advice in the `reason` of `failed` depends on it. Default:
+   * the caller is a node.
+   */
   readonly isClient?: boolean;
   /**
    * Called when the handshake fails. `reason` continues a sentence that begins with the address.

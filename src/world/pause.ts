@@ -4,11 +4,11 @@ import type { Clock } from './clock.ts';
 
 export interface CancellableDelay {
   readonly promise: Promise<void>;
-  /** Ends the pause, with its timer, which would keep the process running. */
+  /** Ends the delay now, and cancels its timer, which would keep the process running. */
   readonly end: () => void;
 }
 
-/** `delayMs` can be infinite. The signal ends the pause, too. */
+/** `delayMs` can be infinite. Aborting `signal` ends the delay, too. */
 export function startDelay(
   clock: Pick<Clock, 'after'>,
   delayMs: number,

@@ -7,7 +7,10 @@ export const isPortInUse = (error: unknown): boolean =>
 const RESERVED_PORT_TEXT =
   'is reserved by Windows or by another process (`netsh interface ipv4 show excludedportrange protocol=tcp` lists the reserved ranges)';
 
-/** Windows has no privileged ports, but reserves ranges of high ones for Hyper-V and WSL. */
+/**
+ * EACCES on Windows. It has no privileged ports, but reserves ranges of high ones for Hyper-V and
+ * WSL.
+ */
 export class ReservedPortError extends Error {
   readonly code = 'EACCES';
 

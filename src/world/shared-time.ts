@@ -45,8 +45,9 @@ export class SharedVirtualClock extends VirtualClock {
       await this.#waitUntilIdle();
       if (isSettled) return work;
 
-      // Some work, such as loading code, is invisible here and takes real time. If there were no
-      // pause, nodes would run into timeouts.
+      // Pauses for a real millisecond before each advance. Some work, such as loading code, takes
+      // real time without showing in `isBusy`, and nodes would otherwise run into timeouts
+      // meanwhile.
       await new Promise<void>((resolve) => {
         setTimeout(resolve, 1);
       });

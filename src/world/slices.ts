@@ -36,7 +36,7 @@ export interface TimeSliceOptions {
 
 const DEFAULT_SLICE_MS = 3;
 const MAX_ITEMS_PER_SLICE = 2000;
-/** The time of the first slice counts from this item. */
+/** The first slice reads the clock only after this many items, so short work never reads it. */
 const ITEMS_BEFORE_TIMING = 16;
 const MAX_CONCURRENCY = 8;
 
@@ -127,8 +127,8 @@ export async function forEachConcurrently<T>(
 const resumeQueueByClock = new WeakMap<object, (() => void)[]>();
 
 /**
- * Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for
- * fifty slices.
+ * Yields to the event loop. Callers wait in a queue, and only one resumes in each turn. Without the
+ * queue, fifty long tasks would block the event loop for fifty slices in one turn.
  */
 export function yieldToEventLoopFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => {

@@ -109,7 +109,8 @@ export class VirtualClock implements GivenClock {
       }
     };
 
-    // Connections that clients have closed by now are noticed first.
+    // Waits two turns first, so that the broker notices the connections that clients have already
+    // closed. Their members are not kept.
     if (keepMembers) {
       for (let turns = 0; turns < 2; turns++) await this.#waitForEndOfTurn();
     }
@@ -144,7 +145,10 @@ export class VirtualClock implements GivenClock {
     return this.#elapsedMs - this.#elapsedAtResetMs;
   }
 
-  /** A clock that also follows the real time reports how much of it passes during the move. */
+  /**
+   * Fires the timers of the next `ms`. `_onRealTime` is for subclasses that also follow the real
+   * time: they report how much of it passes during the move.
+   */
   protected async move(ms: number, _onRealTime: (ms: number) => void): Promise<void> {
     const targetMs = this.#elapsedMs + ms;
     let pendingTurn: Promise<void> | undefined;
@@ -153,7 +157,8 @@ export class VirtualClock implements GivenClock {
       if (nextTimer === undefined || nextTimer.deadlineMs > targetMs) break;
 
       const work = this.#fire(nextTimer);
-      // The turn is requested before the wait, so that unfinished work gets exactly one turn.
+      // Requests the end of the turn before waiting for the microtasks, so that work which is still
+      // unfinished gets exactly one turn of the event loop.
       pendingTurn ??= this.#waitForEndOfTurn();
       if (await settlesWithinMicrotasks(work)) continue;
       await pendingTurn;
@@ -165,8 +170,8 @@ export class VirtualClock implements GivenClock {
   }
 
   /**
-   * Works like `advance`, but synchronously and without turns in between. It is for owners that run
-   * turns themselves.
+   * Works like `advance`, but synchronously and without turns of the event loop in between. It is
+   * for callers that run those turns themselves.
    */
   advanceNow(ms: number): void {
     const targetMs = this.#elapsedMs + ms;

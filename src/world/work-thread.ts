@@ -17,8 +17,8 @@ const LARGE_THREAD_BYTES = 64 * 1024 * 1024;
 const LARGE_THREAD_IDLE_MS = 500;
 
 /**
- * Bytes travel beside the work and its result. Within a message, a view would be copied twice, with
- * all memory around it.
+ * Bytes are sent as separate `ArrayBuffer`s beside the work and its result. A `Buffer` within the
+ * message would be copied twice, together with all the memory of which it is a view.
  */
 type TransferredBuffers = readonly (ArrayBuffer | null)[];
 
@@ -169,8 +169,8 @@ export class WorkThread<Work, Result> {
   }
 
   /**
-   * Ends the thread, even during a computation. Later computations start no other one, which would
-   * keep the process alive.
+   * Ends the thread, even during a computation. Later computations do not start a new thread, which
+   * would keep the process alive.
    */
   end(): void {
     this.#isEnded = true;

@@ -6,7 +6,8 @@ import type { Threads } from './threads.ts';
 
 /**
  * The broker's access to the machine, as its caller gives it: the `Given…` types may lack optional
- * members. Only the rooms broker, library, containers and cli create implementations, and tests.
+ * members. Only tests and the folders `broker`, `library`, `containers` and `cli` create
+ * implementations.
  */
 export interface GivenWorld {
   readonly clock: GivenClock;

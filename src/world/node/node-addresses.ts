@@ -7,15 +7,15 @@ export const IPV6_LOOPBACK = '::1';
 export const LOOPBACK_ADDRESSES: readonly string[] = [IPV4_LOOPBACK, IPV6_LOOPBACK];
 
 /**
- * All addresses of a machine, by family. A single IPv6 socket could serve both families, as in
- * Java. But software that forwards connections to a virtual machine, such as WSL, may assume that
- * IPv4 clients cannot reach that socket.
+ * All addresses of a machine, with one socket for each family. A single IPv6 socket could serve
+ * both families, as in Java. But software that forwards connections to a virtual machine, such as
+ * WSL, may assume that IPv4 clients cannot reach that socket.
  */
 export const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 
 /**
- * Converts an IPv4 address that is mapped to IPv6: `::ffff:127.0.0.1` becomes `127.0.0.1`, which
- * all code but the socket uses.
+ * Converts an IPv4 address that is mapped to IPv6: `::ffff:127.0.0.1` becomes `127.0.0.1`. Sockets
+ * report the first form, and all other code expects the second.
  */
 export function unmapIpv4Address(address: string): string {
   return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(address) ? address.slice(7) : address;
@@ -34,8 +34,8 @@ export function isWildcardHost(host: string): boolean {
 /** Returns the first address of each family, IPv4 before IPv6. Rejects if the name is unknown. */
 export async function resolveBindAddresses(host: string): Promise<readonly string[]> {
   if (isWildcardHost(host)) return WILDCARD_ADDRESSES;
-  // The result of a resolver would depend on the files of this machine, while clients use their own
-  // files.
+  // `localhost` always means both loopback addresses. The resolver's answer would depend on this
+  // machine's hosts file, while clients use their own.
   if (/^localhost\.?$/i.test(host)) return LOOPBACK_ADDRESSES;
   if (isIP(host) !== 0) return [host];
 
@@ -102,8 +102,9 @@ export interface PublishedAddress {
   /** Undefined: use the port on which the connection arrived. */
   readonly port?: number;
   /**
-   * @internal Limits the clients that get this address: to those from a gateway of IPv4, or to
-   * those from any gateway or a public address. Otherwise all outside the container's networks do.
+   * @internal Which clients get this address. `ipv4-gateway`: those that connect from an IPv4
+   * gateway. `public`: those from any gateway or from a public address. Default: all clients
+   * outside the container's networks.
    */
   readonly reach?: 'ipv4-gateway' | 'public';
 }
@@ -120,14 +121,14 @@ export function withNumericIpv6Zone(address: string): string {
 }
 
 /**
- * Where clients may reach this machine, for its certificate. `listensOnAllAddresses`: the broker
- * listens on all addresses.
+ * The names and addresses by which clients may reach this machine, for its certificate. The
+ * addresses of network interfaces are included only with `listensOnAllAddresses`.
  */
 export function listLocalHosts(listensOnAllAddresses: boolean): readonly string[] {
   const interfaceAddresses = Object.values(networkInterfaces()).flatMap(
     (addressInfos) => addressInfos ?? [],
   );
-  // A link-local address is meaningless on another machine.
+  // Leaves out link-local addresses, which are meaningless on another machine.
   const reachableAddresses = interfaceAddresses.filter(
     ({ address, internal }) => !internal && !/^fe[89ab]/i.test(address),
   );

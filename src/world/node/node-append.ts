@@ -1,4 +1,7 @@
-/** Adds text to a file without ever creating it, which would make a concurrent `rm -rf` fail. */
+/**
+ * Appends text to a file without ever creating it. Creating the file could make a concurrent `rm
+ * -rf` of its folder fail.
+ */
 import * as fs from 'node:fs';
 
 export function appendToExistingFile(path: string, text: string): void {

@@ -11,7 +11,7 @@ interface BackgroundTask {
 /** Saved when the module loads, because test runners may replace timers by fake ones. */
 const { clearInterval, setInterval } = timers;
 
-/** The tasks share one listener, because Node.js warns about more than ten. */
+/** The tasks share one listener for `exit`, because Node.js warns about more than ten. */
 const runningTasks = new Set<BackgroundTask>();
 
 /** The returned function cancels the task. */

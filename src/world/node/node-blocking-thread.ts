@@ -1,6 +1,7 @@
 /**
- * A worker thread whose parent blocks until it has replied. Replies have their own port, which the
- * parent reads without its event loop. Events, which the thread sends by itself, use the usual one.
+ * A worker thread whose parent blocks until the thread has replied. Replies use a port of their
+ * own, which the parent reads without its event loop. Events, which the thread sends unasked, use
+ * the worker's default port.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { MessagePort, Worker } from 'node:worker_threads';
@@ -9,7 +10,10 @@ import { asError } from '../../basics/thrown.ts';
 
 const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 
-/** A thread that runs out of memory cannot tell its blocked parent. */
+/**
+ * Ends the wait for a thread that has run out of memory, since such a thread cannot tell its
+ * blocked parent.
+ */
 const REPLY_TIMEOUT_MS = 120_000;
 const EXIT_REQUEST = 'exit';
 
@@ -22,11 +26,13 @@ type ReplyMessage<Reply> = { readonly reply: Reply } | { readonly exitCause: Err
 
 interface BlockingThreadListeners<Event> {
   onEvent(event: Event): void;
-  /** Called once, as soon as the parent knows of the end, also after `end`. */
+  /**
+   * Called once, as soon as the parent learns that the thread has ended, even if `end()` ended it.
+   */
   onEnd(cause: Error): void;
 }
 
-/** Keeps the process alive only on request. */
+/** The thread keeps the process alive only after `setKeepsProcessAlive(true)`. */
 export class BlockingThread<Request, Reply, Event> {
   readonly #worker: Worker;
   readonly #channel: ReplyChannel;
@@ -42,7 +48,9 @@ export class BlockingThread<Request, Reply, Event> {
     this.#channel = { replyPort: port1, replyCounter };
     this.#listeners = listeners;
 
-    // A preloaded module may be the one that starts this thread. Only Plug'n'Play needs its own.
+    // Clears NODE_OPTIONS, because a module that it preloads may be the one that starts this
+    // thread, and would run again there. Yarn's Plug'n'Play needs its preloaded module, so the
+    // variable stays for it.
     const isPlugAndPlay = process.versions['pnp'] !== undefined;
     this.#worker = new workerThreads.Worker(path, {
       env: isPlugAndPlay ? { ...environment } : { ...environment, NODE_OPTIONS: '' },
@@ -89,7 +97,7 @@ export class BlockingThread<Request, Reply, Event> {
     else this.#worker.unref();
   }
 
-  /** Unlike `terminate`, this runs the thread's listeners for `exit`. */
+  /** Asks the thread to exit. Unlike `terminate`, this runs the thread's listeners for `exit`. */
   async end(): Promise<void> {
     this.#isEnding = true;
     this.#worker.ref();
@@ -131,7 +139,7 @@ export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent
   };
 
   process.on('uncaughtExceptionMonitor', (thrownValue) => {
-    // The error's own cause may not be cloneable.
+    // Sends only the message and the stack, because the error's `cause` may not be cloneable.
     const { message, stack } = asError(thrownValue);
     wakeParent({ exitCause: Object.assign(new Error(message), { stack }) });
   });

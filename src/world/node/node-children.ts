@@ -7,7 +7,10 @@ import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Environment } from '../../basics/environment.ts';
 
-/** Each child of a detached process would open a console window. The types of `fork` lack this. */
+/**
+ * On Windows, each child of a detached process would otherwise open a console window. The option is
+ * spread in, because the types of `fork` lack it.
+ */
 const HIDDEN_WINDOW = { windowsHide: true };
 
 export interface ChildHandle {
@@ -37,8 +40,8 @@ export const forkChild = (
   });
 
 /**
- * `onStderrLine` receives each line that the child writes to standard error once it is ready, after
- * the earlier ones that are kept.
+ * Once the child is ready, `onStderrLine` receives its lines of standard error: first the earlier
+ * ones that `shouldForwardStartupLine` selects, then all later ones.
  */
 export function startChild(
   args: readonly string[],

@@ -58,7 +58,7 @@ function readCurrentProcess(): ProcessIdentity {
   };
 }
 
-/** For people who have to find the process. */
+/** Names a process in messages, with its host, so that the user can find it. */
 export const formatProcessName = (pid: number): string => `process ${pid} on ${hostname()}`;
 
 export function isProcessRunning(pid: number, startedAt: string | null): boolean {

@@ -75,7 +75,8 @@ export class NodeClock implements Clock {
   }
 
   monotonic(): number {
-    // `hrtime` is as fast as performance.now(), which Node.js would have to load at the first call.
+    // Uses `hrtime`: it is as fast as performance.now(), which Node.js would have to load at the
+    // first call.
     const [seconds, nanoseconds] = hrtime();
     return seconds * MS_PER_SECOND + nanoseconds / NS_PER_MS + this.#skippedMs;
   }

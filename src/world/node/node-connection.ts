@@ -36,8 +36,8 @@ const MAX_CONCAT_BYTES = 8 * 1024;
 const WRITE_HIGH_WATER_MARK_BYTES = 16 * 1024;
 
 /**
- * The handle of a socket. `onread` is documented only for `net.connect`, so its support has to be
- * checked.
+ * The internal handle of a socket. Node.js documents the option `onread` only for `net.connect`, so
+ * the handle is checked for `useUserBuffer`, on which that option relies.
  */
 interface SocketInternals {
   _handle: { readonly useUserBuffer?: unknown } | null;
@@ -97,7 +97,8 @@ export function getConnectionAddresses(
 ): ConnectionAddresses {
   const localAddress = unmapIpv4Address(socket.localAddress ?? '');
   const remoteAddress = unmapIpv4Address(socket.remoteAddress ?? '');
-  // Clients outside a container cannot reach its own address.
+  // A client that comes through a published port gets the published address, because it cannot
+  // reach the container's own address.
   const advertisedAddress =
     publishedAddress !== undefined &&
     usesPublishedPort(localAddress, remoteAddress, publishedAddress)
@@ -181,8 +182,8 @@ export class NodeConnection implements Connection {
 
     this.#events = events;
     if (!this.#usesZeroCopyReads) socket.on('data', (chunk: Buffer) => events.data(chunk));
-    // While responses wait, the socket drains after each piece of a response, so the event is
-    // passed on only when no response waits.
+    // Passes `drain` on only if the send queue is empty. While the queue has responses, the socket
+    // drains after each piece of them.
     socket.on('drain', () => {
       if (this.#sendQueue?.isEmpty !== false) events.drain();
     });

@@ -10,7 +10,10 @@ import { describePortFailure } from '../port-failures.ts';
 import { IPV4_LOOPBACK, WILDCARD_ADDRESSES } from './node-addresses.ts';
 import { listenTcp } from './node-listening.ts';
 
-/** The names that Docker and Podman choose. A bridge such as `br0` or `br-lan` may be the LAN. */
+/**
+ * The names that Docker and Podman give their bridges. Other bridges, such as `br0` or `br-lan`,
+ * must not match, because they may lead to the LAN.
+ */
 const BRIDGE_NAME_PATTERN = /^(?:docker\d+|docker_gwbridge|br-[\da-f]{12}|(?:cni-)?podman\d+)$/;
 const BRIDGE_CHECK_INTERVAL_MS = 1000;
 /** Limits the warnings that a scan of the network can cause. */
@@ -24,7 +27,7 @@ interface Route {
   readonly hasGateway: boolean;
 }
 
-/** Only Linux has these files. */
+/** Returns an empty text on systems other than Linux, which lack these files. */
 function readNetworkTable(name: 'route' | 'fib_trie'): string {
   try {
     return readFileSync(`/proc/net/${name}`, 'latin1');
@@ -49,8 +52,9 @@ function parseRoutes(routeTable: string): Route[] {
 }
 
 /**
- * Whether packets to this IPv4 address go to a container engine's bridge. A machine that only
- * claims such an address never gets the answer to its handshake.
+ * Whether packets to this IPv4 address go to a container engine's bridge. A machine on the LAN
+ * cannot connect by forging such a source address, because the reply to its TCP handshake would go
+ * to the bridge.
  */
 export function isOnContainerBridge(address: string, routeTable: string): boolean {
   const bits = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
@@ -60,7 +64,10 @@ export function isOnContainerBridge(address: string, routeTable: string): boolea
   return route !== undefined && !route.hasGateway && BRIDGE_NAME_PATTERN.test(route.device);
 }
 
-/** The machine's own addresses on the bridges. node:os leaves out a bridge without containers. */
+/**
+ * The machine's own addresses on the bridges. They are read from /proc, because node:os leaves out
+ * a bridge without containers.
+ */
 export function listBridgeAddresses(
   routeTable = readNetworkTable('route'),
   addressTable = readNetworkTable('fib_trie'),
@@ -104,7 +111,8 @@ export async function listenTcpForContainers(
   const firstSocket = await listenTcp([...knownAddresses], port, createAnyServer, options);
   const sockets = [Promise.resolve<ListeningSocket | undefined>(firstSocket)];
 
-  // A socket outlives its address, and serves again when the bridge returns.
+  // Listens on each new bridge address once. The socket stays open if its bridge is removed, and
+  // works again when the bridge returns.
   const stopWatching = watchBridges((address) => {
     if (knownAddresses.has(address)) return;
 
@@ -127,7 +135,11 @@ export async function listenTcpForContainers(
   return { ...firstSocket, close };
 }
 
-/** Linux accepts a packet for a bridge's address from any interface, also from the LAN. */
+/**
+ * Wraps a server so that it accepts only clients on a container bridge. Listening on the bridge's
+ * address is not enough: Linux accepts a packet for that address from any interface, also from the
+ * LAN.
+ */
 function admitOnlyContainers(server: Server, onRefusal: (client: string) => void): Server {
   const guard = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
     // A socket that the client has reset has no address.

@@ -17,12 +17,12 @@ const RESERVED_DESCRIPTORS = 64;
 const MAX_CONCURRENT_DISK_JOBS = 16;
 const MIN_OPEN_FILES = MAX_CONCURRENT_DISK_JOBS + 8;
 /**
- * The limit is looked up when this many descriptors are used. Systems other than Linux need a
- * process for that.
+ * The limit is looked up only when this many descriptors are in use. The threshold is higher on
+ * systems other than Linux, where the lookup starts a child process.
  */
 const LIMIT_LOOKUP_THRESHOLD = process.platform === 'linux' ? 16 : 128;
 
-/** An open file that can open itself again. */
+/** An open file that can close its descriptor, and reopens it when needed. */
 export interface SuspendableFile {
   /** Closes the descriptor, unless it is needed. Returns whether it was closed. */
   suspend(): boolean;
@@ -159,15 +159,16 @@ export function tryFreeDescriptor(code: string | undefined): boolean {
   );
   if (suspendOldestFile()) return true;
 
-  // A client can connect again, while a failed file operation would count as a failed disk.
+  // Closes a connection rather than let the file operation fail: a client can connect again, while
+  // a failed file operation would count as a failed disk.
   const newestSocket = [...openSockets].findLast((socket) => !socket.destroyed);
   newestSocket?.destroy();
   return newestSocket !== undefined;
 }
 
 /**
- * Elections and commits of metadata do not queue behind the work of partitions. They run only a few
- * jobs at once.
+ * Jobs of the metadata log skip the queue of disk jobs, so that elections and metadata commits do
+ * not wait behind partitions. They need no limit, since only a few run at once.
  */
 export const isMetadataLogPath = (path: string): boolean => path.includes('__cluster_metadata-0');
 
@@ -175,7 +176,8 @@ let runningJobs = 0;
 const waitingJobs = new Set<() => void>();
 
 /**
- * Runs a job that needs a descriptor until it ends. A single request may start thousands of them.
+ * Runs a job that needs a descriptor until it ends. Limits how many run at once, because a single
+ * request may start thousands of them.
  */
 export async function runDiskJob<T>(path: string, run: () => Promise<T>): Promise<T> {
   if (isMetadataLogPath(path)) return run();

@@ -32,7 +32,7 @@ export function spawnDetached(
   const log = runFsOperation('open', logFile, () =>
     fs.openSync(logFile, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600),
   );
-  // A process that crashes cannot limit its log.
+  // Rotates the log before the start, because an earlier process that crashed could not limit it.
   if (fs.fstatSync(log).size > maxLogBytes) rotateLog(logFile, log);
   let position = fs.fstatSync(log).size;
   const reader = fs.openSync(logFile, 'r');
@@ -72,8 +72,9 @@ export function spawnDetached(
 }
 
 /**
- * Returns the `stdio` from descriptor 3 on. A shell passes pipes and locks with high numbers, as in
- * `200>file`. Node.js cannot close them for a child, but it can replace them.
+ * Returns the `stdio` from descriptor 3 on, with /dev/null in place of each high descriptor that
+ * this process has open. A shell passes pipes and locks with high numbers, as in `200>file`, and
+ * the child must not keep them. Node.js cannot close them for a child, but it can replace them.
  */
 function replaceInheritedDescriptors(): (number | 'ignore')[] {
   const names = process.platform === 'win32' ? [] : tryOrUndefined(() => fs.readdirSync('/dev/fd'));
@@ -86,7 +87,10 @@ function replaceInheritedDescriptors(): (number | 'ignore')[] {
   ).slice(STANDARD_ERROR + 1);
 }
 
-/** Called in the detached process. */
+/**
+ * Called in the detached process. Rotates the log whenever a write to standard error would make it
+ * larger than `maxBytes`.
+ */
 export function limitStandardError(logFile: string, maxBytes: number): void {
   const { stderr } = process;
   const write = stderr.write.bind(stderr) as (...args: unknown[]) => boolean;
@@ -103,20 +107,26 @@ export function limitStandardError(logFile: string, maxBytes: number): void {
   };
 }
 
-/** Copies and empties the file, because Node.js cannot replace its standard error. */
+/**
+ * Copies the log to `<path>.1` and empties it. Renaming would not do, because Node.js cannot reopen
+ * its standard error.
+ */
 function rotateLog(path: string, descriptor: number): void {
-  // On a full disk the copy fails, and it matters all the more to empty the log.
+  // Ignores a failed copy. It fails on a full disk, when emptying the log matters most.
   tryOrUndefined(() => {
     fs.rmSync(`${path}.1`, { force: true });
     fs.copyFileSync(path, `${path}.1`, COPYFILE_EXCL);
   });
-  // Windows does not truncate through a descriptor that appends.
+  // Truncates by path on Windows, which cannot truncate through a descriptor that appends.
   tryOrUndefined(() =>
     process.platform === 'win32' ? fs.truncateSync(path) : fs.ftruncateSync(descriptor),
   );
 }
 
-/** Files for which `isNegligible` holds do not count. A link or a mount point stays. */
+/**
+ * Removes the directory if it has only files for which `isNegligible` holds. A symbolic link or a
+ * mount point stays.
+ */
 export function removeDirectoryIfEmpty(
   path: string,
   isNegligible: (name: string) => boolean,

@@ -18,7 +18,10 @@ type Headers = Readonly<Record<string, string>>;
 export class NodeDocumentFetcher implements DocumentFetcher {
   readonly #files: Pick<Files, 'readFile'> | undefined;
 
-  /** `files` replaces the files of this machine, as in a container. */
+  /**
+   * With `files`, file URLs are read from it instead of from this machine, for example from a
+   * container's files.
+   */
   constructor(files?: Pick<Files, 'readFile'>) {
     this.#files = files;
   }

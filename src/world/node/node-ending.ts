@@ -12,7 +12,10 @@ import type { SocketSendQueue } from './node-outgoing.ts';
  */
 const CLOSE_TIMEOUT_MS = 500;
 
-/** This is longer than a client needs to continue after a response, even on a busy machine. */
+/**
+ * A peer counts as idle after this time, which is longer than a client needs to send its next
+ * request after a response, even on a busy machine.
+ */
 const IDLE_PERIOD_MS = 200;
 const MAX_IDLE_CHECKS = 3;
 

@@ -4,7 +4,10 @@ import { dirname } from 'node:path';
 import { StorageFailure } from '../files.ts';
 import { tryFreeDescriptor } from './node-descriptors.ts';
 
-/** In the realm of a test runner, system errors are not `instanceof Error`. */
+/**
+ * Does not use `instanceof Error`, which is false for system errors when a test runner loads this
+ * module in its own VM context.
+ */
 export function getSystemErrorCode(error: unknown): string | undefined {
   const hasCode =
     typeof error === 'object' &&
@@ -27,7 +30,7 @@ export function createStorageFailure(
 
 /**
  * Names both users if the path, or else its nearest visible parent, belongs to another user. The
- * Docker image needs group 0.
+ * advice for Compose includes group 0, which the Docker image needs.
  */
 function describeOwnerMismatch(path: string): string {
   const processUid = process.geteuid?.();

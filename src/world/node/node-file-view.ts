@@ -16,14 +16,17 @@ export interface Mount {
 
 /** Plain JSON, so that a child process can get it. */
 export interface FileView {
-  /** The folder with the copies, which hide the files of a mount. */
+  /**
+   * The folder with the files that were copied into the container. A copy hides a mounted file with
+   * the same path.
+   */
   readonly root: string;
   readonly mounts: readonly Mount[];
   /** Where relative paths begin. Default: the root. */
   readonly workingDir?: string;
 }
 
-/** The limit of Linux. */
+/** The most symbolic links that one path may follow, as on Linux. */
 const MAX_LINK_COUNT = 40;
 
 export const isWithin = (path: string, folder: string): boolean =>
@@ -35,7 +38,10 @@ export const findMount = <M extends Mount>(mounts: readonly M[], path: string): 
     .filter(({ target }) => isWithin(path, target))
     .sort((a, b) => b.target.length - a.target.length)[0];
 
-/** Its functions that read take paths of the container. Those that write take this machine's. */
+/**
+ * The methods that read take paths of the container. The inherited methods that write take paths of
+ * this machine.
+ */
 export class ViewedFiles extends NodeFiles {
   readonly view: FileView;
 
@@ -66,7 +72,7 @@ export class ViewedFiles extends NodeFiles {
     return this.followLinks(path);
   }
 
-  /** An error names the path that the container knows. */
+  /** Calls `use` with the path on this machine. An error names the container's path instead. */
   private withHostPath<T>(operation: string, path: string, use: (hostPath: string) => T): T {
     try {
       return use(this.locate(this.followLinks(path)));
@@ -83,7 +89,10 @@ export class ViewedFiles extends NodeFiles {
     return join(mount.source, path.slice(mount.target.length));
   }
 
-  /** The target of a link is a path of the container, too. As there, `..` ends at the root. */
+  /**
+   * Resolves symbolic links as the container would: a link's target is a path of the container, and
+   * `..` stops at its root.
+   */
   private followLinks(path: string): string {
     const { workingDir = '' } = this.view;
     const pendingNames = (path.startsWith('/') ? path : `${workingDir}/${path}`).split('/');
@@ -92,7 +101,8 @@ export class ViewedFiles extends NodeFiles {
 
     for (let name = pendingNames.shift(); name !== undefined; name = pendingNames.shift()) {
       current = resolve(current, name);
-      // An engine resolves the source of a mount on this machine.
+      // A mount point is not followed as a link, because the container engine resolves the source
+      // of a mount on this machine.
       const isMountPoint = this.view.mounts.some(({ target }) => target === current);
       const hostPath = this.locate(current);
       if (isMountPoint || lstat(hostPath)?.isSymbolicLink() !== true) continue;
@@ -106,7 +116,10 @@ export class ViewedFiles extends NodeFiles {
   }
 }
 
-/** Undefined also below a file, or in a folder that cannot be read. The access then fails, too. */
+/**
+ * Also returns undefined for a path below a file, or in a folder that cannot be read. The later
+ * access to that path reports the error.
+ */
 function lstat(path: string): ReturnType<typeof lstatSync> {
   try {
     return lstatSync(path, { throwIfNoEntry: false });

@@ -62,7 +62,10 @@ function runMutatingFsOperation<T>(operation: string, path: string, run: () => T
   return runFsOperation(operation, path, run);
 }
 
-/** All open files by their directory, so that they can follow a renaming. */
+/**
+ * All open files by their directory, so that their paths can be updated when a file or directory is
+ * renamed.
+ */
 const openFilesByDirectory = new Map<string, Set<NodeFile>>();
 
 /** The open files that have this path, or are directly in this directory. */
@@ -78,7 +81,7 @@ function findOpenFiles(path: string): NodeFile[] {
  * An open file. It gives up its descriptor if descriptors are short, and opens the same file again
  * when it is used.
  *
- * The members of this class and of `NodeFiles` are `private`, because a killable world calls their
+ * The members of this class and of `NodeFiles` are `private`, because `KillableWorld` calls their
  * methods with a proxy as `this`, which cannot reach `#` members.
  */
 export class NodeFile implements OpenFile, SuspendableFile {
@@ -86,8 +89,8 @@ export class NodeFile implements OpenFile, SuspendableFile {
   /** The current path, which differs from `path` after a renaming. */
   currentPath: string;
   /**
-   * The sets of open files contain this object, while `this` is a proxy in a node that can be
-   * killed.
+   * The object itself, for the sets of open files. Under `KillableWorld`, `this` is a proxy, which
+   * those sets would treat as another object.
    */
   private readonly unproxiedSelf: NodeFile = this;
   private readonly flags: number;
@@ -95,8 +98,8 @@ export class NodeFile implements OpenFile, SuspendableFile {
   /** Identifies the file while it has no descriptor. */
   private inode = 0;
   /**
-   * The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's
-   * name.
+   * The descriptor stays open while this is above 0. Each running disk job counts, and so does the
+   * removal of the file's name, after which it could not be reopened.
    */
   private pinCount = 0;
   private isClosed = false;
@@ -112,7 +115,10 @@ export class NodeFile implements OpenFile, SuspendableFile {
     trackFileDescriptor(this.unproxiedSelf);
   }
 
-  /** Valid only until another file is used. */
+  /**
+   * Reopens the file if needed. The descriptor is valid only until another file is used, which may
+   * suspend this one.
+   */
   get descriptor(): number {
     return this.openDescriptor ?? this.resume();
   }
@@ -138,7 +144,8 @@ export class NodeFile implements OpenFile, SuspendableFile {
     );
     this.openDescriptor = descriptor;
 
-    // Positions in the old file mean nothing in another file that has taken its name.
+    // Fails if another file has taken the name, because the caller's positions refer to the old
+    // file.
     const inode = runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino);
     if (inode !== this.inode) {
       this.closeDescriptor();
@@ -408,7 +415,10 @@ function retryWhileInUse(run: () => void): void {
   }
 }
 
-/** The option `maxRetries` of Node.js would multiply the tries with each level of the tree. */
+/**
+ * Retries here instead of with the option `maxRetries` of Node.js, which would multiply the
+ * attempts with each level of the tree.
+ */
 function removeTree(
   path: string,
   callback: (error: Error | null, value: undefined) => void,
@@ -424,8 +434,8 @@ function removeTree(
 }
 
 /**
- * For another file system, a file system without hard links, or a file with the maximum number of
- * links.
+ * The errors of `link` for a target on another file system, a file system without hard links, or a
+ * file with the maximum number of links.
  */
 const HARD_LINK_UNSUPPORTED_CODES = new Set([
   'EXDEV',
@@ -439,8 +449,8 @@ const HARD_LINK_UNSUPPORTED_CODES = new Set([
 ]);
 
 /**
- * Some file systems, such as those of Windows, cannot sync directories, and persist file names by
- * themselves.
+ * These errors of a directory sync are ignored. Some file systems, such as those of Windows, cannot
+ * sync directories, and persist file names by themselves.
  */
 const DIRECTORY_SYNC_UNSUPPORTED_CODES: ReadonlySet<string> = new Set([
   'EPERM',
@@ -565,12 +575,14 @@ export class NodeFiles implements Files {
 
   rename(oldPath: string, newPath: string): void {
     const movedFiles = findOpenFiles(oldPath);
-    // Windows does not rename a directory that contains open files.
+    // Closes the descriptors first, because Windows does not rename a directory that contains open
+    // files.
     if (process.platform === 'win32') {
       for (const file of movedFiles) file.suspend();
     }
 
-    // A file that is replaced loses its name, so it could not open itself again.
+    // An open file at `newPath` must keep its descriptor: it loses its name, so it could not be
+    // reopened.
     for (const file of findOpenFiles(newPath)) file.pin();
     runMutatingFsOperation(`rename to ${newPath}`, oldPath, () =>
       retryWhileInUse(() => fs.renameSync(oldPath, newPath)),
@@ -589,8 +601,8 @@ export class NodeFiles implements Files {
 
   hardLink(oldPath: string, newPath: string): boolean {
     assertDirectoryLockStillHeld('link', newPath);
-    // In Wine, a removed name stays while the file is open under another name, and so does its
-    // folder. Windows is untested.
+    // Makes no hard links on Windows, so callers copy the file. In Wine, a removed name and its
+    // folder stay as long as the file is open under another name. Windows itself is untested.
     if (process.platform === 'win32') return false;
 
     try {
@@ -633,7 +645,8 @@ export class NodeFiles implements Files {
     const activeSync = this.directorySyncs.get(path);
     if (activeSync === undefined) return this.startDirectorySync(path);
 
-    // The running sync may have begun before the caller's change, so it does not count.
+    // The running sync may have begun before the caller's change, so the caller waits for the next
+    // one.
     const start = (): Promise<void> => this.startDirectorySync(path);
     activeSync.queuedSync ??= activeSync.runningSync.then(start, start);
     return activeSync.queuedSync;

@@ -31,7 +31,8 @@ const MAX_READ_RESPONSE_BYTES = 64 * 1024 * 1024;
 /** Only this user can open the socket. Resolves to a function that closes it and its connections. */
 export async function serveOnUnixSocket(path: string, handle: ProxyHandler): Promise<() => void> {
   const server = http.createServer({ requestTimeout: 0, requireHostHeader: false });
-  // Clients reuse connections after a pause, and fail if they are closed at that moment.
+  // Never closes idle connections. Clients reuse a connection after a pause, and fail if it is
+  // closed at that moment.
   server.keepAliveTimeout = 0;
 
   const sockets = new Set<Duplex>();
@@ -87,8 +88,8 @@ export class ProxyRequest {
   }
 
   /**
-   * Resolves to undefined if the body is longer. Otherwise, the request can still be forwarded,
-   * unless it is an upgrade.
+   * Resolves to undefined if the body is longer than `maxBytes`. After the body has been read, the
+   * request can still be forwarded, unless it is an upgrade.
    */
   async readBody(maxBytes: number): Promise<Buffer | undefined> {
     this.#body ??= await readAtMost(this.#message, maxBytes);
@@ -130,7 +131,8 @@ export class ProxyRequest {
     linkLifetimes(client, server);
     server.write(formatHead(`${this.method} ${this.target} HTTP/1.1`, this.#message.headers));
 
-    // Some releases of Node.js parse the body of such a request, and others leave it in the socket.
+    // Some releases of Node.js parse the body of an upgrade request, so it is written again here.
+    // Others leave it in the socket, from where the pipe below forwards it.
     const body = this.#body ?? (await readAtMost(this.#message, MAX_READ_RESPONSE_BYTES));
     if (body !== undefined && body.length > 0) {
       const isChunked = this.#message.headers['transfer-encoding'] !== undefined;
@@ -144,7 +146,9 @@ export class ProxyRequest {
   }
 }
 
-/** Some releases of Node.js leave the body of an upgrade in the socket. */
+/**
+ * Reads the body of an upgrade request from the socket, where some releases of Node.js leave it.
+ */
 async function readBodyFromSocket(
   socket: Duplex,
   headers: http.IncomingHttpHeaders,

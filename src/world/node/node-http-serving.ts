@@ -19,7 +19,8 @@ const SERVER_LIMITS = {
   maxHeaderSize: 16 * 1024,
   headersTimeout: 10_000,
   requestTimeout: 60_000,
-  // Clients reuse connections after a pause, and fail if they are closed at that moment.
+  // Keeps idle connections for long. Clients reuse a connection after a pause, and fail if it is
+  // closed at that moment.
   keepAliveTimeout: 60_000,
   connectionsCheckingInterval: 2000,
 };
@@ -164,7 +165,8 @@ async function sendResponse(
     for await (const chunk of body) {
       if (response.write(chunk)) continue;
       await once(response, 'drain', { signal: request.signal });
-      // With a fast client, the socket drains within the same turn of the event loop.
+      // Yields to the event loop. With a fast client, the socket drains within the same turn, so a
+      // long response would block all other work.
       await new Promise((resolve) => setImmediate(resolve));
     }
   }

@@ -16,7 +16,7 @@ export interface HttpListenOptions {
   readonly openPort?: typeof listenTcp | undefined;
 }
 
-/** Each client may keep several connections. */
+/** The limit is high, because each client may keep several connections. */
 const MAX_CONNECTIONS = 4096;
 
 /**
@@ -46,8 +46,8 @@ export async function listenHttp(
     socket.on('error', () => undefined);
     if (!admitSocketWithinDescriptorLimit(socket)) return;
 
-    // Only a failure to load is forgotten. A server that refuses one connection may have others,
-    // which `close` has to close.
+    // If loading fails, the next connection tries again. An error of `accept` must not reset
+    // `serverPromise`, because that server may have other connections, which `close` has to close.
     serverPromise ??= loadServer().catch((error: unknown) => {
       serverPromise = undefined;
       throw error as Error;

@@ -12,7 +12,7 @@ const JAVA_OS_BY_NAME: Readonly<Record<string, string>> = {
 };
 const JAVA_ARCH_BY_NAME: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'aarch64' };
 
-/** These describe Java itself, which does not run here. */
+/** Properties that describe the Java runtime. No Java runs here, so they have no real value. */
 const RUNTIME_PROPERTY_PATTERN =
   /^java\.(?:home|class\.(?:path|version)|library\.path|version(?:\.date)?|vendor(?:\.url)?|runtime\.(?:name|version)|vm\.(?:name|vendor|version)|(?:vm\.)?specification\.(?:name|vendor|version))$/;
 
@@ -40,7 +40,8 @@ export const withJavaProperties = (properties: ReadonlyMap<string, string>) => (
 
 function readJavaProperty(name: string): string | undefined {
   const value = READER_BY_PROPERTY.get(name)?.();
-  // A fixed text could become a password that Apache Kafka refuses, and that anyone knows.
+  // A property of the Java runtime gets a random value. A JAAS file may use it as a password, and a
+  // fixed text would be a password that anyone knows and that Apache Kafka would refuse.
   return (
     value ?? (RUNTIME_PROPERTY_PATTERN.test(name) ? `no-java-${crypto.randomUUID()}` : undefined)
   );

@@ -22,7 +22,7 @@ export function listenTcp(
   { backlog = DEFAULT_BACKLOG, optionalAddress }: TcpListenOptions = {},
 ): Promise<ListeningSocket> {
   const open = async (address: string, chosenPort: number): Promise<ListeningSocket> => {
-    // For port 0, the system chooses one that overlaps with none.
+    // Port 0 needs no check, because the system then chooses a port that no other socket has.
     if (OS_ALLOWS_OVERLAPPING_BINDS && port !== 0) await assertNoOverlap(address, port);
     return listenOnAddress(createServer(address), address, chosenPort, backlog);
   };
@@ -50,7 +50,8 @@ async function listenOnAddress(
 
   server.on('error', () => undefined);
   const { address, port: boundPort } = server.address() as AddressInfo;
-  // The callback of `close` waits for all connections, but the port is free before that.
+  // Does not wait for the callback of `server.close`. It comes only after all connections have
+  // ended, but the port is free before that.
   return {
     host: unmapIpv4Address(address),
     port: boundPort,

@@ -13,8 +13,9 @@ import {
 import { hasWriteLock } from './node-system-calls.ts';
 
 /**
- * These systems have no test for a lock. So the probe holds the file for a moment, and a broker
- * tries again: O_SHLOCK with O_NONBLOCK on macOS, and a file without sharing on Windows.
+ * macOS and Windows cannot test a lock without taking it. So the probe locks the file for a moment:
+ * O_SHLOCK with O_NONBLOCK on macOS, and a file without sharing on Windows. A broker that starts at
+ * that moment retries its own lock.
  */
 const PROBING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
   darwin: 0x10 | 0x4,
@@ -23,7 +24,10 @@ const PROBING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
 
 export interface LockProbe {
   readonly isHeld: boolean;
-  /** It may be that of an earlier holder. Windows does not show the claim of a held file. */
+  /**
+   * The claim in the file, which may be that of an earlier holder. On Windows, the claim of a held
+   * file cannot be read.
+   */
   readonly claim?: Partial<LockClaim> | undefined;
 }
 
@@ -74,9 +78,13 @@ export async function probeLockFile(path: string): Promise<LockProbe> {
   return { isHeld, claim };
 }
 
-/** Whether this process sees the other one under its id. */
+/**
+ * Whether the claim's process id is valid for this process: same system, and on Linux the same PID
+ * namespace.
+ */
 export function isLocalProcess({ boot, pidNamespace }: Partial<LockClaim>): boolean {
-  // There, `boot` has the host name, which changes with the network of a laptop.
+  // Outside Linux, compares only the platform. The rest of `boot` is the host name, which changes
+  // when a laptop joins another network.
   if (process.platform !== 'linux') return boot?.startsWith(`${process.platform} `) === true;
 
   const current = describeCurrentProcess();

@@ -33,11 +33,15 @@ import { isTemporaryPath } from './node-temporary.ts';
  */
 const { clearInterval, setInterval, setTimeout } = globalThis;
 const { hrtime } = process;
-/** Works like performance.now(), which Node.js would have to load at the first call. */
+/**
+ * A monotonic time, in steps of a second. Avoids performance.now(), which Node.js would have to
+ * load at the first call.
+ */
 const getMonotonicMs = (): number => hrtime()[0] * 1000;
 
 /**
- * The interval at which an owner checks whether another broker has added a question to the file.
+ * The interval at which an owner checks whether another broker has appended a line to the file,
+ * which asks whether the owner is alive.
  */
 const CLAIM_CHECK_INTERVAL_MS = 1000;
 /**
@@ -61,7 +65,10 @@ const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
   win32: 0x1000_0000,
 };
 
-/** On these systems, `node-lock-probe.ts` holds the file for a moment. */
+/**
+ * On macOS and Windows, opening is retried, because `node-lock-probe.ts` may hold the lock for a
+ * moment.
+ */
 const MAX_OPEN_RETRIES = 10;
 const OPEN_RETRY_DELAY_MS = 20;
 
@@ -86,8 +93,8 @@ export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
 
-// Errors of operations that only help other brokers are ignored. A failed disk also causes errors in
-// this broker's own writes.
+// Ignores errors, like all operations on the lock file that only help other brokers. A failed disk
+// also causes errors in this broker's own writes.
 const readText = (path: string): string | undefined =>
   tryOrUndefined(() => fs.readFileSync(path, 'latin1'));
 
@@ -175,7 +182,8 @@ class HeldLock {
 
   release(): void {
     clearInterval(this.#timer);
-    // Erasing the claim of a broker that has taken over would let a third one in.
+    // Erases the claim only if it is still this broker's. Erasing that of a broker that has taken
+    // over would let a third one in.
     if (this.isStillOwned) tryOrUndefined(() => fs.ftruncateSync(this.#descriptor, 0));
   }
 }
@@ -213,8 +221,8 @@ export async function tryLockFile(
   path: string,
   lockFunctions: LockFunctions = DEFAULT_LOCK_FUNCTIONS,
 ): Promise<(() => void) | undefined> {
-  // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is
-  // in use.
+  // A temporary directory needs only an abstract socket as its lock. macOS has no abstract sockets,
+  // so it needs the file lock to show `blumfeld verify` that the directory is in use.
   if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') {
     return lockWithAbstractSocket(path);
   }
@@ -235,8 +243,8 @@ export async function tryLockFile(
   };
 
   try {
-    // Other processes cannot have locked a new file. Reading the kernel's list of locks takes
-    // milliseconds.
+    // Skips `hasRecordLock` for a new file, which no other process can have locked. Reading the
+    // kernel's list of locks takes milliseconds.
     const isTaken =
       systemLock === 'heldByOther' ||
       (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
@@ -347,8 +355,9 @@ function createIfAbsent(path: string): boolean {
 }
 
 /**
- * A start as the wrong user fails and leaves its lock file, which must not lock out the owner of
- * the data. A group that may write to the directory could replace the file anyway.
+ * Makes the lock file writable for its group if the directory is. A start as the wrong user fails
+ * and leaves its lock file, which must not lock out the owner of the data. This grants nothing new:
+ * a group that may write to the directory could replace the file anyway.
  */
 function shareWithGroup(path: string): void {
   const { S_IWGRP, S_IWOTH } = fs.constants;
@@ -427,7 +436,7 @@ function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefine
       server.unref();
       resolve(() => server.close());
     });
-    // Workers of node:cluster would otherwise share the name.
+    // `exclusive` keeps workers of node:cluster from sharing the socket.
     server.listen({ path: `\0blumfeld-${dev}-${ino}`, exclusive: true });
   });
 }

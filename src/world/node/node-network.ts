@@ -40,8 +40,9 @@ const createPlaintextConnection = (
 ): Connection => new NodeConnection(socket, connectionAddresses);
 
 /**
- * A client of `localhost` may pick either address. That must change neither the advertised address,
- * nor the ACLs and limits that apply to the client.
+ * Treats a connection over ::1 as one over 127.0.0.1. A client of `localhost` may pick either
+ * address, and that must change neither the advertised address, nor the ACLs and limits that apply
+ * to the client.
  */
 const mapToIpv4Loopback = (addresses: ConnectionAddresses): ConnectionAddresses => ({
   ...addresses,
@@ -50,8 +51,8 @@ const mapToIpv4Loopback = (addresses: ConnectionAddresses): ConnectionAddresses 
 });
 
 /**
- * Gives node:net addresses that are known already. It still tries both families, unless that is
- * switched off.
+ * A `lookup` function for node:net that returns addresses which are already resolved. node:net
+ * still tries both families, unless `autoSelectFamily` is off.
  */
 function createStaticLookup(addresses: readonly string[]): LookupFunction {
   const lookupResults = addresses.map((address) => ({ address, family: isIP(address) }));

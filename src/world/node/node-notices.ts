@@ -1,10 +1,10 @@
 /**
- * Port notices through UDP, on the address and the number of the TCP port. A query is
- * MESSAGE_PREFIX with padding, and a response is MESSAGE_PREFIX with the notice: a short text that
- * says why the TCP port refuses connections.
+ * Tells why a TCP port refuses connections, through UDP on the same address and port number. A
+ * query is MESSAGE_PREFIX with padding, and a response is MESSAGE_PREFIX with the reason, a short
+ * text.
  *
- * Invariant: a response is shorter than a query. So a forged sender gains no traffic, and no
- * response is ever taken for a query.
+ * Invariant: a response is shorter than a query. So a query with a forged sender cannot amplify
+ * traffic, and no response is ever taken for a query.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -15,7 +15,10 @@ import { resolveBindAddresses, isWildcardHost, LOOPBACK_ADDRESSES } from './node
 const MESSAGE_PREFIX = 'blumfeld-notice-1\n';
 /** Fits into one packet on every network that carries IPv6. */
 const QUERY_PACKET = Buffer.from(MESSAGE_PREFIX.padEnd(1200));
-/** Passes only if a firewall drops the question: a machine reports a closed port at once. */
+/**
+ * This timeout is reached only if a firewall drops the query. A machine reports a closed UDP port
+ * at once.
+ */
 const RESPONSE_TIMEOUT_MS = 1000;
 
 const createUdpSocket = (address: string): Socket =>

@@ -8,8 +8,8 @@
  *   wait in the process.
  * - A file is open only while a piece of it is sent or read, so that a slow reader does not keep
  *   the disk space of a deleted file.
- * - If the socket is full, the next bytes of the file are written through the socket, because the
- *   socket reports only such bytes as sent.
+ * - If the socket is full, the next bytes of the file are written through the `Socket` object.
+ *   Node.js calls back only for such writes, and that callback tells when there is room again.
  */
 import type { Socket } from 'node:net';
 import {
@@ -34,8 +34,8 @@ const MAX_SENDFILE_BYTES = 1024 * 1024;
  */
 const READ_CHUNK_BYTES = 10 * (16 * 1024 - 32);
 /**
- * For pieces from the page cache. Encryption copies them immediately, so all connections share this
- * memory.
+ * The buffer for pieces that are read from the page cache for TLS. Encryption copies them
+ * immediately, so all connections share it.
  */
 let sharedPlaintextBuffer: Buffer | undefined;
 /** The largest buffer that is copied to the front of a piece. */
@@ -89,8 +89,8 @@ interface FileChunk {
 }
 
 /**
- * Saves the overhead of the stream, a tenth of the cost of a small response. The stream must buffer
- * nothing.
+ * Writes directly to the socket's handle, which saves the overhead of the stream, a tenth of the
+ * cost of a small response. Call it only while the stream buffers nothing.
  */
 export function writeBypassingStream(
   socket: Socket,
@@ -110,7 +110,10 @@ export function countFlushedBytes(socket: Socket, sendQueue: SocketSendQueue | u
 }
 
 export class SocketSendQueue {
-  /** The number of bytes that were sent without the socket's knowledge. */
+  /**
+   * The number of bytes that were sent by direct system calls, which the socket's own counters
+   * miss.
+   */
   sentBytes = 0;
   /** The reason why the socket was closed, if a file could not be sent. */
   failure: StorageFailure | undefined;
@@ -131,7 +134,9 @@ export class SocketSendQueue {
   #prefetchedChunk: FileChunk | undefined;
   /** The file from which a piece is currently being read. */
   #fileBeingRead: HeldFile | undefined;
-  /** The operating system has not yet taken all bytes of the socket. */
+  /**
+   * True while the operating system has not yet accepted all bytes that were written to the socket.
+   */
   #isSocketBusy = false;
 
   /**
@@ -247,7 +252,8 @@ export class SocketSendQueue {
   }
 
   /**
-   * Sends the bytes before a file range with it, so that the peer wakes up once. Returns the rest.
+   * If a file range follows, sends `bytes` with MSG_MORE, so that they travel with the range and
+   * the peer wakes up only once. Returns the bytes that were not sent.
    */
   #sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
     const [nextItem] = this.#queuedItems;
@@ -298,8 +304,8 @@ export class SocketSendQueue {
       const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
 
-      // Looked up last: opening the file may have closed this connection, and the file may have its
-      // descriptor now.
+      // Reads the socket's descriptor only after the file is open. If descriptors are short,
+      // opening the file may have closed this connection and reused its descriptor.
       const socketDescriptor = (this.#socket as unknown as SocketInternals)._handle?.fd;
       if (socketDescriptor === undefined) return false;
 
@@ -316,7 +322,10 @@ export class SocketSendQueue {
     });
   }
 
-  /** A synchronous read from the page cache costs less than a read in another thread. */
+  /**
+   * Reads the next piece synchronously if it is in the page cache, and writes it to the TLS socket.
+   * That costs less than a read in another thread.
+   */
   #encryptFromPageCache(transfer: FileTransfer): boolean {
     return withFile(transfer, (file) => {
       const prefixBytes = this.#pendingPrefix?.length ?? 0;
@@ -374,9 +383,9 @@ export class SocketSendQueue {
   }
 
   /**
-   * Reads the next bytes in another thread. If the system can send files, they are only loaded into
-   * the page cache, which saves copies and switches between threads. If they are not in the page
-   * cache when it is their turn, they are read as a piece.
+   * Reads the next bytes in another thread. If `sendfile` is available, they are only loaded into
+   * the page cache, which saves copies and switches between threads. If they have left the page
+   * cache again when they are due, they are read into a buffer.
    */
   #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;

@@ -3,8 +3,8 @@
  * 127.0.0.1. macOS and Windows open it, and the socket on the single address gets its clients. This
  * check refuses such a port there, too.
  *
- * It never listens. On all addresses, that would raise the firewall's dialog. On a single address,
- * it would take clients from the other process.
+ * The check never listens. Listening on all addresses would raise the firewall's dialog, and
+ * listening on a single address would take clients from the other process.
  */
 import { isIP, Socket, type TcpSocketConnectOpts } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -17,7 +17,10 @@ import {
   WILDCARD_ADDRESSES,
 } from './node-addresses.ts';
 
-/** Windows needs two seconds to report a closed port of an address other than loopback. */
+/**
+ * Longer than the two seconds that Windows needs to report a closed port of an address other than
+ * loopback.
+ */
 const CONNECT_TIMEOUT_MS = 3000;
 
 /** Rejects like a `listen` on Linux. */
@@ -45,18 +48,20 @@ function listOwnAddresses(): readonly string[] {
 }
 
 async function isServedByWildcardSocket(address: string, port: number): Promise<boolean> {
-  // A socket on `::` may serve IPv4, too.
+  // Checks the wildcard addresses of both families, because a socket on `::` may serve IPv4, too.
   if (!(await isBoundOnAny(WILDCARD_ADDRESSES, port))) return false;
 
-  // That socket may serve only the other family. macOS also refuses the bind if another user has
-  // the port on any single address. So only a connection can tell. `localAddress` makes it fail for
-  // the address of another machine.
+  // A failed bind proves nothing yet: the wildcard socket may serve only the other family, and
+  // macOS also refuses the bind if another user has the port on any single address. So only a
+  // connection can tell. `localAddress` makes that connection fail if `address` belongs to another
+  // machine.
   return (await tryConnect({ host: address, port, localAddress: address })) === undefined;
 }
 
 async function isBoundOnAny(addresses: readonly string[], port: number): Promise<boolean> {
   for (const localAddress of addresses) {
-    // node:net binds without listening only before it connects. Nobody can listen on port 0.
+    // Tests the bind by connecting from that address and port, the only way in which node:net binds
+    // without listening. The target is port 0, on which nobody can listen.
     const host = isIP(localAddress) === 4 ? IPV4_LOOPBACK : IPV6_LOOPBACK;
     const failure = await tryConnect({ localAddress, localPort: port, host, port: 0 });
     if (isPortInUse(failure)) return true;
@@ -66,8 +71,8 @@ async function isBoundOnAny(addresses: readonly string[], port: number): Promise
 }
 
 /**
- * Resolves to the error, once the socket has released its port. A timeout is no error: a process
- * that accepts nothing still has its port.
+ * Resolves to the connection's error, once the socket has released its port. A timeout counts as
+ * success: a process that accepts no connections still holds its port.
  */
 function tryConnect(options: TcpSocketConnectOpts): Promise<Error | undefined> {
   return new Promise((resolve) => {

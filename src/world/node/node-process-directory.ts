@@ -10,7 +10,11 @@ import { setTemporaryNamePrefix } from './node-temporary.ts';
 
 const PID_AND_SUFFIX_PATTERN = /^(\d+)-[\w.]+$/;
 
-/** Containers may share the temporary directory, but cannot see each other's processes. */
+/**
+ * The prefix has a hash of the host and the PID namespace. Containers may share the temporary
+ * directory, but cannot see each other's processes, so they must not remove each other's
+ * directories.
+ */
 function buildNamePrefix(): string {
   const pidScope = `${hostname()} ${describeCurrentProcess().pidNamespace}`;
   const hash = process.getBuiltinModule('node:crypto').createHash('sha256').update(pidScope);
@@ -22,7 +26,10 @@ const buildProcessPrefix = (): string => `${buildNamePrefix()}${process.pid}-`;
 export const createProcessDirectory = (): string =>
   mkdtempSync(join(tmpdir(), buildProcessPrefix()));
 
-/** For brokers in the program's thread, which cannot get a `TMPDIR` of their own. */
+/**
+ * Names later temporary directories after this process. For brokers in the program's own thread,
+ * which cannot get a `TMPDIR` of their own.
+ */
 export const nameTemporaryPathsAfterProcess = (): void =>
   setTemporaryNamePrefix(buildProcessPrefix());
 
@@ -31,7 +38,8 @@ export function removeProcessDirectory(path: string): void {
     const { uid } = lstatSync(path);
     if (uid === (process.geteuid?.() ?? uid)) rmSync(path, { recursive: true, force: true });
   } catch {
-    // Another process has been faster, or a later one tries again.
+    // Another process has already removed the directory. After any other error, a later process
+    // tries again.
   }
 }
 

@@ -63,8 +63,8 @@ function spawnCommand(
   options: SpawnOptions,
   onSpawnError: (code: string) => void,
 ): ChildProcess | undefined {
-  // This process has read the same NODE_OPTIONS, and holds the debugger's port that is meant for
-  // the command.
+  // Closes this process's inspector. It was started by the same NODE_OPTIONS, and holds the
+  // debugger's port that is meant for the command.
   if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector) {
     process.getBuiltinModule('node:inspector').close();
   }
@@ -75,8 +75,8 @@ function spawnCommand(
       const shell = process.platform === 'win32' ? true : 'sh';
       return spawn(command, { ...options, shell });
     }
-    // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote
-    // arguments for it.
+    // Uses cross-spawn, because on Windows `npm` is a batch file, which only cmd.exe can run, and
+    // Node.js does not quote arguments for cmd.exe.
     return crossSpawn(command[0] ?? '', command.slice(1), options);
   } catch (error) {
     onSpawnError((error as NodeJS.ErrnoException).code ?? getErrorMessage(error));
@@ -132,8 +132,8 @@ export function runInBackground(
     const { pid } = child;
     if (hasEnded || pid === undefined) return undefined;
 
-    // macOS answers EPERM if all processes of the group have ended, but their parents have not
-    // waited for them yet.
+    // Ignores EPERM on macOS, which returns it if all processes of the group have ended, but their
+    // parents have not waited for them yet.
     if (!isWindows) return signalGroup(pid, signal, process.platform === 'darwin');
 
     // Windows cannot suspend a process with a signal.
@@ -146,10 +146,11 @@ export function runInBackground(
   child.once('error', () => {
     hasEnded = true;
   });
-  // No other process can get the number of the group as long as one of its processes runs.
+  // Kills the rest of the process group as soon as the program exits. The group's id cannot go to
+  // another process as long as one of its members runs.
   child.once('exit', () => {
     hasEnded = true;
-    // The remaining processes may belong to another user.
+    // Ignores EPERM, because the remaining processes may belong to another user.
     if (!isWindows && child.pid !== undefined) signalGroup(child.pid, 'SIGKILL', true);
   });
 

@@ -10,11 +10,14 @@ import type { PublishedAddress } from './node-addresses.ts';
 export interface ContainerNetworks {
   /** Each address of the container, with the length of its network's prefix: `172.17.0.2/16`. */
   readonly ownAddresses: readonly string[];
-  /** Only that of IPv4. */
+  /** The default gateway of IPv4. */
   readonly defaultGateway: string | undefined;
 }
 
-/** It is not in any of the container's networks. */
+/**
+ * The source address of the host's clients under Docker Desktop. It is not in any of the
+ * container's networks.
+ */
 const DOCKER_DESKTOP_GATEWAY = '192.168.65.1';
 
 /** Besides the private ranges, these are loopback, link-local, and the range of carrier-grade NAT. */
@@ -44,19 +47,25 @@ export function usesPublishedPort(
   if (remoteAddress === DOCKER_DESKTOP_GATEWAY) return true;
   if (reach === 'ipv4-gateway' && remoteAddress.includes(':')) return false;
 
-  // The engine forwards the host's clients from the gateway. All others there are containers.
+  // The engine forwards the host's clients from the network's gateway. Every other address in that
+  // network is another container, which connects directly.
   const sharedNetwork = ownAddresses.find((own) => isInRange(source, own));
   if (sharedNetwork !== undefined) return source === findGateway(sharedNetwork, defaultGateway);
 
+  // By default, a client outside the container's networks counts as using the published port:
   // Docker on Linux keeps the address of a client on another machine.
   if (reach === undefined) return true;
 
-  // Docker Desktop may show a public address for a client on the host. A public address of the
-  // container needs no published port.
+  // A public source address counts, because Docker Desktop may show one for a client on the host.
+  // That does not apply if the container's own address is public, since clients then reach it
+  // directly.
   return reach === 'public' && isPublic(source) && !isPublic(toBits(localAddress));
 }
 
-/** Engines take the first address of a network, unless the user chooses another one. */
+/**
+ * The gateway of a network: the default gateway if it lies in the network, or else the first
+ * address, which engines use unless the user chooses another one.
+ */
 function findGateway(network: string, defaultGateway: string | undefined): string {
   if (defaultGateway !== undefined && isInRange(toBits(defaultGateway), network)) {
     return toBits(defaultGateway);
@@ -83,7 +92,7 @@ function toBits(text: string): string {
     .join('');
 }
 
-/** Reads them for each connection, because a running container can join further networks. */
+/** Called for each connection, because a running container can join further networks. */
 function readContainerNetworks(): ContainerNetworks {
   const ownAddresses = Object.values(networkInterfaces()).flatMap((addresses = []) =>
     addresses.flatMap(({ cidr }) => cidr ?? []),
@@ -100,7 +109,10 @@ function readContainerNetworks(): ContainerNetworks {
   }
 }
 
-/** A line has the interface, the destination and the gateway, in hex and the machine's byte order. */
+/**
+ * Parses /proc/net/route. A line has the interface, the destination and the gateway, in hex and in
+ * the machine's byte order.
+ */
 export function parseDefaultGateway(routes: string): string | undefined {
   const [, gateway] = /^\S+\t0{8}\t(?!0{8})([\dA-F]{8})\t/m.exec(routes) ?? [];
   if (gateway === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Random numbers of the kernel. Loading node:crypto, which uses them, too, takes a tenth of the
- * startup time.
+ * Reads random bytes directly from the kernel. node:crypto is only the fallback, because loading it
+ * takes a tenth of the startup time.
  */
 import * as fs from 'node:fs';
 import type { Random } from '../random.ts';
@@ -8,7 +8,10 @@ import type { Random } from '../random.ts';
 const RANDOM_DEVICE_PATH = '/dev/urandom';
 /** 48 bits make the modulo bias negligible. */
 const RANDOM_INTEGER_BYTES = 6;
-/** Reading takes three system calls, and each new or deleted partition needs a few bytes. */
+/**
+ * Bytes are read in advance, because each read takes three system calls, and each new or deleted
+ * partition needs a few bytes.
+ */
 const READ_AHEAD_BYTES = 1024;
 
 function readKernelRandomBytes(size: number): Buffer | undefined {

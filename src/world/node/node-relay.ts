@@ -7,7 +7,10 @@ import { listenTcp } from './node-listening.ts';
 
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true };
 
-/** A side that ends in order still delivers what it has sent. */
+/**
+ * Closes each socket when the other one closes. After an orderly close, the data that was already
+ * sent is still delivered; after an error, it is not.
+ */
 export function linkLifetimes(first: Duplex, second: Duplex): void {
   const link = (socket: Duplex, peer: Duplex): void => {
     socket.on('error', () => peer.destroy());

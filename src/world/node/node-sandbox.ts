@@ -1,13 +1,19 @@
-/** Looks at the thread and the globals that a test runner has given to this code. */
+/**
+ * Inspects the environment in which a test runner runs this code: its `process` object, its timers,
+ * and how long it blocks the event loop.
+ */
 
-/** The same functions that `NodeClock` has saved. */
+/**
+ * Saved when the module loads, as in `NodeClock`, so the checks below see the timers that the
+ * broker uses.
+ */
 const { clearInterval, setImmediate, setInterval } = globalThis;
 
 const FAKE_TIMER_TIMEOUT_MS = 1000;
 const BLOCK_POLL_INTERVAL_MS = 250;
 const MS_PER_SECOND = 1000;
 
-/** Jest gives each test file a copy of `process`, which emits no events. */
+/** Returns the real `process`. Jest gives each test file a copy of it, which emits no events. */
 export const getRealProcess = (): NodeJS.Process =>
   process.getBuiltinModule('node:vm').runInThisContext('process') as NodeJS.Process;
 
@@ -18,7 +24,7 @@ export async function probeTimers(): Promise<'working' | 'missing' | 'fake'> {
 
   return new Promise((resolve) => {
     setImmediate(() => resolve('working'));
-    // Libraries for fake timers leave this timer alone.
+    // Uses `AbortSignal.timeout`, because libraries for fake timers do not replace it.
     AbortSignal.timeout(FAKE_TIMER_TIMEOUT_MS).addEventListener('abort', () => resolve('fake'));
   });
 }
@@ -30,7 +36,7 @@ export class EventLoopBlockMeter {
   #longestBlockMs = 0;
 
   constructor() {
-    // The timers of a simulated browser are numbers.
+    // In a simulated browser, `setInterval` returns a number, which has no `unref`.
     if (typeof this.#timer === 'object') this.#timer.unref();
   }
 
@@ -40,7 +46,8 @@ export class EventLoopBlockMeter {
     this.#lastUptimeSeconds = uptimeSeconds;
     this.#longestBlockMs = Math.max(this.#longestBlockMs, blockMs);
 
-    // A fake timer does not run, although the event loop does.
+    // Returns 0 under fake timers. The interval does not fire then, which would look like a blocked
+    // event loop.
     return 'clock' in setInterval ? 0 : this.#longestBlockMs;
   }
 

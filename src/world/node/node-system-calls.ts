@@ -116,7 +116,7 @@ export function lockOpenFile(fileDescriptor: number): SystemLockState {
   return [EAGAIN, EACCES].includes(errorNumber) ? 'heldByOther' : 'unknown';
 }
 
-/** Whether `lockOpenFile` would meet another's lock. Undefined if the system cannot tell. */
+/** Whether another lock would make `lockOpenFile` fail. Undefined if the system cannot tell. */
 export function hasWriteLock(fileDescriptor: number): boolean | undefined {
   const result = controlLock(fileDescriptor, F_OFD_GETLK);
   return result?.errorNumber === 0 ? result.lockType !== F_UNLCK : undefined;
@@ -138,11 +138,12 @@ function controlLock(fileDescriptor: number, command: number) {
 }
 
 /**
- * glibc keeps freed memory if a later allocation lies above it, which is a megabyte after many
- * startups. The gain is too small to load the native package for it.
+ * Makes glibc return freed memory to the system. glibc keeps it if a later allocation lies above
+ * it, which adds up to a megabyte after many startups. Does nothing unless koffi is loaded already,
+ * because the gain is too small to load it.
  */
 export function returnFreedMemory(): void {
-  // musl lacks the function.
+  // Ignores errors, because musl lacks `malloc_trim`.
   tryOrUndefined<unknown>(() => cachedKoffi?.load(null).func('int malloc_trim(size_t padding)')(0));
 }
 
@@ -174,8 +175,8 @@ function getKoffi(): Koffi | null {
 const MUSL_NAMES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /**
- * Every startup locks the data directory, and the package takes five times as long to find the
- * binary as to load it.
+ * Loads koffi's binary by its path if possible. Every startup needs it to lock the data directory,
+ * and the package's own search for the binary takes five times as long as loading it.
  */
 function loadKoffi(requireModule: NodeJS.Require): Koffi {
   const { arch } = process;
@@ -233,14 +234,14 @@ const EXT4_SUPER_MAGIC = 0xef53n;
 const FALLOC_FL_KEEP_SIZE = 1;
 
 /**
- * ext4 accounts for each new block of a write separately, unless the block is allocated already.
- * Other file systems are left alone: XFS allocates ahead by itself, Btrfs would stop compressing
- * the file, and tmpfs would use memory.
+ * Allocates space in advance only on ext4, which accounts for each new block of a write separately,
+ * unless the block is allocated already. Other file systems are left alone: XFS allocates ahead by
+ * itself, Btrfs would stop compressing the file, and tmpfs would use memory.
  */
 function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
   const fstatfs = library.func('int fstatfs(int file, void *facts)');
   const fallocate = library.func('int fallocate(int file, int mode, int64 position, int64 size)');
-  // The type of the file system comes first.
+  // Receives a `struct statfs`, whose first field is the type of the file system.
   const statfsFields = new BigInt64Array(32);
   const bytes = Buffer.from(statfsFields.buffer);
 
@@ -311,7 +312,10 @@ function createCachedPageCounter(
 const PROT_READ = 1;
 const MAP_SHARED = 1;
 
-/** Takes ten times as long as `cachestat`, because it maps the pages. */
+/**
+ * Checks with `mincore` whether pages are in memory. That takes ten times as long as `cachestat`,
+ * because it has to map the pages.
+ */
 function createResidencyCheck(
   library: NativeLibrary,
   pageBytes: number,

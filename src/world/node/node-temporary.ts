@@ -11,7 +11,10 @@ import { removeUnlessInUse } from '../files-in-use.ts';
 
 const temporaryPaths = new Set<string>();
 
-/** The fixtures and the library each have their own copy of this module. */
+/**
+ * The prefix is stored on `globalThis`, because the test fixtures and the library each load their
+ * own copy of this module.
+ */
 const NAME_PREFIX_KEY = Symbol.for('blumfeld.temporaryNamePrefix');
 const globals = globalThis as { [NAME_PREFIX_KEY]?: string };
 
@@ -24,7 +27,8 @@ function applyNamePrefix(name: string): string {
   const prefix = globals[NAME_PREFIX_KEY];
   if (prefix === undefined) return name;
 
-  // `NAME.snapshots` and `NAME/folder` have to match the name that their directory already has.
+  // A name such as `NAME.snapshots` or `NAME/folder` gets no prefix if the directory `NAME` was
+  // reserved without one, because the two have to match.
   const isReserved = temporaryPaths.has(join(tmpdir(), name.replace(/[./].*/, '')));
   return isReserved ? name : name.replace(/^blumfeld-/, prefix);
 }

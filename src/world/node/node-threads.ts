@@ -46,7 +46,8 @@ export function getParentPort(): Port {
     },
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
-      // Node.js 26 does not count the memory of WebAssembly.
+      // Also considers the growth of the process's RSS, because the heap statistics of Node.js 26
+      // leave out the memory of WebAssembly.
       return Math.max(
         heap.total_physical_size + heap.external_memory,
         process.memoryUsage.rss() - rssAtStart,

@@ -58,8 +58,8 @@ export function createAlertEncoder(socket: TLSSocket): (alert: number) => Buffer
   };
   socket.on('keylog', captureSecret);
 
-  // A client is refused immediately after this event. If it is accepted, the secret is no longer
-  // needed and is dropped here.
+  // Erases the secret right after the handshake. A refused client gets its alert synchronously in
+  // this event, so the secret is no longer needed then.
   socket.once('secure', () =>
     queueMicrotask(() => {
       socket.removeListener('keylog', captureSecret);

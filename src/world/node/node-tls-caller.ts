@@ -78,7 +78,8 @@ function performHandshake(
       socket.removeListener('close', onClose);
       socket.removeListener('error', onError);
 
-      // With TLS 1.3, the server verifies this node's certificate only after the handshake.
+      // Keeps listening for alerts: with TLS 1.3, the server verifies this side's certificate only
+      // after the handshake.
       socket.on('error', (error: TlsError) => {
         if (/ALERT/.test(error.code ?? '')) {
           // `true`: this is a rejection, and not a lost connection.
@@ -108,8 +109,8 @@ const CERTIFICATE_REJECTED_PATTERN = /_ALERT_(?:\w*CERTIFICATE\w*|UNKNOWN_CA)$/;
 const GENERIC_FAILURE_PATTERN = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
 
 /**
- * A listener without TLS takes the handshake for a request that is too large, and closes the
- * connection.
+ * Advises a client to check that the port uses TLS: a listener without TLS takes the handshake for
+ * a request that is too large, and closes the connection.
  */
 function explainClosedHandshake({ isClient }: TlsCaller): string {
   const remedy = isClient ? '; check that this port uses TLS' : '';

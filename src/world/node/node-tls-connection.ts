@@ -12,8 +12,8 @@ import {
 } from './node-connection.ts';
 
 /**
- * For a single record, if the receiver provides no memory. It is processed or copied before the
- * next record.
+ * The size of the shared buffer, which receives one TLS record if the receiver provides no memory.
+ * The record is processed or copied before the next one.
  */
 const TLS_RECORD_BYTES = 16 * 1024;
 let sharedReadBuffer: Buffer | undefined;
@@ -30,8 +30,8 @@ function getSharedReadBuffer(): Buffer {
 const ONREAD_SYMBOL_NAMES = ['kBuffer', 'kBufferGen', 'kBufferCb'] as const;
 
 /**
- * If this release of Node.js does not support that, does nothing, and the socket emits `data`
- * events.
+ * Makes the socket decrypt directly into the receiver's memory. If this release of Node.js lacks
+ * the internals for that, does nothing, and the socket emits `data` events.
  */
 function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void {
   const { _handle: handle } = socket as unknown as {
@@ -48,8 +48,8 @@ function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void 
   if (typeof handle?.useUserBuffer !== 'function' || !hasAllSymbols) return;
 
   /**
-   * Whether records wait that arrived together with the record after which the receiver paused.
-   * They have to be delivered first.
+   * Whether the receiver has paused, or records from its pause are still buffered. New records then
+   * go through the stream's buffer, so that they stay in order.
    */
   const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
   const getReadBuffer = (): Buffer => {

@@ -7,16 +7,19 @@ import { truncateText } from '../../basics/shortened.ts';
 import type { TlsPeer, TlsServerTerms } from '../network.ts';
 import { BAD_CERTIFICATE_ALERT, CERTIFICATE_UNKNOWN_ALERT } from './node-tls-alert.ts';
 
-/** Java clients send no certificate if the server does not name its CA. */
+/**
+ * The message mentions the CA, because Java clients send no certificate if the server does not list
+ * its CA as trusted.
+ */
 const NO_CERTIFICATE_MESSAGE =
   'the client sends no certificate, but ssl.client.auth=required; set ssl.keystore.location in it, with a certificate of a CA that this server trusts';
 
-/** The client chooses the names in its certificate. */
+/** Names are cut in messages, because the client chooses the names in its certificate. */
 const MAX_NAME_LENGTH = 200;
 
 /**
- * An undocumented function that Node's own server uses in the same way. If it is missing, no
- * certificate is accepted.
+ * `verifyError` is undocumented, but Node's own TLS server uses it in the same way. If it is
+ * missing, no certificate is accepted.
  */
 interface TlsSocketInternals {
   readonly _handle: {
@@ -98,7 +101,7 @@ export function readTlsPeer(socket: TLSSocket): TlsPeer {
   let certificate: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
   while (certificate?.raw !== undefined) {
     const derBytes = certificate.raw;
-    // A self-signed certificate is its own issuer.
+    // Stops at a repeated certificate, because a self-signed certificate is its own issuer.
     if (certificates.some((seenCertificate) => seenCertificate.equals(derBytes))) break;
 
     certificates.push(derBytes);

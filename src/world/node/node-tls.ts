@@ -75,7 +75,8 @@ export function getSecureContext(
   const { identities, trusted: trustedCertificates, protocols, ciphers } = tlsSettings;
   const versions = TLS_VERSIONS.filter((version) => protocols.includes(version));
   const newestVersion = versions.at(-1) ?? 'TLSv1.3';
-  // Java turns TLS 1.3 off if the list has none of its suites. OpenSSL would add its own.
+  // If the list of ciphers has no TLS 1.3 suite, turns TLS 1.3 off, as Java does. OpenSSL would add
+  // its own suites.
   const hasTls13Suite = ciphers?.includes('TLS_') ?? true;
   const options: SecureContextOptions = {
     cert: identities.map(({ certificates }) => certificates),
@@ -201,11 +202,10 @@ class TlsConnection implements Connection {
       const firstChunk = socket.read() as Buffer | null;
       if (firstChunk === null) return;
       if (firstChunk[0] !== HANDSHAKE_RECORD_TYPE) {
-        // A request begins with its size, whose first byte is 0. Health checks send text.
+        // A Kafka request begins with its size, whose first byte is 0. Health checks send text.
         const isKafkaClient = firstChunk[0] === 0;
         return this.#fail(NOT_TLS_MESSAGE, isKafkaClient, () => {
           socket.write(INTERNAL_ERROR_ALERT);
-          // undefined: the socket has no send queue yet.
           endGracefully(socket, undefined);
         });
       }
@@ -232,7 +232,8 @@ class TlsConnection implements Connection {
       isServer: true,
       secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
       requestCert: clientAuth !== 'none',
-      // If OpenSSL does not reject the certificate, this side sends the client an alert itself.
+      // With TLS 1.3, the handshake finishes even without a valid certificate. The listener for
+      // `secure` below then refuses the client, and sends it an alert with the reason.
       rejectUnauthorized:
         clientAuth === 'required' &&
         !(tlsSettings.protocols.includes('TLSv1.3') && supportsTls13(firstChunk)),

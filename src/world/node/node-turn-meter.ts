@@ -16,7 +16,8 @@ export function createNodeEventLoopMeter(): EventLoopMeter {
       let isStopped = false;
       const onTurn = (): void => {
         if (isStopped) return;
-        // Without its reference, an immediate waits until something else wakes the loop.
+        // `unref` keeps the immediate from causing a turn of its own: it waits until something else
+        // wakes the event loop.
         setImmediate(onTurn).unref();
         run();
       };
@@ -50,8 +51,8 @@ function createThreadCpuTimeReader(): (() => number) | undefined {
 }
 
 /**
- * The CPU time of the process includes its other threads, so it counts only as far as the loop was
- * busy.
+ * The fallback for other systems. The CPU time of the process includes its other threads, so each
+ * interval counts at most the time in which the event loop was busy.
  */
 function createProcessCpuTimeReader(): () => number {
   let sumMs = 0;
