@@ -57,7 +57,8 @@ const launcher = buildSync({
   outfile: join(bin, 'main.cjs'),
   banner: { js: '#!/usr/bin/env node' },
 });
-// npm sets this mode only when it links the command, and a link to a checkout outlives the build.
+// Makes the command executable. npm does so only when it links the command, and a link to a
+// checkout stays in use after the next build.
 chmodSync(join(bin, 'main.cjs'), 0o755);
 
 // These files are separate from the launcher, so that a package whose caches fit does not read them.
@@ -84,7 +85,8 @@ const cleaner = buildSync({
   packages: 'external',
 });
 
-// The WebAssembly of the compressors contains functions of AssemblyScript's standard library.
+// The notices include AssemblyScript, because the WebAssembly of the compressors contains functions
+// of its standard library.
 const ofWasm = ['node_modules/assemblyscript/std'];
 const inputs = [ofLibrary, ofParts, inputsOf(launcher.metafile), ofConsole, inputsOf(cleaner.metafile), ofWasm];
 writeFileSync(join(bin, NOTICES), bundledNotices(inputs.flat()));

@@ -4,7 +4,8 @@ import { MetadataLog } from '../src/host/metadata/metadata-log.ts';
 
 export { Broker, Cluster } from './published.ts';
 
-// Released programs pass only the quota to `services.controller.submit`.
+// Lets `services.controller.submit` also take a quota function as its third argument, as programs
+// written for earlier releases pass it.
 const { submit } = MetadataLog.prototype;
 MetadataLog.prototype.submit = function (operation, request, origin?: RequestOrigin | RequestOrigin['mayChangePartitions']) {
   const by = typeof origin === 'function' ? { mayChangePartitions: origin } : origin;

@@ -36,7 +36,8 @@ process.stdout.write = (text: string | Uint8Array): boolean => {
 
 const parts = runCompiled(folder, createRequire(join(folder, 'command.cjs')));
 process.on('exit', () => {
-  // V8 rejects caches that were created with other flags.
+  // Restores the default flag before storing, because V8 rejects caches that were created with
+  // other flags.
   setFlagsFromString('--flush-bytecode');
   storeCompiled(parts, target);
 });

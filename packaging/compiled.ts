@@ -34,8 +34,9 @@ export function compileParts(folder: string, node: string | undefined): void {
 }
 
 /**
- * The commands whose code gets caches. The last one matters most. They run beside the user's brokers, so they must take no
- * default port. `scratch` is an empty folder.
+ * The commands whose code gets caches. `start` comes last, because its caches matter most. The
+ * commands run beside the user's brokers, so they must take no default port. `scratch` is an empty
+ * folder.
  */
 export const listCompiledCommands = (node: string, scratch: string): string[][] => [
   ['run', '--report', '--', node, '--version'],

@@ -56,7 +56,8 @@ export async function bundleConsole(source: string, target: string): Promise<str
     // The page refers to the entry files by their names without a hash.
     if (entryPoint !== undefined) page = page.replace(basename(path).replace(/-\w{8}\./, '.'), basename(path));
   }
-  // Otherwise, the browser would request these scripts only after it has read the one that imports them.
+  // Preloads the scripts that main.tsx imports. Otherwise, the browser would request them only
+  // after it has read the main script.
   const main = Object.values(metafile.outputs).find(({ entryPoint }) => entryPoint?.endsWith('main.tsx'));
   const preloads = (main?.imports ?? [])
     .filter(({ kind }) => kind === 'import-statement')

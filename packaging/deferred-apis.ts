@@ -78,6 +78,7 @@ function deferImports(table: string, kind: string, codeByPath: Map<string, strin
     return `let ${feature}Loaded;\nconst ${feature}Part = () => (${feature}Loaded ??= ${load});\n`;
   });
 
-  // The lines of the table keep their numbers, for stack traces.
+  // Puts the loaders on the first line, so that the lines of the table keep their numbers in stack
+  // traces.
   codeByPath.set(table, `${loaders.join('').replaceAll('\n', '')}${text}`);
 }

@@ -15,7 +15,10 @@ import { type Run, requireFrom } from './part-registry.ts';
 /** Length of a hexadecimal SHA-256 hash. A source ends with its hash, and its code cache begins with the same hash. */
 const HASH_LENGTH = 64;
 const NODE_BUILD = `${process.platform} ${process.arch} ${Object.values(process.versions).join()}`;
-/** V8 copies a cache that does not begin at a multiple of 8 bytes. */
+/**
+ * The mark before a cache is padded to a multiple of 8 bytes, because V8 copies a cache that is not
+ * aligned like this.
+ */
 const MARK_LENGTH = Math.ceil((HASH_LENGTH + NODE_BUILD.length) / 8) * 8;
 
 /** A part that was run. */

@@ -22,7 +22,8 @@ const OUTPUT_FOLDER = 'dist';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const [versionLine] = process.argv.slice(2);
-// The origin is part of the code, and so of the parts' names.
+// The build's origin, which `blumfeld --version` prints, is compiled into the code. So it must be
+// the user's, or the hashes in the parts' names would differ.
 const origin =
   versionLine === undefined
     ? readFileSync(resolve(checkout, 'build/origin.txt'), 'utf8')

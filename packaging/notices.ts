@@ -21,7 +21,10 @@ interface Manifest {
 /** The longest match is the innermost package. */
 const PACKAGE_FOLDER = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^.@/][^/]*(?=\/)/;
 const LICENSE_FILE = /^(?:licen[cs]e|copying)(?:[-_]\w+|-[\w.-]+\d)?(?:\.(?:md|txt))?$/i;
-/** The Apache License requires that this file is passed on, but the file is no licence. */
+/**
+ * The Apache License requires that a package's NOTICE file is passed on. That file does not count
+ * as the package's licence.
+ */
 const NOTICE_FILE = /^notice(?:\.(?:md|txt))?$/i;
 const RULE = '='.repeat(80);
 

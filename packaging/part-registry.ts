@@ -34,7 +34,8 @@ function explainFailure<T>(id: string, load: () => T): T {
       throw new ReferenceError(`Jest does not let blumfeld load a file now; ${remedy} (${message})`, { cause: error });
     }
 
-    // The callers of an optional package handle its absence.
+    // Errors of packages are passed on unchanged, because the callers of an optional package handle
+    // its absence.
     if (!id.startsWith('./') || (code !== 'MODULE_NOT_FOUND' && code !== 'ENOENT')) throw error;
     throw new Error(`a file of blumfeld is missing; after an upgrade, restart the program (${message.split('\n')[0]})`, {
       cause: error,

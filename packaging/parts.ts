@@ -46,7 +46,8 @@ export async function generateParts(origin: string, hasSourceMaps = false): Prom
   const { output } = await bundle.generate({
     format: 'cjs',
     entryFileNames: '[name].cjs',
-    // After an upgrade, a running program misses such a file, instead of loading one that does not fit.
+    // The hash in the name makes a program that runs during an upgrade fail to find a part, instead
+    // of loading a part of the other version.
     chunkFileNames: '[name]-[hash].cjs',
     hashCharacters: 'base36',
     // `import()` is not available in code that the launcher compiles.
@@ -70,7 +71,10 @@ export function writeParts(parts: readonly Part[], folder: string): void {
   for (const { fileName, code } of parts) writeFileSync(join(folder, fileName), code);
 }
 
-/** A broker would otherwise read a hundred files on startup. The commands for any cluster need only the shared one of the two. */
+/**
+ * Groups the modules that `start` imports into two parts, so that a broker does not read a hundred
+ * files on startup. Client commands load only the part `shared`, not `start`.
+ */
 function groupStartupModules(): CodeSplittingGroup[] {
   const importsByModule = new Map<string, ReadonlySet<string>>();
   const isImportedBy = (root: string, id: string, context: ChunkingContext): boolean => {
@@ -115,7 +119,10 @@ async function wrapChunk({ fileName, code, map, moduleIds }: OutputChunk): Promi
   };
 }
 
-/** Parts have a `require` function, and creating another one takes a millisecond. */
+/**
+ * Replaces `createRequire` with the `require` function that each part already has, because creating
+ * another one takes a millisecond.
+ */
 const OWN_REQUIRE: Plugin = {
   name: 'own-require',
   resolveId: {

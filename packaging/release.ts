@@ -30,7 +30,10 @@ const TOOLS = {
   tar: 'unpacks Node.js; install tar',
 };
 
-/** Ends before the last release's files are deleted, and before the long steps. */
+/**
+ * Exits if a tool is missing, before the last release's files are deleted and before the long steps
+ * begin.
+ */
 function checkTools(): void {
   const missing = Object.entries(TOOLS).filter(([tool]) => spawnSync(tool, ['--version']).status !== 0);
   if (missing.length === 0) return;
@@ -92,7 +95,8 @@ async function checksumOf(path: string): Promise<string> {
 
 checkTools();
 checkVersions(version);
-// A commit or a tag changes no source file, so make has not bundled again.
+// Bundles again if the build's origin is out of date. A commit or a tag changes the origin but no
+// source file, so make does not notice it.
 if (readFileSync('build/origin.txt', 'utf8') !== origin) run(process.execPath, 'build/packaging/bundle.js');
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });

@@ -11,7 +11,10 @@ const FILE_COMMENT = /^\/\*\*(?:(?!\*\/)[^])*\*\/\n(?=import|\/\*\*)/;
  * builds decide by the declarations which files to check again.
  */
 const INTERNAL_MEMBER = /^ {4}\/\*\*[\s*]*@internal\b[^]*?\*\/\n.*\n(?: {4}[ })\]].*\n)*/gm;
-/** Comments are also rows of the manual, whose links lead nowhere in an editor. */
+/**
+ * Matches links to the manual, which are reduced to their text. Some doc comments also appear in
+ * the manual, and their links lead nowhere in an editor.
+ */
 const LINK_OF_MANUAL = /\[([^\]]+)\]\((?:[\w-]+\.md|#)[\w#-]*\)/g;
 /** A constant that only lists the values of a union. */
 const LIST_OF_VALUES = /^declare const \w+: readonly \[['"]/;
@@ -43,14 +46,14 @@ export async function bundleTypes(compiled: string, folder: string): Promise<str
     .replaceAll('    ', '  ');
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'library.d.ts'), `${code}\n\n${deprecated}`);
-  // TypeScript then reads the file as CommonJS.
+  // This package.json makes TypeScript read library.d.ts as CommonJS.
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
   return moduleIds;
 }
 
 /** Throws if the bundle declares a type that programs cannot import. */
 function checkAllPublished(bundle: string): void {
-  // Comments and string literals refer to no type.
+  // Removes comments and string literals, so that their words do not count as references to types.
   const code = bundle.replaceAll(/\/\*\*[^]*?\*\/|(?<=['"])\w+(?=['"])/g, '');
   // In `Message$1 as Message`, only the first name is that of a declaration.
   const exported = new Set(/^export \{.*/m.exec(code)?.[0].match(/(?<![\w$]| as )[\w$]+/g));

@@ -6,7 +6,10 @@ import { type BuildOptions, buildSync } from 'esbuild';
 import { listFolder } from '../folders.ts';
 import { addRuntimeNotices, inputsOf, type NodeRelease } from '../notices.ts';
 
-/** The notices contain the licences of all other packages. */
+/**
+ * The files to embed. The licence files of other packages are left out, because the notices file
+ * contains their texts.
+ */
 const WANTED = /(?:\.(?:cjs|js|node|cache)|package\.json|^blumfeld\/LICENSE|NOTICES\.txt)$|^blumfeld\/build\/bin\/console\//;
 const UNUSED =
   /^(?:node-forge\/dist\/|re2js\/build\/index\.(?:umd\.)?js|blumfeld\/build\/bin\/(?:broker\.|types\/|parts\/library\.))/;
@@ -33,7 +36,8 @@ export function embedding(modules: string, unused: RegExp, version: string, node
     .filter((path) => WANTED.test(path) && !UNUSED.test(path) && !unused.test(path) && statSync(join(modules, path)).isFile())
     .sort();
   const files = Object.fromEntries(paths.map((path) => [`node_modules/${path}`, join(modules, path)]));
-  // The final code contains the digest of the notices, so it cannot be built yet.
+  // This trial build only lists the bundled files for the notices. The final code contains a digest
+  // that covers the notices, so it can only be built afterwards.
   const { metafile } = buildSync({ ...ENTRY, write: false, metafile: true });
   addRuntimeNotices(modules, [...inputsOf(metafile), ...Object.values(files)], node);
   const digest = createHash('sha256');

@@ -30,7 +30,11 @@ export const TARGETS = {
   'windows-x64.exe': { os: 'win32', cpu: 'x64', runtime: 'win-x64' },
 } satisfies Record<string, Target>;
 
-/** Node.js has its own zstd, and the script inside the executable replaces the launcher with its user caches. */
+/**
+ * Files that executables leave out: add-ons of koffi for other systems, the zstd package, because
+ * Node.js has its own zstd, and the launcher with its user caches, which the script inside the
+ * executable replaces.
+ */
 const UNUSED =
   /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|blumfeld\/build\/bin\/(?:main|user-caches|make-caches|compile)\.)/;
 
@@ -84,7 +88,7 @@ export function buildExecutable(name: string, target: Target, version: string, o
 
 /** Writes a smaller copy of Node.js to `path`, which it returns. */
 function smaller(node: string, { os }: Target, path: string): string {
-  // Windows has the symbols in a file of their own.
+  // Node.js for Windows has no symbols to strip, because they are in a separate file.
   const runtime = os === 'win32' ? readFileSync(node) : withoutSymbols(node, os);
   removeUnusedData(runtime);
   writeFileSync(path, runtime);
@@ -97,7 +101,10 @@ const NOTE = Buffer.from('NODE_SEA_BLOB\0\0\0\x20\xda\x43\x01', 'latin1');
 /** The position of the byte that says whether the script is a module. */
 const FORMAT_AT = 9;
 
-/** Node.js 24 does not know the format of the script, which the builder writes for later releases. */
+/**
+ * Removes the byte for the script's format from the embedded program. The newer Node.js that builds
+ * the executable writes this byte, but Node.js 24 does not expect it.
+ */
 function removeFormatOfScript(path: string): void {
   const executable = readFileSync(path);
   const name = executable.indexOf(NOTE);

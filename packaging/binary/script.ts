@@ -8,10 +8,16 @@ import { copyFileOrFolder } from '../folders.ts';
 import { noticesIn } from '../notices.ts';
 import { embedding } from './embedding.ts';
 
-/** Code caches fit only one release of Node.js. The other two packages only load their add-ons. */
+/**
+ * Files that the script leaves out: code caches, which fit only one release of Node.js, and
+ * lz4-napi and snappy, which only load native add-ons.
+ */
 const UNUSED = /\.cache$|^(?:lz4-napi|snappy)\//;
 
-/** No package manager has checked the release of Node.js. `engines` in package.json has the same releases. */
+/**
+ * The script checks the release of Node.js itself, because no package manager has done so. Keep
+ * these releases the same as `engines` in package.json.
+ */
 const RELEASE_CHECK = `if (process.getBuiltinModule === undefined || /^20\\.1[6-8]\\./.test(process.versions.node)) {
   console.error('blumfeld: Node.js ' + process.versions.node + ' is too old; install Node.js 20.19, or 22.3 or newer');
   process.exit(1);

@@ -57,8 +57,9 @@ function headerIn(runtime: Buffer): number {
 }
 
 /**
- * Besides languages, removes old character sets, dictionaries for word boundaries, and transliterations. Each folder needs the
- * files that are common to all languages.
+ * Whether an item of ICU's archive stays. Languages other than English, old character sets,
+ * dictionaries for word boundaries, and transliterations are removed. The files that all languages
+ * share stay in each folder.
  */
 function isKept(path: string): boolean {
   const [, folder = '', name = '', type = ''] = /^[^/]+\/(?:(\w+)\/)?([^/]+)\.(\w+)$/.exec(path) ?? [];

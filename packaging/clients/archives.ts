@@ -65,7 +65,10 @@ export const quickXz = (content: Buffer, python: string): Promise<Buffer> =>
     'import lzma, sys; sys.stdout.buffer.write(lzma.compress(sys.stdin.buffer.read(), preset=0))',
   ]);
 
-/** Separates the parts that are the same as in Node.js. They stay the same in the next build, which finds their archives. */
+/**
+ * Splits the executable into pieces that equal plain Node.js and pieces that differ. The equal
+ * pieces stay the same in the next build, which reuses their cached archives.
+ */
 function piecesOf(content: Buffer, runtime: Buffer): Buffer[] {
   const isCommon = (page: number): boolean => {
     const start = page * PAGE_BYTES;
@@ -78,7 +81,10 @@ function piecesOf(content: Buffer, runtime: Buffer): Buffer[] {
   return starts.map((page, i) => content.subarray(page * PAGE_BYTES, (starts[i + 1] ?? Infinity) * PAGE_BYTES));
 }
 
-/** Both formats allow several archives in one file. */
+/**
+ * Compresses each piece separately and joins the results, because zstd and xz both allow several
+ * archives in one file.
+ */
 async function archiveOf(pieces: readonly Buffer[], compression: Compression, cpu: string): Promise<Buffer> {
   const archives: Buffer[] = [];
   for (const piece of pieces) {

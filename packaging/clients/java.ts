@@ -15,7 +15,10 @@ const OWN_VERSION = /(?<=<artifactId>blumfeld<\/artifactId>\s*<version>)[^<]+/;
 /** The library looks for the script in this folder of the class path. */
 const SCRIPT = 'blumfeld/javascript';
 
-/** Maven Central requires these jars. Each has a goal of Maven, and an end of the file's name. */
+/**
+ * The jars with sources and Javadoc, which Maven Central requires. Maps the Maven goal that builds
+ * a jar to the end of its file name.
+ */
 export const DOCUMENTATION = { 'source:jar-no-fork': '-sources.jar', 'javadoc:jar': '-javadoc.jar' };
 
 /** How Maven recognizes each platform. */
@@ -47,7 +50,8 @@ export function buildJavaPackages(
   };
 
   rmSync(join(SOURCE, 'target'), { recursive: true, force: true });
-  // The phase `package` would also download the libraries and plugins of the tests.
+  // Names single goals, because the phase `package` would also download the libraries and plugins
+  // of the tests.
   runMaven(SOURCE, 'compile', 'jar:jar', ...Object.keys(attached));
   const built = (end: string): Buffer => readFileSync(join(SOURCE, `target/blumfeld-${sourceVersion}${end}`));
   for (const end of Object.values(attached)) publish('blumfeld', end, built(end));
@@ -110,7 +114,10 @@ function withExecutable(pom: string, group: string, version: string): string {
   return pom.replace(/^ {2}<dependencies>\n/m, (start) => `${start}${dependency}`);
 }
 
-/** The dependencies of this POM depend on the user's system. Only Maven supports this. */
+/**
+ * Returns a POM whose profiles select the executable for the user's system. Only Maven supports
+ * such dependencies.
+ */
 function pomOfExecutables(pom: string, group: string, version: string): string {
   const common = ['url', 'licenses', 'developers', 'scm'].flatMap(
     (name) => new RegExp(`^ {2}<${name}>[^]*?</${name}>\\n`, 'm').exec(pom)?.[0] ?? [],

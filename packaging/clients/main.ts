@@ -35,7 +35,8 @@ const repository = join(folder, 'maven');
 rmSync(repository, { recursive: true, force: true });
 const script = buildScript(version);
 buildJavaPackages(repository, version, script, executables, DOCUMENTATION);
-// The page of a release can offer only files.
+// Zips the Maven repository, because the download page of a release can offer files, but no
+// folders.
 const published = listFolder(repository, { recursive: true })
   .filter((path) => statSync(join(repository, path)).isFile())
   .sort()

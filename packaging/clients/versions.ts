@@ -1,4 +1,7 @@
-/** package.json has the version. The libraries repeat it, because their own tools build them, too. So do dependency lines. */
+/**
+ * The files of the libraries that repeat the version of package.json, because Maven and pip build
+ * them, too. Dependency lines in the manual also repeat the version.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 
@@ -22,7 +25,10 @@ export function checkVersions(version: string, paths: readonly string[] = LIBRAR
   }
 }
 
-/** The changelog also names earlier versions. */
+/**
+ * The files that name the current version. The changelog is left out, because it also names earlier
+ * versions.
+ */
 export function filesWithVersion(): string[] {
   const pages = execFileSync('git', ['ls-files', '*.md', ':!CHANGELOG.md'], { encoding: 'utf8' });
   return [...LIBRARIES, ...pages.trim().split('\n')];

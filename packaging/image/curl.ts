@@ -134,7 +134,8 @@ function headersOf(options: Options, body: Buffer | undefined, isFirstOrigin: bo
     if (separator === ':' && text === '') headers.delete(name.toLowerCase());
     else headers.set(name.toLowerCase(), text.trim());
   }
-  // Another server must not get the user's secrets.
+  // After a redirect to another origin, drop the credentials, so that the other server does not get
+  // them.
   if (!isFirstOrigin) for (const name of ['authorization', 'cookie']) headers.delete(name);
   return Object.fromEntries(headers);
 }

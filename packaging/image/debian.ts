@@ -82,7 +82,10 @@ export function debianFiles(architecture: Architecture, folder: string, sources:
 
 const textFile = (path: string, content: string): Entry => ({ path, content, mode: 0o644 });
 
-/** Another distribution may keep a program in another package. */
+/**
+ * Throws if the extracted packages lack a program. A distribution other than Debian may keep it in
+ * another package.
+ */
 function checkPrograms(architecture: Architecture, root: string): void {
   const missing = PROGRAMS.filter((name) => !['bin', 'usr/bin'].some((place) => existsSync(join(root, place, name))));
   if (missing.length === 0) return;

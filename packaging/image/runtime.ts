@@ -36,7 +36,8 @@ export function nodeLicense(kept: string, release = NODE_RELEASE): string {
 /** Strips the symbols, a quarter of the executable's size, if the machine has a tool for it. For macOS, it is `llvm-strip`. */
 export function withoutSymbols(executable: string, os = 'linux'): Buffer {
   const stripped = `${executable}.stripped`;
-  // Native add-ons need the global symbols, which files for Linux contain twice.
+  // Native add-ons need the global symbols, so `-x` keeps them on macOS. Executables for Linux have
+  // a second copy of these symbols, which stripping keeps.
   const options = os === 'darwin' ? ['-x'] : [];
   const isDone = ['llvm-strip', 'strip'].some(
     (tool) => spawnSync(tool, [...options, '-o', stripped, executable], { stdio: 'ignore' }).status === 0,

@@ -27,7 +27,10 @@ export function downloadAvailableSystems(own: Architecture, folder: string, say:
   });
 }
 
-/** Both come from one mirror, so that a test of one architecture says something about the other. `folder` is a cache. */
+/**
+ * Downloads amd64 and arm64 from the same mirror, so that a test of one architecture says something
+ * about the other. `folder` is a cache.
+ */
 export function downloadBothSystems(folder: string, say: (line: string) => void, keyring = DEBIAN_KEYRING): System[] {
   try {
     return ARCHITECTURES.map((architecture) => downloadSystem(architecture, folder));
@@ -52,7 +55,8 @@ function writeDebianSources(root: string, keyring: string): AptSettings {
 
   rmSync(root, { recursive: true, force: true });
   mkdirSync(root, { recursive: true });
-  // The skipped checks concern an installation. apt verifies the signatures when it downloads.
+  // The skipped checks only matter when mmdebstrap installs packages, which it does not do here.
+  // apt still verifies the signatures when it downloads.
   const options = ['--mode=chrootless', '--variant=extract', '--skip=check/chrootless,check/signed-by,update'];
   const { status, error, stderr } = spawnSync('mmdebstrap', [...options, DEBIAN_RELEASE, root], {
     encoding: 'utf8',

@@ -35,7 +35,10 @@ export interface CacheFile {
   read<T>(name: string, use: (cache: Buffer) => T): T | undefined;
 }
 
-/** `mark` is that of the first part, whose hash depends on all other parts. */
+/**
+ * `mark` identifies the source of the first part and the build of Node.js. The hash of the first
+ * part depends on all other parts.
+ */
 export function getCacheFileName(mark: string): string {
   const v8Header = new Script('').createCachedData().subarray(0, V8_HEADER_BYTES);
   const runtimeHash = crc32(v8Header, crc32(mark)).toString(16).padStart(8, '0');
@@ -77,7 +80,8 @@ export function loadCacheFile(path: string): CacheFile {
       const entry = index.entries[name];
       if (entry === undefined) return undefined;
 
-      // Parts are loaded at any time, and an open file would keep Windows from replacing it.
+      // Opens the file again for each read. Parts are loaded at any time, and a file that stayed
+      // open could not be replaced on Windows.
       return withPrivateFile(path, (file) => readChecked(file, { ...entry, position: cachesPosition + entry.position }, use));
     },
   };

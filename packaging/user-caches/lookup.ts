@@ -10,7 +10,11 @@ import type { CacheReader } from '../launcher.ts';
 import { type CacheFile, getCacheFileName, loadCacheFile } from './cache-file.ts';
 import { startMaker } from './start-maker.ts';
 
-/** Clients connect as soon as they read the ready line, and their first requests should not wait for the start of a process. */
+/**
+ * The delay between the broker's ready line and the start of the process that makes caches. Clients
+ * connect as soon as they read that line, and their first requests should not wait for the start of
+ * a process.
+ */
 const MAKER_DELAY_MS = 100;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -26,7 +30,8 @@ export function findUserCaches(partsFolder: string, mark: string): CacheReader |
   let unreadableName: string | undefined;
 
   const startMakerIfNeeded = (): void => {
-    // The maker of another start may have finished in the meantime.
+    // Checks the file again, because a process of another command may have made the caches in the
+    // meantime.
     if (needsMaker && !isWhole(tryToLoad(path), unreadableName)) startMaker(partsFolder, path);
     needsMaker = false;
   };
@@ -66,7 +71,10 @@ function tryToLoad(path: string): CacheFile | undefined {
   }
 }
 
-/** The maker removes files by their time of modification, because many file systems do not record reads. */
+/**
+ * Updates the file's modification time, at most once a day. maker.ts removes unused files by that
+ * time, because many file systems do not record reads.
+ */
 function recordUse(path: string, { modifiedMs }: CacheFile): void {
   const now = new Date();
   if (now.getTime() - modifiedMs < DAY_MS) return;
@@ -74,6 +82,6 @@ function recordUse(path: string, { modifiedMs }: CacheFile): void {
   try {
     utimesSync(path, now, now);
   } catch {
-    // A read-only folder keeps its files anyway.
+    // If the folder is read-only, old files cannot be removed either, so the time does not matter.
   }
 }

@@ -24,14 +24,18 @@ function makeCaches(partsFolder: string, path: string, scratch: string): void {
     compileCommand(process.execPath, [script, partsFolder, target, ...args], options);
     for (const name of readdirSync(target)) if (!caches.has(name)) caches.set(name, readFileSync(join(target, name)));
 
-    // The next start of a broker may come at once, so it does not wait for the caches of the other commands.
+    // Stores the file after each command, so that a broker that starts right now already finds the
+    // caches of `start`.
     const temporary = join(scratch, 'next');
     writeFileSync(temporary, encodeCacheFile(caches, args === commands.at(-1)), { mode: 0o600 });
     renameSync(temporary, path);
   }
 }
 
-/** Leaves room for the file that is being made. */
+/**
+ * Removes cache files that are unused or too many. Keeps one fewer than `MAX_FILES`, to leave room
+ * for the file at `path`.
+ */
 function removeOldFiles(path: string): void {
   const folder = dirname(path);
   const others = readdirSync(folder)
@@ -50,12 +54,13 @@ function lowerPriority(): void {
   try {
     setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
   } catch {
-    // The priority is lower already.
+    // Setting the priority fails if the process already has a lower one.
   }
 }
 
 function main(partsFolder: string, path: string): void {
-  // The caller has flags of V8 that this process lacks, or the package has changed since its start.
+  // Makes no caches if they would not fit the caller. The file name differs if the caller has V8
+  // flags that this process lacks, or if the package has changed since the caller started.
   const mark = getMark(readFileSync(join(partsFolder, FIRST_PART), 'latin1'));
   const isUsable = getCacheFileName(mark) === basename(path);
 

@@ -7,7 +7,10 @@ import { dirname, join, parse, sep } from 'node:path';
 import { checkPrivateFolder } from '../cache-folder.ts';
 import { getWorkFolder } from './cache-file.ts';
 
-/** After a maker has failed or was killed, starts wait this long before they try again. */
+/**
+ * If the process that makes caches has failed or was killed, later commands wait this long before
+ * they start another one.
+ */
 const RETRY_DELAY_MS = 5 * 60 * 1000;
 /** In a smaller container, the maker's memory could get the broker killed. */
 const MIN_MEMORY_LIMIT_BYTES = 512 * 1024 * 1024;
@@ -28,7 +31,8 @@ export function startMaker(partsFolder: string, cacheFilePath: string): void {
 
     const { spawn } = process.getBuiltinModule('node:child_process');
     const maker = spawn(process.execPath, [join(partsFolder, '../make-caches.cjs'), partsFolder, cacheFilePath], {
-      // On Windows, nobody can remove the working directory of a process.
+      // Runs in the root folder, because Windows cannot remove the working directory of a running
+      // process.
       cwd: parse(process.execPath).root,
       env: buildMakerEnvironment(),
       detached: true,
@@ -38,7 +42,7 @@ export function startMaker(partsFolder: string, cacheFilePath: string): void {
     maker.on('error', () => undefined);
     maker.unref();
   } catch {
-    // The next start compiles its code again.
+    // Without caches, the next start only has to compile its code again.
   }
 }
 
@@ -46,7 +50,8 @@ function createCacheFolder(folder: string): void {
   const home = process.env['HOME'];
   if (home && folder.startsWith(join(home, sep)) && !existsSync(home)) throw new Error(`${home} does not exist`);
 
-  // With sudo, HOME may be that of another user, who could not use or remove a folder of root.
+  // Refuses to create the folder inside a folder of another user. With sudo, HOME may belong to
+  // another user, who could not use or remove a folder that root has created.
   let ancestor = folder;
   while (!existsSync(ancestor) && ancestor !== dirname(ancestor)) ancestor = dirname(ancestor);
   const uid = process.getuid?.();
