@@ -35,7 +35,10 @@ export const apiVersions: Handler<'apiVersions'> = (request, context) => {
   };
 };
 
-/** A client may name both the cluster and the node that it expects, or neither. */
+/**
+ * Checks that the client has reached the cluster and the node that it expects. A client must name
+ * both, or neither.
+ */
 function checkRouting(
   { clusterId, nodeId }: Request<'apiVersions'>,
   context: RequestContext,
@@ -47,7 +50,10 @@ function checkRouting(
     : ErrorCode.REBOOTSTRAP_REQUIRED;
 }
 
-/** With ZooKeeper, the features have their first epoch, or none. */
+/**
+ * A release with ZooKeeper reports epoch 0 if it has features, and no epoch otherwise. With KRaft,
+ * the epoch is the offset of the metadata.
+ */
 function getFinalizedFeaturesEpoch({ olderRelease, image }: RequestContext): number {
   if (olderRelease?.hasZooKeeper !== true) return image.offset;
   return olderRelease.behaviourFlags.hasFeatures ? 0 : NO_EPOCH;

@@ -33,7 +33,8 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
   const { serverAssignor } = request;
   const { assignors } = context.groups;
   if (serverAssignor !== null && !assignors.includes(serverAssignor)) {
-    // Assignors are listed in the order of Apache Kafka's hash table.
+    // Reverse alphabetical order gives the same message as Apache Kafka, which lists the assignors
+    // in the order of a hash table.
     const supportedAssignors = assignors.toSorted().toReversed().join(', ');
     return buildHeartbeatError(
       ErrorCode.UNSUPPORTED_ASSIGNOR,

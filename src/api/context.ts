@@ -86,8 +86,8 @@ export interface ConnectionInfo {
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   /**
-   * The work that the client's compressed batches have caused. If absent, no batch waits for a
-   * worker thread.
+   * Tracks how much work the client's compressed batches have caused on the event loop, so that
+   * large batches go to a worker thread. If absent, no batch waits for a worker thread.
    */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
   /**
@@ -96,8 +96,8 @@ export interface ConnectionInfo {
    */
   startNextProduce?(isIdempotent?: boolean): void;
   /**
-   * Tells the connection that a fault keeps this request's response back, so that a shutdown sends
-   * no timeout in its place.
+   * Tells the connection that an injected fault holds back this request's response, so that a
+   * shutdown does not send a timeout error in its place.
    */
   withholdResponse?(correlationId: number): void;
   /** Set only during SASL authentication. */
@@ -155,8 +155,8 @@ export interface SchemaValidation {
 }
 
 /**
- * A release that this broker imitates, possibly the newest: everything in which its responses
- * differ from today's.
+ * A release of Apache Kafka that this broker imitates, possibly the newest: everything in which its
+ * responses differ from those of a broker that imitates none.
  */
 export interface OlderRelease {
   /** For example `kafka:2.8`. */
@@ -185,11 +185,14 @@ export interface OlderRelease {
   readonly features: BrokerServices['supportedFeatures'];
   /** The levels that a new metadata log stores. */
   readonly initialFeatures: ReadonlyMap<string, number>;
-  /** Requested levels that the release cannot have, as `share.version=2`. */
+  /** Requested feature levels that the release cannot have, in the form `share.version=2`. */
   readonly ignoredFeatures: readonly string[];
   /** The level that applies to clients if the metadata log has `storedLevel`. */
   getEffectiveFeatureLevel(feature: string, storedLevel: number): number;
-  /** Names the levels in which a metadata log of another release differs from a new one. */
+  /**
+   * Returns a warning if the metadata log was created for another release. The warning names the
+   * feature levels that differ from those of a new log.
+   */
   buildFeatureLevelsWarning(storedLevels: ReadonlyMap<string, number>): string | undefined;
   finalizedFeatures(
     storedLevels: ReturnType<BrokerServices['finalizedFeatures']>,

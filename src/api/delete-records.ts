@@ -114,7 +114,6 @@ function waitForLowWatermark(
     const deadline = context.partitions.deadlines.after(timeoutMs, () =>
       finish(ErrorCode.REQUEST_TIMED_OUT),
     );
-    // Calls `finish` once the low watermark has reached the offset, or with an error.
     partition.onTrimmed(startOffset, finish);
   });
 }

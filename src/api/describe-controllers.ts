@@ -10,7 +10,7 @@ import { describeNodes } from './describe-cluster.ts';
 export const describeControllers: Handler<'describeCluster'> = (request, context) =>
   describeNodes(request, context, 'CONTROLLER', () => ({
     controllerId: context.controller.leaderId,
-    // The response calls the controllers brokers.
+    // The response lists the controllers in its field `brokers`.
     brokers: context
       .controllers(context.connection)
       .map(({ nodeId: brokerId, host, port, rack }) => ({ brokerId, host, port, rack })),

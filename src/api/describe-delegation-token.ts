@@ -41,7 +41,8 @@ export const describeDelegationToken: Handler<'describeDelegationToken'> = (
       requestedOwners.some((principal) => involvesPrincipal(token, principal));
     if (!isRequested) return false;
 
-    // The response contains the token's HMAC, with which anyone can authenticate as its owner.
+    // Only involved or authorized requesters see a token, because the response contains its HMAC,
+    // with which anyone can authenticate as its owner.
     return (
       involvesPrincipal(token, requesterPrincipal) ||
       canDescribeToken(context, token.tokenId, token.owner)

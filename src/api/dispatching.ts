@@ -24,8 +24,8 @@ export interface MutableConnection extends ConnectionInfo {
   /** Starts no further request for `durationMs` milliseconds. Pending responses are still sent. */
   mute(durationMs: number): void;
   /**
-   * For a request that a fault withholds: the connection closes once its client has left, until the
-   * returned function runs.
+   * Makes the broker close the connection as soon as the client has closed its side. Used while an
+   * injected fault holds back a request. The returned function cancels this.
    */
   closeWhenClientLeaves?(): () => void;
   destroy(): void;

@@ -23,7 +23,8 @@ export const envelope: Handler<'envelope'> = async (
     return { responseData: null, errorCode: ErrorCode.INVALID_REQUEST };
   }
 
-  // The broker sends the request to another controller only if the Envelope itself has this error.
+  // NOT_CONTROLLER goes into the Envelope's own error code, not into the inner response, because
+  // only then does the broker try another controller.
   if (!controller.isActive) return { responseData: null, errorCode: ErrorCode.NOT_CONTROLLER };
 
   const responseOrError = await answerForwarded(

@@ -78,7 +78,8 @@ export const fetch: Handler<'fetch'> = (request, context) => {
 };
 
 /**
- * The session has all partitions to read, including those that only earlier requests have named.
+ * Opens or continues the fetch session. The session has all partitions to read, including those
+ * that only earlier requests have named.
  */
 function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHandlerResult {
   const replicaId =
@@ -228,8 +229,8 @@ function buildFetchResponse(
 }
 
 /**
- * Gives way after a pass over this many partitions, unless they are few. Any state may change
- * meanwhile.
+ * Yields to other clients after a loop over `count` partitions, unless they are few. Any state may
+ * change during the wait.
  */
 function yieldIfManyPartitions(
   count: number,
@@ -333,7 +334,10 @@ function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): Fe
   };
 }
 
-/** The topic may be deleted after `validatePartitions`, while the request waits. */
+/**
+ * Looks up the replica, and checks the metadata again, because the topic may be deleted after
+ * `validatePartitions`, while the request waits.
+ */
 function findReplicaOrError(
   partition: FetchedPartition,
   context: RequestContext,
@@ -386,8 +390,8 @@ function adaptErrorToVersion(
   const { data, partition } = result;
   const { errorCode } = data;
 
-  // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their
-  // metadata.
+  // Old clients do not know KAFKA_STORAGE_ERROR. They get NOT_LEADER_OR_FOLLOWER, which makes them
+  // refresh their metadata.
   if (apiVersion < STORAGE_ERROR_FROM_VERSION && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
     return { ...result, data: { ...data, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER } };
   }

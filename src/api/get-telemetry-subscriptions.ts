@@ -1,6 +1,6 @@
 /**
- * GetTelemetrySubscriptions, version 0 (KIP-714): which metrics to push. ApiVersions lists it while
- * metrics are scraped.
+ * GetTelemetrySubscriptions, version 0 (KIP-714): tells a client which metrics to push. ApiVersions
+ * lists this API only while the broker's metrics are being scraped.
  */
 import type { Handler } from './context.ts';
 

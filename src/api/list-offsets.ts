@@ -77,7 +77,7 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
         }
 
         const timestamp = Number(partitionRequest.timestamp);
-        // Only a search of the log returns a promise.
+        // These special timestamps need no search of the log, so the result is never a promise.
         if (timestamp < 0 && timestamp !== MAX_TIMESTAMP) {
           return listPartitionOffset(
             name,
@@ -162,7 +162,8 @@ function buildPartitionResponse(
   }
 
   const { leaderEpoch, offset } = lookupResult;
-  // A timestamp beyond 2^53 comes from a damaged log or from another broker.
+  // A timestamp beyond 2^53 was rounded when it was read, and may no longer fit into an int64. Such
+  // a timestamp comes from a damaged log or from another broker.
   const timestamp = toWritableInt64(lookupResult.timestamp);
   const partitionResponse = {
     partitionIndex: partitionRequest.partitionIndex,

@@ -34,8 +34,8 @@ function findEpochEndOffset(
   const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { partition: index, errorCode: partition };
 
-  // Followers truncate their logs to this offset. The log of any replica but the current leader
-  // could make them drop committed records.
+  // Only the current leader answers. Followers truncate their logs to the returned offset, and the
+  // log of any other replica could make them drop committed records.
   const errorCode = partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (errorCode !== ErrorCode.NONE) return { partition: index, errorCode };
 

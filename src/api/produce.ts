@@ -154,15 +154,15 @@ function runSteps(
       ? buildProduceReply(produceState)
       : waitForAcknowledgements(produceState);
 
-  // The next request may share the write. It also need not wait for a response that a fault holds
-  // back.
+  // Lets the connection start its next Produce request now, so that both can share one write to the
+  // log. That request then also does not wait for a response that an injected fault holds back.
   produceState.context.connection.startNextProduce?.(produceState.isIdempotent);
   return reply;
 }
 
 /**
- * A topic that validates schema ids needs the latest schemas. Clients retry after
- * NOT_ENOUGH_REPLICAS.
+ * Reads the latest schemas for topics that validate schema ids. If that fails, the request gets
+ * NOT_ENOUGH_REPLICAS, because clients retry after this error.
  */
 function readSchemas(produceState: ProduceState): Promise<void> | undefined {
   const { topics, context } = produceState;
@@ -178,8 +178,8 @@ function readSchemas(produceState: ProduceState): Promise<void> | undefined {
 }
 
 /**
- * Checks the record sets without the state of their logs. Even a batch that a later one replaces
- * can fail the request.
+ * Checks the record sets without the state of their logs. Also checks the earlier batches of a
+ * repeated partition: they are not appended, but can still fail the request.
  */
 function validateRecordSets(produceState: ProduceState): void {
   const { request, context } = produceState;
@@ -255,7 +255,8 @@ function verifyTransaction({
     if (header === undefined || header.producerId < 0) continue;
 
     if (partition === undefined) {
-      // It may appear while the others are verified, and would refuse the batch with a fatal error.
+      // Stores the error now. The partition may appear on this broker while the other partitions
+      // are verified, and would then refuse the unverified batch with a fatal error.
       const error = getMissingPartitionError(batch.topic, batch.data.index, context);
       batch.verification = { error, guard: undefined };
     } else {
@@ -285,8 +286,9 @@ function appendBatches(produceState: ProduceState): Promise<void> | undefined {
 }
 
 /**
- * Runs again once a worker thread has validated a large batch, so all checks of the state share a
- * turn with the append.
+ * Checks one batch and appends it. For a large batch, this function runs again after a worker
+ * thread has validated it, so that all checks of the state happen in the same turn of the event
+ * loop as the append.
  */
 function appendBatch(
   batch: PartitionBatch,
@@ -365,8 +367,8 @@ function appendBatch(
 }
 
 /**
- * With a profile of a release that requires min.insync.replicas even of a topic with fewer
- * replicas.
+ * Whether the topic has fewer replicas than min.insync.replicas. Applies only with a profile of a
+ * release that refuses acks=all in this case.
  */
 function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
   const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(
@@ -378,7 +380,8 @@ function lacksReplicas(partition: Partition, { settings, image }: RequestContext
 }
 
 /**
- * Runs in the turn of the append, to notice any loss of the leadership. The response is a timeout
+ * Waits for the batch to be written or committed. Must run in the same turn of the event loop as
+ * the append, to notice any loss of the leadership. The partition's error is REQUEST_TIMED_OUT
  * until `onOffsetReached` runs.
  */
 function trackAcknowledgement(

@@ -1,6 +1,6 @@
 /**
- * PushTelemetry, version 0 (KIP-714): receives a client's metrics. ApiVersions lists it while
- * metrics are scraped.
+ * PushTelemetry, version 0 (KIP-714): receives a client's metrics. ApiVersions lists this API only
+ * while the broker's metrics are being scraped.
  */
 import type { Handler } from './context.ts';
 

@@ -6,7 +6,10 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 import { ALL_GROUP_OPERATIONS } from './shared/authorized-operations.ts';
 
-/** This broker stores no descriptions. Apache Kafka needs a plug-in to store them. */
+/**
+ * The status for every requested topology description, because this broker stores none. Apache
+ * Kafka needs a plug-in to store them.
+ */
 const TOPOLOGY_DESCRIPTION_NOT_STORED = 1;
 
 export const streamsGroupDescribe: Handler<'streamsGroupDescribe'> = async (request, context) => {

@@ -24,8 +24,9 @@ interface MarkerWriteResult {
 export const writeTxnMarkers: Handler<'writeTxnMarkers'> = async (request, context) => {
   context.quotaCharge?.exemptFromTimeQuota();
 
-  // The coordinator completes the transaction on this response. If a marker could still be lost
-  // then, the transaction would stay open in that partition.
+  // Waits until all markers are committed, because the coordinator completes the transaction when
+  // it gets the response. A marker that was lost afterwards would leave the transaction open in its
+  // partition.
   const writeResults = await Promise.all(
     request.markers.map((marker) => writeMarker(marker, context)),
   );

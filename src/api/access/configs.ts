@@ -120,7 +120,7 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
     `${resourceType}/${resourceName}`;
   const repeatedKeys = findDuplicates(request.resources.map(toResourceKey));
 
-  // The handler refuses resources that are repeated in the request.
+  // Repeated resources are not checked here, because the handler refuses them for every requester.
   const unrepeatedResources = request.resources.filter(
     (resource) => !repeatedKeys.has(toResourceKey(resource)),
   );

@@ -1,6 +1,6 @@
 /**
  * Finds the permissions without which a request is refused, also on a broker without ACLs. The
- * guards run without their handlers, and ask an authorizer that only takes notes.
+ * guards run without their handlers, and ask an authorizer that records each requested permission.
  */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -23,7 +23,10 @@ export const IDEMPOTENT_WRITE_PERMISSION: Permission = {
   resourceName: CLUSTER_RESOURCE_NAME,
 };
 
-/** These are refused for a topic in their response. Other responses are only filtered. */
+/**
+ * APIs that refuse a group if the requester may not describe a topic in the response. Other APIs
+ * only filter their responses.
+ */
 export const APIS_AUTHORIZED_BY_RESPONSE: ReadonlySet<ApiName> = new Set([
   'consumerGroupDescribe',
   'shareGroupDescribe',
@@ -37,7 +40,9 @@ export function listRequiredPermissions<N extends ApiName>(
   context: RequestContext,
   response?: Response<N>,
 ): readonly Permission[] {
-  // Apache Kafka logs the denials of this listing, so its guard does not mark them as expected.
+  // A listing of all topics needs no permission, because denied topics are only left out. Its guard
+  // does not mark these checks as optional, since Apache Kafka logs their denials, so they are
+  // excluded here.
   const isTopicListing =
     name === 'describeTopicPartitions' &&
     (request as Request<'describeTopicPartitions'>).topics.length === 0;
@@ -50,7 +55,8 @@ export function listRequiredPermissions<N extends ApiName>(
   const { apiVersion, requester, image } = context;
   HANDLER_CHECKS[name]?.(request, { apiVersion, requester, image, authorizer });
 
-  // Clients ask about these while they wait for a coordinator, and go on after a denial.
+  // Metadata needs no permission for internal topics. Clients ask about them while they wait for a
+  // coordinator, and go on after a denial.
   return name === 'metadata'
     ? permissions.filter(({ resourceName }) => !INTERNAL_TOPICS.has(resourceName))
     : permissions;
@@ -60,7 +66,8 @@ function createRecordingAuthorizer(permissions: Permission[]): Authorizer {
   return {
     allowsAll: false,
     allowed: (_requester, operation, resourceType, names, logContext) => {
-      // After this denial, the guard asks for the narrower alternative, if there is one.
+      // Denies optional permissions without recording them. The guard then asks for the narrower
+      // permission that is really required, if there is one.
       const kind = logContext?.kind;
       if (kind === 'optionalPermission' || kind === 'permissionQuery') return new Set();
 

@@ -207,7 +207,10 @@ export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupO
   );
 };
 
-/** Unlike the other errors of these requests as a whole, a denial has a message. */
+/**
+ * Adds a message to each partition of a denied request. Other errors that fail these requests as a
+ * whole have no message.
+ */
 export function guardShareStateChange<
   N extends 'initializeShareGroupState' | 'deleteShareGroupState',
 >(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> {

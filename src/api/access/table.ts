@@ -142,7 +142,8 @@ const GUARDS: GuardTable = {
   describeLogDirs: requireClusterPermission(AclOperation.DESCRIBE),
   saslAuthenticate: skipAuthorization,
   createPartitions: guardCreatePartitions,
-  // The handlers refuse all requesters that are not authenticated.
+  // These APIs need no guard, because their handlers refuse all requesters that are not
+  // authenticated.
   createDelegationToken: skipAuthorization,
   renewDelegationToken: skipAuthorization,
   expireDelegationToken: skipAuthorization,

@@ -170,8 +170,9 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
     if (repeatedNames.has(name)) return true;
     if (!undescribableNames.has(name) && !undeletableNames.has(name)) return true;
 
-    // The controller must not get the name of a missing topic either: it may already have decided
-    // to create it. Brokers with ZooKeeper check DELETE before they look for the topic.
+    // The guard answers for a missing topic itself, and does not pass its name on: the controller
+    // may be about to create the topic, and would then delete it. Brokers with ZooKeeper check
+    // DELETE before they look for the topic.
     const isMissing =
       olderRelease?.hasZooKeeper !== true &&
       !undescribableNames.has(name) &&

@@ -42,7 +42,8 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
   ];
   if (deniedTopics.length === 0) return access.handle({ ...request, topicData: allowed });
 
-  // With acks=0, a refusal closes the connection, but only after the allowed batches are appended.
+  // The errors for denied topics are built after the handler has run. With acks=0, building them
+  // closes the connection, and the allowed batches must be appended before that.
   const appendDeniedResults = (reply: Reply<'produce'>): Reply<'produce'> => {
     const { responses } = access.buildErrorResponse(
       { ...request, topicData: deniedTopics },
@@ -58,8 +59,8 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
 const PRODUCE_BY_ID_FROM_VERSION = 13;
 
 /**
- * Apache Kafka checks permissions after the first transactional batch or unreadable record, which
- * fails the whole request.
+ * Returns the kind of the first batch that is transactional, or so invalid that it fails the whole
+ * request. Apache Kafka reads the batches up to that one before it checks permissions.
  */
 function detectInvalidOrTransactionalBatch(
   topics: Request<'produce'>['topicData'],
@@ -229,8 +230,8 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     topics: allowedTopics.map((topic) => (usesTopicIds ? { ...topic, name: null } : topic)),
   };
   return access.handleAndTransform(allowedRequest, (response) => {
-    // In version 0, a request without topics means all topics. If every topic was denied, the
-    // handler has therefore listed topics that nobody checked.
+    // Drops the handler's topics if every requested topic was denied. In version 0, the handler
+    // takes the empty list for all topics, whose permissions nobody has checked.
     const visibleTopics = allowedTopics.length === 0 ? [] : response.topics;
     return withAuthorizedOperations({ ...response, topics: visibleTopics }, access, deniedResults);
   });
@@ -306,7 +307,8 @@ export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPart
   const deniedResults = isForAllTopics
     ? []
     : sortLikeJavaHashMap(denied, (name) => name).map((name) => ({ name, ...errorFields }));
-  // The handler would take an empty list for a request for all topics.
+  // Skips the handler if no topic is allowed, because it would take the empty list for a request
+  // for all topics.
   if (allowed.length === 0) return { topics: deniedResults };
 
   const allowedCursor = cursor !== null && allowed.includes(cursor.topicName) ? cursor : null;

@@ -67,7 +67,10 @@ export function buildOlderBrokerConfigs(isReleaseAtLeast: ReleaseAtLeastCheck): 
   return buildOlderConfigs(currentNames, OLDER_BROKER_CONFIGS, isReleaseAtLeast);
 }
 
-/** A former config has a row for each of its defaults. */
+/**
+ * Combines today's config names with the rows of `olderDefinitions` that apply to the imitated
+ * release. A config whose default has changed has one row for each default.
+ */
 function buildOlderConfigs(
   currentNames: Iterable<string>,
   olderDefinitions: readonly OlderConfig[],
@@ -110,9 +113,9 @@ export function validateOlderConfigValue(
 }
 
 /**
- * Expresses a config of the older release by today's configs: by none if it no longer has an
- * effect. `requestConfigs` are the configs of the request, which take precedence over a config that
- * they have replaced.
+ * Translates a config of the older release into today's configs. Returns an empty list if the
+ * config has no effect today. `requestConfigs` are all configs of the request: if they set a
+ * successor of the config, that value takes precedence.
  */
 export function toCurrentReleaseConfigs<C extends NamedValue>(
   config: C,

@@ -77,7 +77,8 @@ export function buildReleaseFeatures(
     ignoredFeatures: listIgnoredFeatures(requestedLevels, initialFeatures),
     getEffectiveFeatureLevel,
     buildFeatureLevelsWarning: (storedLevels) => {
-      // In a log of the same release, other levels are the user's own changes.
+      // No warning if the log has the release's metadata version: then any other levels are the
+      // user's own changes.
       if (storedLevels.get(METADATA_VERSION) === metadataLevel) return undefined;
 
       const differences = [...levels].flatMap(([name, expectedLevel]) => {
@@ -115,8 +116,8 @@ export function buildFeaturesBeforeKafka4(
     return { name, level: isInRange(level, range) ? level : range.max };
   });
 
-  // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases
-  // allow.
+  // Turns off eligible leader replicas, because they would restrict changes of min.insync.replicas,
+  // which releases before 4.0 allow.
   const initialLevels = new Map(getDefaultFeatureLevels(METADATA_VERSION_FEATURE?.max ?? 0));
   initialLevels.set(ELR_VERSION, 0);
 
@@ -133,7 +134,10 @@ export function buildFeaturesBeforeKafka4(
   };
 }
 
-/** The level of kraft.version follows from the settings of the quorum. */
+/**
+ * Lists the requested levels that were not applied. kraft.version is left out, because its level
+ * follows from the settings of the quorum.
+ */
 const listIgnoredFeatures = (
   requestedLevels: FeatureLevels,
   appliedLevels: ReadonlyMap<string, number>,

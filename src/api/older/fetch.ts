@@ -93,7 +93,8 @@ async function downConvertPartition(
     apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviourFlags.returnsTornBatch === true;
 
   let storedBytes = await readRecordBytes(partitionResponse.records);
-  // The response contains a batch that exceeds the limit only for the first partition.
+  // The current handler returns a batch that exceeds the limit only for the first partition of a
+  // request. So a partition that got no records is fetched again on its own.
   const shouldFetchAlone =
     storedBytes.length === 0 &&
     canTruncateBatch &&

@@ -126,8 +126,8 @@ export function withOlderGroupDescriptions(
 type GroupMemberApiName = 'heartbeat' | 'leaveGroup' | 'syncGroup';
 
 /**
- * For releases that do not check the group id of these requests. They know no members of a group
- * without name.
+ * For releases that do not validate the group id of these requests. They answer an empty group id
+ * with UNKNOWN_MEMBER_ID instead of INVALID_GROUP_ID.
  */
 export function withoutInvalidGroupIdError<N extends GroupMemberApiName>(
   handler: Handler<N> | null,

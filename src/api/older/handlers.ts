@@ -52,7 +52,10 @@ export function buildOlderReleaseHandlers(
   };
 }
 
-/** The oldest versions, and the former group coordinator. */
+/**
+ * Adds the API versions that Kafka 4.0 has removed, and the behaviour of the group coordinator
+ * before 4.0.
+ */
 function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): HandlerTable {
   const { describeGroups, offsetDelete } = handlers;
   const offsetHandlers = createOlderOffsetHandlers(release);

@@ -70,7 +70,7 @@ function rewriteErrorMessages(value: unknown, rewriteMessage: ErrorMessageRewrit
     ]),
   );
 
-  // A missing message is encoded as empty text.
+  // A missing message counts as the empty string, because it is encoded as one.
   const { errorCode, errorMessage = '' } = fields;
   if (typeof errorCode !== 'number' || typeof errorMessage !== 'string') return fields;
 

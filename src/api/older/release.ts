@@ -23,7 +23,10 @@ import {
 import { buildReleaseFeatures, buildFeaturesBeforeKafka4 } from './features.ts';
 import { buildOlderReleaseHandlers } from './handlers.ts';
 
-/** Clients of 0.10 have to ask for versions that 0.11 serves as well. */
+/**
+ * Release 0.10.2 is not imitated. Its clients can use 0.11, which serves all API versions that they
+ * ask for.
+ */
 const RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2');
 
 const RELEASE_NAMES = RELEASES.map(

@@ -63,7 +63,8 @@ export function adaptCreateTopicsToRelease(
 
     const topicResults = reply.topics.map((topic) => {
       const resultWithId = withOlderError(topic, release);
-      // ZooKeeper assigns the id only when the topic is stored.
+      // With ZooKeeper, a request that only validates gets no topic id, because the id is assigned
+      // when the topic is stored.
       const topicResult =
         request.validateOnly && release.hasZooKeeper
           ? { ...resultWithId, topicId: ZERO_UUID }
@@ -81,7 +82,10 @@ export function adaptCreateTopicsToRelease(
   };
 }
 
-/** Today's handlers refuse every entry of a repeated name, so they have to see all of them. */
+/**
+ * Returns a test for entries whose key is repeated. Such entries go to the current handler
+ * unchanged, because it has to see all of them to refuse them.
+ */
 function createDuplicateCheck<T>(
   entries: readonly T[],
   getKey: (entry: T) => string,
@@ -129,7 +133,10 @@ type ConfigEntries = readonly {
 
 type ConfigOwnerType = 'topic' | 'broker';
 
-/** Warns of each value that does not take effect as it is. */
+/**
+ * Translates the configs of the older release into today's. Logs a warning for each value that is
+ * changed or has no effect.
+ */
 function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   configs: readonly C[],
   ownerType: ConfigOwnerType,
@@ -163,7 +170,10 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   });
 }
 
-/** With KRaft, the deletion of an unknown config succeeds. */
+/**
+ * Deletions are left out of the check for unknown configs, because with KRaft, the deletion of an
+ * unknown config succeeds.
+ */
 const isNotDeletion = ({ configOperation }: ConfigEntries[number]): boolean =>
   configOperation !== ConfigOperation.DELETE;
 
@@ -387,7 +397,10 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
   return [...commonConfigs, ...removedConfigs];
 }
 
-/** This broker sets the defaults of the older release as static configs. */
+/**
+ * Reports a default of the older release with the source DEFAULT_CONFIG. Internally, this broker
+ * sets such defaults as static configs.
+ */
 function withOlderConfigSource<C extends PartialDescribedConfig>(
   config: C,
   ownerType: ConfigOwnerType,

@@ -6,8 +6,8 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../wire/
 type CreatableTopic = CreateTopicsRequest['topics'][number];
 
 /**
- * Does not wait: clients retry, as in Apache Kafka, and do not learn the reason for a failure. The
- * metadata log reports a failed disk.
+ * Starts to create the topics, and ignores failures: clients retry, as in Apache Kafka, and do not
+ * learn the reason. If the disk has failed, the metadata log reports that itself.
  */
 export function createTopicsInBackground(names: readonly string[], context: RequestContext): void {
   context.partitions.trackPendingWork(createTopics(names, context)).catch(() => undefined);

@@ -1,6 +1,7 @@
 /**
- * The latest fetch and the latest assignment of each connection. They show whether a consumer has
- * its positions, which a test may ask while the fetch already waits.
+ * The latest fetch and the latest assignment of each connection. A test can ask whether a consumer
+ * has found its start positions. These notes answer that even if the consumer's fetch began before
+ * the question.
  */
 import type { FetchedPartition, RequestContext } from '../context.ts';
 

@@ -1,4 +1,7 @@
-/** Under `blumfeld check`, a test may create a topic of the profile, although that exists. */
+/**
+ * Under `blumfeld check`, the topics of the profile exist from the start. A test's first
+ * CreateTopics request for such a topic still succeeds, instead of getting TOPIC_ALREADY_EXISTS.
+ */
 import type { TopicCreationRules } from '../../config/reader.ts';
 import { buildConfigLayers } from '../../config/valid-layers.ts';
 import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
@@ -14,7 +17,8 @@ export function acceptFirstCreations(
   rules: TopicCreationRules,
   context: RequestContext,
 ): TopicResult[] {
-  // The brokers of a cluster create the profile's topics with this request, too.
+  // The brokers of a cluster also create the profile's topics with CreateTopics. Their requests do
+  // not count as the test's first creation.
   const { listenerName, isForwarded } = context.requester;
   const controllerListeners = context.settings.list('controller.listener.names');
   const isFromNode = controllerListeners.includes(listenerName) && isForwarded !== true;

@@ -38,8 +38,8 @@ export function requireGroupProtocol<N extends ApiName>(
   return (request, context) => {
     if (isGroupProtocolEnabled(protocol, context)) return handler(request, context);
 
-    // Only members send heartbeats. Tools also send the other requests, to find out the type of a
-    // group.
+    // Reports only refused heartbeats, because only members send them. Tools send the other
+    // requests, too, just to find out the type of a group.
     if (name.endsWith('Heartbeat')) context.groups.reportRefusedProtocol(protocol);
     return buildErrorResponse(name, request, ErrorCode.UNSUPPORTED_VERSION, context.apiVersion);
   };

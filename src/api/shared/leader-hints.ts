@@ -26,8 +26,8 @@ export class LeaderHints {
   }
 
   resolveLeader(topic: string, index: number): LeaderHint {
-    // The replica passes through each former leader while this broker catches up. The image already
-    // has the last one.
+    // Reads the leader from the metadata image, which already has the latest one. While this broker
+    // catches up, its local replica still passes through each former leader.
     const partitionImage = this.#context.image.partition(topic, index);
     const leaderId = partitionImage?.leader ?? -1;
     const leaderEpoch = partitionImage?.leaderEpoch ?? -1;

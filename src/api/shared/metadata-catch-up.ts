@@ -1,11 +1,15 @@
 /**
- * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface
- * promises this. So do brokers with ZooKeeper, which read and write configs, ACLs and quotas there.
+ * Waits until a broker's copy of the metadata has all acknowledged changes. Blumfeld's control
+ * interface promises such reads. So do imitated releases with ZooKeeper, whose brokers read
+ * configs, ACLs and quotas directly from ZooKeeper.
  */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import type { BrokerServices } from '../context.ts';
 
-/** Without a controller, the broker still responds, with the metadata that it has. */
+/**
+ * After this time, for example without a controller, the broker responds with the metadata that it
+ * has.
+ */
 export const METADATA_CATCH_UP_TIMEOUT_MS = 3000;
 
 /** Resolves with false if the broker has not caught up in time. */

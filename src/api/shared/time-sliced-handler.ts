@@ -1,9 +1,9 @@
 /**
- * Handlers that give way to other clients if a request has many partitions or topics.
+ * Handlers that yield to other clients if a request has many partitions or topics.
  *
- * Decoding a request and encoding a response are one step each. So are the existing topics of a
- * Metadata response, which have to show one state of the cluster, and an OffsetCommit, which is one
- * atomic batch.
+ * Some work cannot be split: decoding a request, encoding a response, describing the existing
+ * topics for Metadata, which have to show one state of the cluster, and an OffsetCommit, which is
+ * one atomic batch.
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -35,8 +35,8 @@ export const createTimeSlicedHandler =
   };
 
 /**
- * The array keeps a promised reply from being awaited with the slices. They end even if the reply
- * still waits, for example for followers.
+ * Wraps the result, so that `runInTimeSlices` does not await a reply that is a promise. The sliced
+ * work then counts as finished even if the reply still waits, for example for followers.
  */
 function* wrapResultInArray<T>(work: StepwiseTask<T>): StepwiseTask<readonly [T]> {
   return [yield* work];

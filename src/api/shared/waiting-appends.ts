@@ -56,11 +56,14 @@ type BatchAppender<Q extends BatchQueue> = (
 
 const WAIT_FOR_NEXT_TURN: AppendWait = { kind: 'nextEventLoopTurn' };
 const THREAD_ENDED_MESSAGE = 'The thread that validates large batches has ended';
-/** The write at the end of the turn takes about as long as the append. */
+/**
+ * Each batch counts twice against the time slice, because its write at the end of the event loop's
+ * turn takes about as long as its append.
+ */
 const WORK_ITEMS_PER_BATCH = 2;
 /**
- * Longer than usual, because consecutive requests share their writes only if they append in one
- * turn.
+ * This time slice is longer than that of other handlers, because consecutive Produce requests share
+ * a write only if they append in the same turn of the event loop.
  */
 const DEFAULT_TIME_SLICE = { sliceMs: 50 };
 const MANY_PARTITIONS_TIME_SLICE = { sliceMs: 10 };
@@ -85,7 +88,10 @@ export function tryAppend(
   }
 }
 
-/** The decoding of a request for thousands of partitions takes a slice by itself. */
+/**
+ * Yields before the appends if a request has thousands of partitions, because decoding it has
+ * already taken a whole time slice.
+ */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
   return hasEnoughItemsToYield(context.clock, batches.length)
     ? context.partitions.trackPendingWork(yieldToEventLoopFairly(context.clock))
@@ -153,7 +159,8 @@ async function appendAfterWait<Q extends BatchQueue>(
       recordCheck,
     });
     if (batch.prevalidated === undefined) {
-      // Nothing is known to be wrong with the batch, so it gets an error that clients retry.
+      // The worker thread has ended without a result. Nothing is known to be wrong with the batch,
+      // so it gets an error that clients retry.
       batch.response = buildProduceError(
         batch.data.index,
         ErrorCode.NOT_ENOUGH_REPLICAS,
