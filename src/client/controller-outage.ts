@@ -49,7 +49,7 @@ export function rejectOnControllerOutage<T>(
   return new Promise<T>((resolve, reject) => {
     const probeQuorum = async (): Promise<void> => {
       const response = await getProbeChannel().request('describeQuorum', DESCRIBE_QUORUM_REQUEST);
-      // Without an error code, the refusal is not retried.
+      // The Refusal has no error code, so that callers do not retry the request.
       if (response.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE)) {
         const message = `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`;
         reject(new Refusal('unavailable', message));
@@ -71,8 +71,9 @@ export function rejectOnControllerOutage<T>(
 }
 
 /**
- * A starting node refuses connections like a machine without a broker. Only the notice of its port
- * tells them apart.
+ * Replaces "nothing listens there" with "it is still starting" if a starting Blumfeld node has
+ * announced itself for that port (`notices`). Without the notice, such a node refuses connections
+ * like a machine without a broker.
  */
 export async function explainConnectionRefused(
   failure: ConnectionFailure,

@@ -118,7 +118,9 @@ export class KafkaClient implements Kafka {
   readonly #pendingBrokerLookups = new Map<string, Promise<ClientChannel>>();
   readonly #coordinatorByGroupId = new Map<string, Address>();
   /**
-   * Oldest suspicion first. Requests for any broker prefer other addresses, and then the first.
+   * The addresses of brokers that have failed or may have stale metadata, in the order in which
+   * that was noticed. Requests for any broker try the other addresses first, and then these in this
+   * order.
    */
   readonly #suspectAddresses = new Set<string>();
   readonly #closeController = new AbortController();
@@ -310,7 +312,10 @@ export class KafkaClient implements Kafka {
     );
   }
 
-  /** Every response with metadata names all brokers. */
+  /**
+   * Stores the brokers of any Metadata response, because each one lists all brokers, whichever
+   * topics it is for.
+   */
   #cacheMetadata(response: ClusterMetadata): ClusterMetadata {
     this.#cluster = { ...response, topics: [] };
     this.#metadataExpiresAtMs =
@@ -336,7 +341,10 @@ export class KafkaClient implements Kafka {
     }
   }
 
-  /** For callers that leave out the brokers that do not answer, instead of retrying. */
+  /**
+   * Warns now about each broker whose last connection attempt has failed. For callers that leave
+   * out such brokers instead of retrying.
+   */
   warnAboutUnreachableBrokers(): void {
     for (const broker of this.#cluster?.brokers ?? []) {
       this.#outageReporter?.reportNow(formatHostAndPort(broker));
@@ -421,7 +429,10 @@ export class KafkaClient implements Kafka {
     }
   }
 
-  /** The first channel is listed twice if it is open. */
+  /**
+   * The channels to try for a request to any broker, suspect ones last. The first channel is listed
+   * twice if it is open, so that it can reconnect if the broker has closed the idle connection.
+   */
   #listCandidateChannels(): ClientChannel[] {
     const addresses = [...this.config.brokers, ...(this.#cluster?.brokers ?? [])];
     const suspectAddresses = [...this.#suspectAddresses];
@@ -520,8 +531,9 @@ export class KafkaClient implements Kafka {
         ...timeout,
       });
 
-      // Only the first group of a cluster needs the controller. A running member must not end
-      // because its request is slow.
+      // Watches for a controller outage while the request waits, except for FindCoordinator once a
+      // coordinator was found. Only a cluster's first group needs the controller, and a running
+      // member must not fail because its request is slow.
       if (name !== 'findCoordinator' || !this.#hasFoundCoordinator) {
         const getProbeChannel = () => this.#getChannel(channel.address, 'quorum');
         pendingResponse = rejectOnControllerOutage(

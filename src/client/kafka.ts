@@ -8,7 +8,10 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
-/** Each reader waits for its turn, and then adds what it has read. */
+/**
+ * Limits the rate of reads. A reader awaits `turn` before each request, and then reports the
+ * received bytes with `add`.
+ */
 export interface ReadRateLimiter {
   turn(): Promise<void>;
   add(bytes: number): void;
@@ -62,8 +65,8 @@ export interface Kafka {
   readonly sendToController: SendRequest;
   /**
    * Sends a request once to one broker, such as the leader of a partition. Each connection sends in
-   * the order of the calls. Rejects with a Refusal if the broker is unavailable; `isTransient`
-   * tells whether another attempt can succeed.
+   * the order of the calls. Rejects with a Refusal if the broker is unavailable;
+   * `isRetriableRequestError` tells whether another attempt can succeed.
    */
   sendToBroker<N extends ApiName>(
     nodeId: number,

@@ -1,14 +1,14 @@
 /**
- * Tells stale metadata from a topic that was created again, for readers and writers. Source: Java's
- * Metadata.
+ * Helps readers and writers to distinguish stale metadata from a topic that was deleted and created
+ * again. Source: Java's Metadata.
  *
- * A broker that is cut off from the controller keeps telling former leaders and former topics. So a
- * client believes in a new topic only if all brokers contradict what it knows.
+ * A broker that is cut off from the controller keeps reporting former leaders and former topics. So
+ * a client accepts that a topic is new only if all brokers report that.
  *
- * An older leader epoch under the same topic id is stale. Another id can mean a new topic, and so
- * can an older epoch without ids. Each position therefore carries the id of its topic, in fetches
- * and up to the commit. A client remembers the leaders that it has read from, also after a seek and
- * for its next reader.
+ * An older leader epoch under the same topic id is stale. Another topic id can mean a new topic,
+ * and so can an older epoch in a cluster without topic ids. Each read position therefore carries
+ * the id of its topic, from the fetch to the commit. A client remembers the leaders that it has
+ * read from, also after a seek and for its next reader.
  */
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { ApiResponse, SendRequest, Kafka } from './kafka.ts';
@@ -63,7 +63,8 @@ export async function extractPartitionLeaders(
 }
 
 /**
- * A topic gets its first id in an upgrade, during which some brokers tell the id and others do not.
+ * A missing id (ZERO_UUID) matches any id. A topic gets its first id in an upgrade of the cluster,
+ * during which only some brokers report it.
  */
 export const mayBeSameTopic = (id: string, otherId: string): boolean =>
   id === otherId || id === ZERO_UUID || otherId === ZERO_UUID;

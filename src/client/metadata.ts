@@ -7,11 +7,14 @@ import { createNotFoundError, throwOnErrorCode } from './protocol-errors.ts';
 
 /** The default of `metadata.max.age.ms`. */
 export const METADATA_MAX_AGE_MS = 300_000;
-/** A lower value would keep a consumer busy. */
+/**
+ * The minimum for `metadata.max.age.ms`. A lower value would keep a consumer busy with Metadata
+ * requests.
+ */
 export const MIN_METADATA_AGE_MS = 100;
 /**
- * How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait
- * for their records.
+ * How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. It is much
+ * shorter than Java's default, because a user is waiting to see the records.
  */
 export const PARTITION_DISCOVERY_INTERVAL_MS = 5000;
 

@@ -1,4 +1,7 @@
-/** A broker names itself as the leader of a new partition before it serves that partition. */
+/**
+ * Retries requests to a new leader. A broker's metadata names it as the leader of a new partition
+ * shortly before it serves that partition.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { ApiResponse, Kafka } from './kafka.ts';
 import { toPartitionKey } from './partition-offsets.ts';

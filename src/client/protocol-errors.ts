@@ -16,8 +16,8 @@ interface ErrorExplanation {
 }
 
 /**
- * In a cluster, a broker's control interface sends changes to the controller with the user of the
- * broker.
+ * The remedy speaks of the connection's user, because that can be a broker's: in a cluster, a
+ * broker's control interface sends changes to the controller as the user of the broker.
  */
 const NOT_AUTHORIZED: ErrorExplanation = {
   kind: 'conflict',

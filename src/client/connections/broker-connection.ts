@@ -43,8 +43,8 @@ interface BrokerConnectionOptions {
 /** Large enough for the largest batch and the other fields of its response. */
 const MAX_RESPONSE_BYTES = 0x7fff_ffff;
 /**
- * ApiVersions is a client's first request. A larger size is the beginning of a message in another
- * protocol.
+ * The largest plausible ApiVersions response. ApiVersions is a client's first request, so a larger
+ * size prefix means that the server speaks another protocol.
  */
 const MAX_API_VERSIONS_BYTES = 1024 * 1024;
 /**
@@ -233,7 +233,7 @@ export class BrokerConnection {
     correlationId: number,
   ): Buffer[] {
     const writer = new Writer();
-    // Reserves the size prefix.
+    // Reserves the size prefix, which is filled in below.
     writer.int32(0);
 
     const header = {

@@ -45,7 +45,10 @@ export interface ChannelOptions {
 
 /** What differs between clients and the nodes of a cluster. */
 export interface ChannelRole<Names extends ApiName> {
-  /** The codecs are passed in, so that a node loads only those that it uses. */
+  /**
+   * The codecs of the APIs. They are passed in, so that a broker or controller loads only those
+   * that it uses.
+   */
   readonly apis: {
     readonly [N in Names | 'apiVersions' | 'saslHandshake' | 'saslAuthenticate']: Api<N>;
   };
@@ -108,7 +111,10 @@ export class Channel<Names extends ApiName> {
   readonly #options: ChannelOptions;
   readonly #role: ChannelRole<Names>;
   readonly #queue: QueuedRequest[] = [];
-  /** Ends pauses and connection attempts, which would keep the process running. */
+  /**
+   * Ends the current pause or connection attempt. `close` calls it, because both would keep the
+   * process running.
+   */
   #interrupt: (() => void) | undefined;
   #session: Session | undefined;
   #failedAtMs = Number.NEGATIVE_INFINITY;
@@ -193,8 +199,9 @@ export class Channel<Names extends ApiName> {
     );
 
     return withAbortSignal(responsePromise, signal, () => {
-      // The protocol cannot cancel a request. One that waits in the broker, such as a long fetch,
-      // would delay all later responses on its connection.
+      // Closes the connection, because the protocol cannot cancel a request. An aborted request
+      // that waits in the broker, such as a long fetch, would delay all later responses on its
+      // connection.
       if (options.timeoutMs !== undefined && activeConnection?.inFlightCount === 1) {
         activeConnection.close();
       }
@@ -280,8 +287,9 @@ export class Channel<Names extends ApiName> {
 
     if (clock.monotonic() >= session.renewsAtMs) {
       await session.connection.waitUntilIdle();
-      // Apache Kafka refuses to renew a session twice in a second. A new connection shows whether
-      // the login is wrong.
+      // If the renewal fails, reconnects instead of reporting the error, because Apache Kafka also
+      // refuses to renew a session twice in a second. The login on the new connection shows whether
+      // the credentials are wrong.
       await this.#logIn(session).catch(() => session.connection.close());
     }
 
@@ -363,7 +371,8 @@ export class Channel<Names extends ApiName> {
         clientId,
         name,
         getTlsFailure: () => tlsFailure,
-        // Nobody awaits most requests of a node, so any other error would end its process.
+        // For a broker or controller, an invalid response counts as a lost connection. Nobody
+        // awaits most of its requests, so a DecodeError would end its process.
         closesOnInvalidResponse: !this.#role.isClient,
       });
     } catch (error) {
@@ -371,7 +380,8 @@ export class Channel<Names extends ApiName> {
         throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
       }
 
-      // The network has no such function, so no later attempt can succeed.
+      // ENOSYS means that this `network` does not implement outgoing connections. No later attempt
+      // can succeed, so the error is not turned into a retriable ConnectionFailure.
       if ((error as { readonly code?: string }).code === 'ENOSYS') throw error;
       throw new ConnectionFailure(
         name,
@@ -398,7 +408,8 @@ export class Channel<Names extends ApiName> {
     try {
       return await withAbortSignal(pendingConnection, attemptController.signal);
     } catch (error) {
-      // A connection that succeeds after all would stay open without an owner.
+      // Destroys a connection that is established after the timeout, because nobody else would
+      // close it.
       pendingConnection.then((lateConnection) => lateConnection.destroy()).catch(() => undefined);
       throw error;
     } finally {

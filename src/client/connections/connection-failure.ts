@@ -12,7 +12,10 @@ export const CONNECTION_REFUSED_REASON = 'nothing listens there';
  * authentication. It may have processed the request.
  */
 export class ConnectionFailure extends Refusal {
-  /** Continues a sentence that has named the address. */
+  /**
+   * The cause without the address, such as `it closed the connection`. Messages put it after the
+   * address.
+   */
   readonly reason: string;
   readonly errorCode: number;
 

@@ -22,7 +22,9 @@ const SLOW_LOOKUP_MS = 1000;
 interface HostCacheEntry {
   /** The last look-up that has ended. */
   lastSettledLookup?: Promise<Addresses>;
-  /** What a connection gets now. */
+  /**
+   * The result that new connections use now. During a slow look-up, it is that of the previous one.
+   */
   currentLookup?: Promise<Addresses>;
   /** Infinity during a look-up. */
   expiresAtMs: number;

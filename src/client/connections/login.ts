@@ -17,7 +17,7 @@ type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
 export interface SaslLogin {
   readonly mechanism: string;
-  /** Only PLAIN and SCRAM have one. */
+  /** Set only for the mechanisms PLAIN and SCRAM. */
   readonly username?: string;
   /**
    * True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on

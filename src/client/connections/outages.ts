@@ -6,7 +6,10 @@ import type { Clock } from '../../world/clock.ts';
 import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 
-/** A client that finds another broker within this time has nothing to report. */
+/**
+ * Failures are reported only after this time, because a client often finds another broker before
+ * then.
+ */
 const REPORT_AFTER_FAILING_MS = 3000;
 const REPORT_AFTER_NO_RESPONSE_MS = 5000;
 

@@ -132,7 +132,8 @@ function assignSticky(
     findSmallestAssignment(topicPartition.topic)?.push(topicPartition);
   }
 
-  // The last partitions of an assignment move first, because the member does not own them yet.
+  // Moves partitions from the end of an assignment first, because the newly added ones are there,
+  // and moving those takes nothing from their previous owner.
   const tryMoveOnePartition = (assignment: TopicPartition[]): boolean => {
     const index = assignment.findLastIndex(
       ({ topic }) => (findSmallestAssignment(topic)?.length ?? Infinity) < assignment.length - 1,
@@ -155,8 +156,8 @@ function assignSticky(
 }
 
 /**
- * A partition that moves has no member in this generation. Its owner gives it up and starts the
- * next rebalance.
+ * Like `assignSticky`, but leaves a partition that changes its owner unassigned in this generation.
+ * The old owner revokes it and starts another rebalance, which assigns it.
  */
 function assignCooperatively(
   members: readonly Subscriber[],

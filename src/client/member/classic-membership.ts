@@ -45,7 +45,10 @@ const REJOIN_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
 ]);
 
-/** The responses of this protocol have no error messages. */
+/**
+ * Error messages for the user, because the responses of the classic protocol contain only error
+ * codes.
+ */
 const REASON_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
   [ErrorCode.FENCED_INSTANCE_ID, 'another member has joined with the same group.instance.id'],
   [
@@ -66,7 +69,10 @@ export class ClassicMembership implements Membership {
   readonly #options: ClassicProtocolOptions;
   readonly #subscription: Subscription;
   readonly #ownedPartitions: OwnedPartitions;
-  /** Two members with one client must not wait behind each other. */
+  /**
+   * Each member joins over its own connection. The coordinator holds a JoinGroup request, which
+   * would block that of another member of the same client.
+   */
   readonly #joinConnectionKey: string;
   #previousAssignment: PreviousAssignment = NO_PREVIOUS_ASSIGNMENT;
   /** The topics in the last JoinGroup request. */
@@ -114,7 +120,8 @@ export class ClassicMembership implements Membership {
       }
       rejoinRetries = new RetryBackoff(kafka, Infinity);
 
-      // In a generation that this member has missed, another one may have read its partitions.
+      // Keeps the read positions only if the member has missed no generation. In a missed
+      // generation, another member may have read its partitions.
       const isNextGeneration = this.epoch === this.#previousAssignment.generationId + 1;
       this.#ownedPartitions.add(partitions, isNextGeneration);
       this.#previousAssignment = { owned: partitions, generationId: this.epoch };
@@ -193,7 +200,8 @@ export class ClassicMembership implements Membership {
     );
     if (!this.#handleErrorCode(syncResponse.errorCode)) return undefined;
 
-    // The leaders of some clients assume that all members subscribe to the same topics.
+    // Drops partitions of topics that this member has not subscribed to. Some clients, as the
+    // group's leader, assume that all members subscribe to the same topics.
     const topics = new Set(this.#joinedTopics);
     return decodeAssignedPartitions(syncResponse.assignment).filter(({ topic }) =>
       topics.has(topic),
@@ -222,7 +230,10 @@ export class ClassicMembership implements Membership {
     return kafka.sendToCoordinator(groupId, 'joinGroup', request, this.#rebalanceRequestOptions);
   }
 
-  /** Only the leader gets the list of members. */
+  /**
+   * Runs the assignor if this member is the group's leader. Other members get no list of members,
+   * and return no assignments.
+   */
   async #computeAssignments({
     members,
     protocolName,

@@ -96,7 +96,7 @@ export function decodeSubscriber(
   return { memberId, instanceId: groupInstanceId, topics: new Set(topics), owned, generationId };
 }
 
-/** All versions of an assignment have the same fields, and every client reads version 0. */
+/** Uses version 0, because every client can read it, and later versions have the same fields. */
 export const encodeMemberAssignment = (partitions: readonly TopicPartition[]): Buffer =>
   encodeAssignment(groupPartitions(partitions), 0);
 

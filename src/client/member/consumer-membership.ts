@@ -69,7 +69,6 @@ export class ConsumerMembership implements Membership {
 
   async run(): Promise<void> {
     const { kafka, signal, runInBackground } = this.#group;
-    // Retries without a time limit.
     const isSupported = await new RetryBackoff(kafka, Infinity).run(
       () => kafka.supportsApi('consumerGroupHeartbeat'),
       signal,

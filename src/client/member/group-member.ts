@@ -41,15 +41,18 @@ const REBALANCE_TIMEOUT_MS = 300_000;
 const DEFAULT_MAX_POLL_RECORDS = 500;
 const CLOSE_TIMEOUT_MS = 30_000;
 /**
- * Shorter than in Java, because people watch the lag. An offset that has not changed is not
- * committed again.
+ * The default commit interval is shorter than in Java's consumer, so that people who watch the
+ * group's lag see progress. An offset that has not changed is not committed again.
  */
 const COMMIT_INTERVAL_MS = 1000;
 /** An interval of 0 would keep an idle member busy. */
 const MIN_COMMIT_INTERVAL_MS = 50;
 /** How long `stop` waits for a blocked output. */
 const FINAL_WRITE_TIMEOUT_MS = 3000;
-/** If the coordinator does not answer, it removes the member at the end of its session. */
+/**
+ * How long to wait for the response when leaving the group. If the coordinator does not answer, it
+ * removes the member at the end of its session anyway.
+ */
 const LEAVE_TIMEOUT_MS = 3000;
 
 export class GroupMember {
@@ -149,7 +152,10 @@ export class GroupMember {
     if (this.#failures.length > 0) throw this.#failures[0];
   }
 
-  /** Tasks that the end of the member interrupts have not failed. */
+  /**
+   * Records the failure of a task and stops the member. Errors after the shutdown are ignored,
+   * because the shutdown itself interrupts the tasks.
+   */
   #fail(error: unknown): void {
     if (!this.#shutdownController.signal.aborted) this.#failures.push(error);
     this.stop();

@@ -76,9 +76,9 @@ export interface CommitPosition extends OffsetAndEpoch {
 }
 
 /**
- * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip
- * records of its successor. This function commits only the other offsets, and then throws as a
- * coordinator does for a deleted topic.
+ * Commits the offsets, except those of deleted topics. Coordinators store offsets by topic name, so
+ * such an offset would skip records of a new topic with the same name. If a topic was deleted,
+ * throws UNKNOWN_TOPIC_OR_PARTITION after the commit, as a coordinator does.
  */
 export async function commitOffsets(
   group: GroupContext,

@@ -27,7 +27,7 @@ export interface Membership {
 }
 
 /**
- * Heartbeats do not wait behind commits, which the coordinator answers only after their
- * replication.
+ * Heartbeats have their own connection, so that they do not wait behind commits, which the
+ * coordinator answers only after their replication.
  */
 export const HEARTBEAT_CONNECTION_KEY = 'heartbeat';

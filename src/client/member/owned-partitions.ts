@@ -43,19 +43,23 @@ interface OwnedPartition extends PartitionIdentity {
   /** All records before this offset were written out. */
   writtenPosition?: CommitPosition | undefined;
   /**
-   * The same object as `writtenPosition` after its commit. An equal offset may belong to a former
-   * topic.
+   * The `writtenPosition` that was last committed. The two are compared by identity, because an
+   * equal offset may belong to a former topic of the same name.
    */
   committedPosition?: CommitPosition | undefined;
   /**
-   * A commit without a response may still arrive, and overwrite a later one. Java's consumer always
-   * repeats its commits.
+   * Set once a commit has failed with a retriable error. That commit may still arrive and overwrite
+   * a later one, so from then on every commit includes this partition, as all commits of Java's
+   * consumer do.
    */
   hasLostCommit?: boolean;
   pendingWrite?: Promise<boolean>;
 }
 
-/** The group has moved on without this member. Its heartbeats find that out, too. */
+/**
+ * Commit errors that mean the group has rebalanced or removed this member. They need no handling
+ * here, because the member's heartbeats get them, too.
+ */
 const STALE_MEMBERSHIP_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,
@@ -64,7 +68,10 @@ const STALE_MEMBERSHIP_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
 
-/** A heartbeat in flight has raised the member epoch, so the next attempt has the new one. */
+/**
+ * STALE_MEMBER_EPOCH is retriable, too: a heartbeat in flight has raised the member epoch, and the
+ * next attempt uses the new epoch.
+ */
 const isRetriableCommitError = (error: unknown): boolean =>
   isRetriableRequestError(error) || errorCodeOf(error) === ErrorCode.STALE_MEMBER_EPOCH;
 
@@ -124,9 +131,9 @@ export class OwnedPartitions {
   }
 
   /**
-   * Begins to read these partitions at their committed offsets. With `shouldResumePositions`, no
-   * other member has had a partition since the last `revoke`. Those that return then continue where
-   * they were, even if nothing was committed.
+   * Begins to read these partitions at their committed offsets. `shouldResumePositions` means that
+   * no other member has had a partition since the last `revoke`. Partitions that this member gets
+   * back then continue at their written positions, even if nothing was committed.
    */
   add(partitions: readonly PartitionIdentity[], shouldResumePositions = false): void {
     const addedPartitions = partitions.map(({ topic, topicId, partition }): OwnedPartition => {

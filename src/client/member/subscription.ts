@@ -22,7 +22,8 @@ export interface SubscriptionOptions {
 }
 
 /**
- * The interval while a topic is missing. Java's consumer reaches it with `retry.backoff.max.ms`.
+ * The interval between metadata refreshes while a subscribed topic is missing. It equals the
+ * default `retry.backoff.max.ms`, to which Java's consumer backs off in this case.
  */
 const MISSING_TOPIC_REFRESH_MS = 1000;
 

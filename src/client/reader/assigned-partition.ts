@@ -22,7 +22,10 @@ import { type FetchOptions, formatPartitionLabel, createReadError } from './fetc
 import type { OffsetAndEpoch } from './fetched-records.ts';
 import type { OffsetResult } from './leader-offsets.ts';
 
-/** A topic that is missing for a shorter time may be about to appear. */
+/**
+ * A topic counts as deleted only after it has been missing for this long, because it may be about
+ * to appear.
+ */
 const MISSING_TOPIC_GRACE_MS = 1000;
 const TOPIC_RECREATED_REASON = 'the topic was deleted and created again';
 
@@ -90,7 +93,7 @@ export class AssignedPartition implements TopicPartition {
   readonly #options: ReaderOptions;
   /** The epoch of the last leader. Undefined before the first one. */
   #lastEpoch: number | undefined;
-  /** All brokers have lacked the partition since the last leader. */
+  /** True if all brokers have reported the partition as missing since it last had a leader. */
   #wasMissing = false;
   /** The leader epoch in which the position was known to be part of the log. */
   #validatedLeaderEpoch: number | undefined;
@@ -128,7 +131,10 @@ export class AssignedPartition implements TopicPartition {
     return this.leader?.epoch ?? -1;
   }
 
-  /** A new leader may lack the records before the position, after an unclean election. */
+  /**
+   * Whether the position has to be checked against the log of a new leader. After an unclean
+   * election, that leader may lack the records before the position.
+   */
   get needsValidation(): boolean {
     const epoch = this.currentLeaderEpoch;
     const positionEpoch = this.position?.leaderEpoch ?? -1;
@@ -166,15 +172,16 @@ export class AssignedPartition implements TopicPartition {
       );
     }
 
-    // The topic may have been replaced. Finding that out later would cause a second reset.
+    // Fails with a retriable error, which refreshes the metadata before the reset. The topic may
+    // have been created again, and finding that out later would cause a second reset.
     this.fail(
       createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`),
     );
   }
 
   /**
-   * Whether this metadata could cost the position or its epoch, so that all brokers have to confirm
-   * it.
+   * Whether accepting this metadata would discard the position or its leader epoch. All brokers
+   * have to confirm such metadata, because one of them may be out of date.
    */
   needsAllBrokersToConfirm(reportedLeader: PartitionLeader | number): boolean {
     if (typeof reportedLeader === 'number') {
@@ -221,14 +228,16 @@ export class AssignedPartition implements TopicPartition {
       if (this.endOffset !== Infinity) throw this.#createPositionLostError(TOPIC_RECREATED_REASON);
 
       this.#resetOffset(TOPIC_RECREATED_REASON);
-      // All its records were written after the reader had started.
+      // Reads the new topic from its beginning, because all its records were written after the
+      // reader had started.
       this.resetTimestamp = EARLIEST_TIMESTAMP;
       this.#options.warn?.(
         `${toPartitionKey(this)} is read anew, because ${TOPIC_RECREATED_REASON}`,
       );
       this.topicId = ZERO_UUID;
     } else if (this.#hasOlderEpochThanPosition(reportedLeader)) {
-      // The commit comes from another cluster, or this cluster was restored.
+      // Drops the position's leader epoch, which is newer than the leader's. The committed offset
+      // comes from another cluster, or this cluster was restored.
       this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
     }
 
@@ -243,7 +252,10 @@ export class AssignedPartition implements TopicPartition {
     return { topicId: this.topicId, epoch: this.#lastEpoch ?? -1 };
   }
 
-  /** May be older than this assignment, so it does not tell to which topic the position belongs. */
+  /**
+   * The last leader that any reader of this client has seen. It may date from before this
+   * assignment, so it does not show to which topic the position belongs.
+   */
   get #lastLeaderSeenByClient(): KnownLeader | undefined {
     return getLastSeenLeaders(this.#kafka).get(toPartitionKey(this));
   }
@@ -256,7 +268,8 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /**
-   * Without ids, the signs are a time without the topic, and a leader epoch that has begun again.
+   * Whether the topic was deleted and created again. Without topic ids, the signs are that the
+   * topic was missing for a while, or that its leader epoch has gone down.
    */
   #isNewTopic(reportedLeader: PartitionLeader): boolean {
     if (isSameTopic(reportedLeader.topicId, this.topicId)) return false;
@@ -311,7 +324,8 @@ export class AssignedPartition implements TopicPartition {
   /** Plans another attempt with new metadata. Throws `error` if that is useless or too late. */
   fail(error: unknown): void {
     const errorCode = error instanceof Refusal ? error.error?.errorCode : undefined;
-    // Java's consumer differs from its other clients in these two errors.
+    // Like Java's consumer, and unlike Java's other clients, the reader retries
+    // UNKNOWN_SERVER_ERROR and does not retry CORRUPT_MESSAGE.
     const canRetry =
       errorCode === ErrorCode.UNKNOWN_SERVER_ERROR ||
       (errorCode !== ErrorCode.CORRUPT_MESSAGE && isRetriableRequestError(error));
@@ -341,8 +355,8 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /**
-   * The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest
-   * another offset.
+   * The error for a position that no longer exists. It has its own message, because the usual one
+   * for OFFSET_OUT_OF_RANGE tells the user to name another offset.
    */
   #createPositionLostError(reason: string): Refusal {
     const subject = formatPartitionLabel(this);

@@ -161,7 +161,8 @@ export async function fetchOnce(
   for (;;) {
     const resultsByPartition = await fetchFromLeader(kafka, leader, [position], options, signal);
     const fetchedPartition = resultsByPartition.get(toPartitionKey(position));
-    // After a throttled response, the connection delays the next request.
+    // A throttled response omits the partition. Retrying at once is safe, because the connection
+    // delays the next request.
     if (fetchedPartition === undefined) continue;
 
     const { errorCode, batches } = fetchedPartition;

@@ -109,7 +109,8 @@ export async function listOffsets(
     );
   };
 
-  // The ends come first: otherwise a record that arrives between the two requests would be skipped.
+  // Requests the end offsets before the offsets for the timestamps. Otherwise a record that arrives
+  // between the two requests would be skipped.
   const lookUpEndOffset = await requestOffsets(
     requestedPartitions.flatMap((topicPartition) =>
       topicPartition.timestamp < 0 ? [] : [{ ...topicPartition, timestamp: LATEST_TIMESTAMP }],

@@ -32,7 +32,10 @@ import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The default of `fetch.max.wait.ms`. */
 const MAX_WAIT_MS = 500;
-/** Leaders move without a warning if it takes less than this time. */
+/**
+ * The reader warns only about outages that last this long, so that an ordinary change of leader
+ * causes no warning.
+ */
 const WARN_AFTER_MS = 2000;
 /** Stands for a node id, for requests that go to any broker. */
 const ANY_BROKER = -1;
@@ -121,7 +124,7 @@ export class PartitionReader {
     const knownKeys = new Set(knownPartitions.map(toPartitionKey));
 
     const assignNewPartitions = async (): Promise<void> => {
-      // The requests for the other partitions report what is wrong.
+      // Ignores a failure, because the fetches of the assigned partitions report what is wrong.
       const partitions = await listPartitions().catch(() => []);
       if (this.#closeController.signal.aborted) return;
 
@@ -219,7 +222,7 @@ export class PartitionReader {
           return { ...chunk.value, topicId: currentFetch.topicId };
         }
       } catch (error) {
-        // Later responses would skip the corrupt batch.
+        // Drops the buffered responses, because returning them would skip the corrupt batch.
         this.#failure = { error };
         this.#completedFetches = [];
       }
@@ -246,7 +249,8 @@ export class PartitionReader {
     const idlePartitions = [...this.#assignedPartitions.values()].filter(
       ({ isAtEnd, hasRequestInFlight }) => !isAtEnd && !hasRequestInFlight,
     );
-    // An isolated leader never reports that it was replaced.
+    // Looks up the leaders again periodically, because a leader that is cut off from the cluster
+    // never reports that it was replaced.
     if (nowMs >= this.#metadataExpiresAtMs) this.#invalidateLeaders();
 
     let nextRetryAtMs = Infinity;
@@ -488,8 +492,9 @@ export class PartitionReader {
         throw createReadError(assignedPartition, fetchedPartition.errorCode);
       }
 
-      // A new leader may not know yet that the records are committed. After a truncation, they may
-      // never come.
+      // Treats an empty response before `endOffset` as a retriable error, so that the wait has a
+      // limit. A new leader may not know yet that the records are committed. After a truncation,
+      // they may never come.
       if (isEmpty && assignedPartition.endOffset !== Infinity) {
         const reason = `its leader has no records from offset ${assignedPartition.position.offset} to ${assignedPartition.endOffset}`;
         throw createReadError(assignedPartition, ErrorCode.OFFSET_NOT_AVAILABLE, reason);
@@ -509,7 +514,8 @@ export class PartitionReader {
     const fetchOffset = assignedPartition.position.offset;
     if (lastBatch === undefined || lastBatch.lastOffset < fetchOffset) return;
 
-    // A batch keeps its last offset when compaction removes its last records.
+    // Continues after the batch's last offset, not after its last record, because compaction may
+    // have removed the last records of the batch.
     const nextPosition = {
       offset: Math.min(lastBatch.lastOffset + 1, assignedPartition.endOffset),
       leaderEpoch: lastBatch.partitionLeaderEpoch,
@@ -529,8 +535,8 @@ export class PartitionReader {
       chunks,
     });
 
-    // Brokers fill a response in the order of the request, so the other partitions come first next
-    // time.
+    // Moves the partition to the end of the next request. Brokers fill a response in the order of
+    // the request, so the other partitions get their turn.
     this.#assignedPartitions.delete(toPartitionKey(assignedPartition));
     this.#assignedPartitions.set(toPartitionKey(assignedPartition), assignedPartition);
   }

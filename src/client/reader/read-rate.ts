@@ -6,8 +6,8 @@ import type { ReadRateLimiter } from '../kafka.ts';
 import type { Clock } from '../../world/clock.ts';
 
 /**
- * The first page of a topic with many partitions is not delayed: after a pause, this many seconds'
- * worth is read at once.
+ * After a pause, the bytes for this much time may be read at once, so that the first page of
+ * records from a topic with many partitions is not delayed.
  */
 const BURST_MS = 2000;
 

@@ -11,8 +11,8 @@ export interface DeliverySuccess {
   /** -1 if the broker does not tell it. */
   readonly offset: number;
   /**
-   * The record was sent again so that the broker cannot recognize it, although an earlier attempt
-   * may have stored it.
+   * True if the record was sent again in a way that the broker cannot recognize as a repetition,
+   * although an earlier attempt may have stored it.
    */
   readonly mayBeDuplicated: boolean;
 }
@@ -64,8 +64,9 @@ export const isRecordLevelError = (refusal: Refusal): boolean =>
   RECORD_LEVEL_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
 /**
- * A broker that loses the leadership while it waits for its followers has appended the batch, and
- * the new leader may have it.
+ * Whether the batch may be in the log despite the error. With acks=all, that includes
+ * NOT_LEADER_OR_FOLLOWER: a broker that loses the leadership while it waits for its followers has
+ * appended the batch, and the new leader may have it.
  */
 export function mayHaveStoredBatch(refusal: Refusal, acks = ACKS_ALL): boolean {
   if (refusal instanceof NotSent) return false;

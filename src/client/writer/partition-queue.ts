@@ -277,7 +277,11 @@ export class PartitionQueue {
     for (const batch of this.#batches.splice(0)) this.#fail(batch, refusal);
   }
 
-  /** Not while a batch may be stored: with a new sequence number, it could be stored twice. */
+  /**
+   * Whether to start a new epoch and number the batches from 0, after a gap in the sequence
+   * numbers. This waits while a batch may already be stored, because with a new sequence number it
+   * could be stored twice.
+   */
   #mustResetSequences(): boolean {
     return (
       this.#hasSequenceGap &&
@@ -313,7 +317,8 @@ export class PartitionQueue {
     const { records, producerState, mayBeStored, mayBeStoredWithOldSequence } = batch;
 
     if (index === 0) {
-      // After a failure, later batches of the same flight may be waiting for their retry.
+      // Allows more batches in flight only if the next batches in the queue are all in flight.
+      // After a failure, some of them may be waiting for their retry.
       const nextBatches = this.#batches.slice(0, this.#inFlightCount);
       const nextInFlightCount = nextBatches.filter(({ isInFlight }) => isInFlight).length;
       this.#wasLastAckInOrder = nextInFlightCount === this.#inFlightCount;
@@ -368,8 +373,9 @@ export class PartitionQueue {
       // keeps its sequence number.
       this.#retry(batch, refusal);
     } else if (hasSequence && isSequenceError) {
-      // The error does not prove that no attempt was stored. A restarted leader remembers only the
-      // last batch of a producer, and a former leader lacks the latest ones.
+      // Marks the batches that may be stored as possible duplicates, because they get new sequence
+      // numbers. The error does not prove that no attempt was stored: a restarted leader remembers
+      // only the last batch of a producer, and a former leader lacks the latest ones.
       for (const queuedBatch of this.#batches) {
         queuedBatch.mayBeStoredWithOldSequence ||= queuedBatch.mayBeStored;
         queuedBatch.mayBeStored = false;

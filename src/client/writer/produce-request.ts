@@ -76,8 +76,9 @@ export async function sendBatches(
     topicData: [{ name: topic, partitionData }],
   };
 
-  // A response that arrives after the close resets the connection, and the broker loses the
-  // requests that it has not read yet.
+  // Requests with acks=0 get their own connection, on which no response arrives. A response that
+  // arrives after the client has closed a connection resets it, and the broker loses the requests
+  // that it has not read yet.
   const connectionKey = acks === 0 ? 'unacknowledged' : '';
   const response =
     leader < 0

@@ -36,7 +36,10 @@ import type { WriterOptions } from './writer-options.ts';
 /** The defaults of `buffer.memory` and `max.request.size`. */
 const DEFAULT_BUFFER_BYTES = 32 * 1024 * 1024;
 const DEFAULT_MAX_REQUEST_BYTES = 1024 * 1024;
-/** With acks=0, no response tells that a partition has another leader. */
+/**
+ * With acks=0, the metadata is refreshed often, because no response reports that a partition has
+ * another leader.
+ */
 const ACKS_ZERO_METADATA_MAX_AGE_MS = 1000;
 /** The approximate memory for the objects of a waiting record. */
 const RECORD_OBJECT_BYTES = 256;
@@ -124,11 +127,13 @@ export class RecordWriter {
       });
     }
 
-    // No response would tell that a batch is too large. The broker would drop it, and the next
-    // requests with the connection.
+    // With acks=0, the writer checks the size limit itself, because no response would report that a
+    // batch is too large. The broker would drop the batch and close the connection, which loses the
+    // next requests, too.
     const { maxBatchBytes, isUncompressed } = await fetchTopicLimits(kafka, topic);
     const batchBytes = Math.min(options.batchBytes ?? JAVA_DEFAULT_BATCH_BYTES, maxBatchBytes);
-    // The broker checks the size that it stores.
+    // Does not compress if the topic stores records uncompressed, because the broker applies the
+    // limit to the size that it stores.
     const codec = isUncompressed ? 0 : options.codec;
     return new RecordWriter(
       kafka,
@@ -395,7 +400,10 @@ export class RecordWriter {
     this.#partitioner.setLeaders(leaders.map(({ nodeId }) => nodeId));
   }
 
-  /** Keeps an earlier timer, because most steps only postpone the next expiry. */
+  /**
+   * Sets the timer for `#processQueues`. Keeps a timer that fires earlier, because most calls only
+   * postpone the next expiry.
+   */
   #wakeAt(timeMs: number): void {
     if (timeMs >= this.#timerAtMs && timeMs !== Infinity) return;
 

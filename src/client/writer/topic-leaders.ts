@@ -23,9 +23,15 @@ export type PartitionLeaders = readonly PartitionLeader[];
 /** The default of `max.block.ms`. */
 export const DEFAULT_MAX_BLOCK_MS = 60_000;
 const NEW_TOPIC_BACKOFF_MS = 20;
-/** Most topics exist after this time, so that the search for an obstacle is rarely needed. */
+/**
+ * Most topics are created within this time. Only after it does the writer ask why the topic is
+ * still missing.
+ */
 const TYPICAL_CREATION_MS = 250;
-/** A controller that does not know the topic after this time was not asked to create it. */
+/**
+ * If the brokers' configs cannot be read, a topic that is still missing after this time counts as
+ * one that they do not create.
+ */
 const MAX_CREATION_MS = 5000;
 /** From this version on, CreateTopics can use the defaults of the broker. */
 const CREATE_TOPICS_DEFAULTS_VERSION = 4;
@@ -147,7 +153,8 @@ export async function waitForInitialLeaders(
     NEW_TOPIC_BACKOFF_MS,
   );
 
-  // A cluster that cannot be reached at all is reported at once.
+  // This first request is not retried, so that a cluster that cannot be reached at all is reported
+  // at once.
   const initialMetadata = await fetchTopicMetadata(kafka.sendToAnyBroker, topic, false);
   const initialErrorCode = getTopicErrorCode(initialMetadata);
   const isMissing = initialErrorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -193,7 +200,10 @@ function createTopicCreationError(
   );
 }
 
-/** Metadata has the same error for a topic that is being created and for one that never will be. */
+/**
+ * Throws if the brokers will not create the topic. This needs further requests, because Metadata
+ * has the same error for a topic that is being created and for one that never will be.
+ */
 async function assertTopicWillBeCreated(
   kafka: Kafka,
   topic: string,
@@ -203,7 +213,8 @@ async function assertTopicWillBeCreated(
   const createAbsentTopicError = (reason: string): Refusal =>
     new Refusal('missing', `Topic ${topic} does not exist, and ${reason}; create it first`);
 
-  // The dry run comes first: without a controller, the list of brokers may begin with a dead one.
+  // The dry run comes first, because it detects a missing controller. Without a controller,
+  // `brokers[0]`, whose configs are read next, may be dead.
   const dryRunResult = await dryRunCreateTopic(kafka, topic).catch(ignorePermanentRefusal);
   const isAutoCreateEnabled = await fetchAutoCreateSetting(kafka, brokers[0]?.nodeId).catch(
     ignorePermanentRefusal,

@@ -19,7 +19,7 @@ export interface WriterOptions {
    * acks=0.
    */
   readonly batchBytes?: number | undefined;
-  /** Default: a batch is sent at the end of the turn. */
+  /** `linger.ms`. Default: a batch is sent at the end of the current turn of the event loop. */
   readonly lingerMs?: number | undefined;
   /** `max.request.size`. Default: only the broker limits the size of a record. */
   readonly maxRequestBytes?: number | undefined;
