@@ -104,7 +104,8 @@ function createTopicChecks(
   }: ApiResponse<'metadata'>['topics'][number]): boolean => {
     const expectedCount = getExpectedPartitionCount(name);
     if (expectedCount === 0) return partitions.length === 0;
-    // A user who may not describe the topic would never see it.
+    // Stops waiting if the user may not describe the topic, because that user would never see the
+    // change.
     return partitions.length >= expectedCount || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   };
 
@@ -162,11 +163,12 @@ const createConfigsCheck =
         return describedConfig?.configSource !== source;
       }
 
-      // Brokers describe no internal configs, and of the defaults for all brokers only those that
-      // are set.
+      // A config that is not described counts as applied, because brokers describe no internal
+      // configs. The defaults for all brokers (the empty name) are the exception: they are
+      // described once they are set.
       if (describedConfig === undefined) return resourceName !== '';
       if (describedConfig.configSource !== source) return false;
-      // The value of a secret is hidden.
+      // The broker hides the value of a secret, so the right source has to suffice.
       if (describedConfig.value === null) return true;
       return normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? '');
     });
@@ -208,8 +210,8 @@ const createQuotaCheck =
   };
 
 /**
- * A deletion has no iterations. Brokers do not show which of two passwords with the same iterations
- * they have.
+ * Compares only the iterations, which are undefined for a deletion. Brokers do not reveal
+ * passwords, so the check cannot tell two passwords with the same iterations apart.
  */
 const createCredentialCheck =
   ({

@@ -28,7 +28,10 @@ interface ClusterNode {
 
 /** The first version of DescribeCluster that lists fenced brokers. */
 const FIRST_VERSION_WITH_FENCED_BROKERS = 2;
-/** A voter fetches twice a second. */
+/**
+ * A voter counts as down if it has not fetched for this long. A running voter fetches twice a
+ * second.
+ */
 const VOTER_FETCH_TIMEOUT_MS = 3000;
 const MAX_LISTED_TOPICS = 20;
 
@@ -135,7 +138,8 @@ async function probeBrokers(kafka: Kafka) {
     for (const id of replicaNodes) replicaCounts.set(id, (replicaCounts.get(id) ?? 0) + 1);
   }
 
-  // Releases before 4.0 name a missing broker only as a replica.
+  // Adds the brokers that appear only as replicas, because releases before 4.0 do not list fenced
+  // brokers.
   const brokerIds = new Set([...brokers.keys(), ...replicaCounts.keys()]);
   const allBrokers = [...brokerIds].map(
     (id): ClusterNode => ({
@@ -186,7 +190,7 @@ async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> 
     const problem = NO_LEADER_MESSAGE_BY_ERROR_CODE.get(errorCodeOf(error));
     if (problem === undefined) return { leaderId: null, voters: [], problem: error.message };
 
-    // Blumfeld names the missing controllers.
+    // Prefers the message of a Blumfeld broker, because it names the missing controllers.
     const brokerMessage = error.error?.errorMessage;
     const namesControllers = brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true;
     return { leaderId: NO_LEADER, voters: [], problem: namesControllers ? brokerMessage : problem };
@@ -199,7 +203,8 @@ function toQuorumState({
   nodes,
 }: Awaited<ReturnType<typeof describeQuorum>>): QuorumState {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
-  // The leader's own time is the present by its clock. Version 0 has no times.
+  // The leader's own `lastCaughtUpTimestamp` is the current time on its clock. Version 0 of
+  // DescribeQuorum has no timestamps.
   const nowMs = Number(leader?.lastCaughtUpTimestamp ?? -1);
 
   const inferState = (nodeId: number, lastFetchMs: number): NodeState => {

@@ -140,7 +140,7 @@ export async function moveCoordinator(
     );
   }
 
-  // Creates the topic if this is its first use.
+  // FindCoordinator creates the coordinator's internal topic if that does not exist yet.
   const keyType = group === undefined ? 1 : 0;
   await kafka.sendToAnyBroker('findCoordinator', { key, keyType });
 

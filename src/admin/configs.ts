@@ -146,7 +146,8 @@ const replaceAllConfigs: AlterConfigsStrategy = async (
       configSource === getDynamicConfigSource(resource) && !changedNames.has(name),
   );
 
-  // The broker hides the value of a secret, so the request could not repeat it, and would erase it.
+  // Refuses the change if it would erase a secret. The broker hides the value of a secret, so the
+  // request cannot repeat it.
   const sensitiveNames = unchangedConfigs
     .filter(({ isSensitive }) => isSensitive)
     .map(({ name }) => name);

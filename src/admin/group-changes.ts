@@ -20,7 +20,7 @@ import {
 } from '../client/partition-offsets.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
-/** The end of the time that JavaScript's dates can have. */
+/** The latest time that a JavaScript `Date` can hold. */
 export const MAX_DATE_MS = 8.64e15;
 
 export type OffsetResetTarget =

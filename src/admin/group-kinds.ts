@@ -310,8 +310,8 @@ export async function fetchCommittedOffsets(
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
-          // Without an entry, a partition whose leader does not report its end would seem to have
-          // no lag.
+          // Keeps partitions with an error. Otherwise, a partition whose leader does not report its
+          // end offset would seem to have no lag.
           .filter(({ errorCode, startOffset }) => errorCode !== ErrorCode.NONE || startOffset >= 0n)
           .map(({ partitionIndex, errorCode, startOffset, lag }) => ({
             topic: topicName,

@@ -383,7 +383,8 @@ export function listConsumedPartitions(
       for (const partition of partitions) {
         const key = toPartitionKey({ topic, partition });
         memberIdByPartition.set(key, memberId);
-        // By default, share groups start at the end (share.auto.offset.reset).
+        // An assigned partition without an offset has no lag here, because share groups start at
+        // the end by default (share.auto.offset.reset).
         if (!offsetsByPartition.has(key)) {
           offsetsByPartition.set(key, {
             topic,

@@ -12,7 +12,7 @@ import {
 import { fetchReplicaSizes } from './replica-sizes.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
-/** The only replica of a partition is left out, because no election can replace it. */
+/** Ignores partitions with a single replica, because no election can replace that replica. */
 export async function findLostReplicas(
   { name, partitions }: Pick<Topic, 'name' | 'partitions'>,
   kafka: Kafka,
@@ -37,7 +37,10 @@ export async function findLostReplicas(
   return diagnoseLostReplicas(name, partitionsAwaitingElection, brokers, warning);
 }
 
-/** An unclean election takes the first intact replica, even if another one has more records. */
+/**
+ * Returns a warning if an unclean election would lose records, or else an empty string. Such an
+ * election takes the first intact replica, even if another one has more records.
+ */
 export async function buildDataLossWarning(
   topic: string,
   partitionsAwaitingElection: Topic['partitions'],

@@ -22,7 +22,8 @@ export async function fetchReplicaSizes(
   const sizesByBroker = new Map<number, ReadonlyMap<string, number>>();
   await requestFromEachBroker(await kafka.listBrokerIds(), async (nodeId) => {
     const { results } = await kafka.sendToBroker(nodeId, 'describeLogDirs', { topics });
-    // Before version 3, a refused request has no error code, and only no log directories.
+    // Skips a broker that reports no log directories. Before version 3, that is the only sign of a
+    // refused request.
     if (results.length === 0) return;
 
     const sizeEntries = results.flatMap(({ topics: logDirTopics }) =>

@@ -14,7 +14,7 @@ const USE_BROKER_DEFAULT = -1;
  * response.
  */
 const FIRST_VERSION_WITH_DEFAULTS = 5;
-/** The codecs of DescribeConfigs begin with the version of release 1.1. */
+/** The oldest version of DescribeConfigs that this client can send. It came with Kafka 1.1. */
 const MIN_DESCRIBE_CONFIGS_VERSION = 1;
 
 export interface NewTopic {

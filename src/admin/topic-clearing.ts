@@ -20,8 +20,9 @@ const isPolicyViolation = (error: unknown): boolean =>
   error instanceof Refusal && error.error?.errorCode === ErrorCode.POLICY_VIOLATION;
 
 /**
- * Returns the new start offsets. Kafka deletes no records in a topic that is only compacted, so
- * such a topic has another policy meanwhile. `beforePolicyChange` is called only then.
+ * Returns the new start offsets. Kafka deletes no records in a topic with cleanup.policy=compact,
+ * so such a topic gets the policy compact,delete during the deletion. `beforePolicyChange` is
+ * called only in that case.
  */
 export async function clearTopic(
   topic: Topic,
@@ -37,7 +38,8 @@ export async function clearTopic(
 
   beforePolicyChange();
   return withDeletePolicy(topic.name, kafka, async () => {
-    // A broker describes a new config before its logs use it.
+    // Retries on POLICY_VIOLATION, because a broker describes the new policy before its logs use
+    // it.
     const backoff = new RetryBackoff(kafka, POLICY_PROPAGATION_TIMEOUT_MS);
     for (;;) {
       try {
@@ -75,7 +77,8 @@ async function withDeletePolicy<T>(name: string, kafka: Kafka, work: () => Promi
 
   const config = description.configs.find((candidate) => candidate.name === CLEANUP_POLICY);
   const policy = config?.value ?? 'compact';
-  // Another client has just changed the policy, and may be about to restore it.
+  // If the policy already allows deletion, another client has just changed it, and may be about to
+  // restore it. So this call leaves the policy alone.
   if (policy.includes('delete')) return work();
 
   const restorePolicy = async (): Promise<void> => {
@@ -94,7 +97,8 @@ async function withDeletePolicy<T>(name: string, kafka: Kafka, work: () => Promi
     }
   };
 
-  // A change without a clear answer may still take effect.
+  // Restores the policy unless the broker has clearly refused the change. After a timeout, for
+  // example, the change may still take effect.
   let mayHaveChanged = true;
   try {
     const changes = { added: [[CLEANUP_POLICY, 'compact,delete'] as const] };

@@ -100,8 +100,8 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
       replicaNodes.filter((id) => id !== leaderId).map((nodeId) => ({ topic, partition, nodeId })),
   );
 
-  // In this order, neither the high watermark nor a follower seems to be ahead of the leader while
-  // records arrive.
+  // Reads the high watermarks first, then the followers, and the leaders last. In this order,
+  // neither seems to be ahead of the leader while records arrive.
   const highWatermarks = await fetchOffsets(
     partitionsWithLeader,
     LATEST_TIMESTAMP,
@@ -151,7 +151,10 @@ interface PartitionWithLeader extends TopicPartition {
 
 type LeaderLookup = Awaited<ReturnType<typeof createLeaderLookup>>;
 
-/** Default: all topics. */
+/**
+ * Finds the available leaders and the replica sizes of `topics`, or of all topics if it is
+ * undefined.
+ */
 async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
   const sizes = await fetchReplicaSizes(kafka, topics);
   const availableBrokerIds = new Set(await kafka.listBrokerIds());

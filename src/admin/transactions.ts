@@ -63,7 +63,8 @@ export async function findPartitionsWithOpenTransaction(
   partitions: readonly TopicPartition[],
   kafka: Kafka,
 ): Promise<readonly BlockedPartition[]> {
-  // In the other order, any write between the two requests would look like an open transaction.
+  // Reads the end offsets before the last stable offsets. In the other order, any write between the
+  // two requests would look like an open transaction.
   const endOffsets = await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP);
   const lastStableOffsets = await listOffsetsAtTimestamp(
     kafka,
