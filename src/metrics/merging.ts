@@ -20,7 +20,8 @@ export function mergeScrapes(
 
   for (const [i, { chunks }] of scrapes.entries()) {
     let brokerSamples: BrokerSamples[] = [];
-    // The chunks of a broker in another process end wherever the network has split them.
+    // Joins the chunks first, because those of a broker in another process end wherever the network
+    // has split them.
     const text = [...chunks].join('');
 
     for (const [, header = '', samples = ''] of text.matchAll(SECTION_PATTERN)) {

@@ -149,7 +149,8 @@ async function writeGroupMetrics(
     statesFilter: [],
     typesFilter: [],
   });
-  // Some partitions of the coordinator may still be loading.
+  // Omits the group metrics after an error, for example while some partitions of the coordinator
+  // are still loading.
   if (errorCode !== ErrorCode.NONE) return;
 
   const { total: totalMetric, ...metricsByState } = GROUP_METRICS;
@@ -160,7 +161,10 @@ async function writeGroupMetrics(
   }
 }
 
-/** One event loop does the work of all network processors. */
+/**
+ * All connections are reported under one network processor, because one event loop does the work of
+ * Apache Kafka's network threads.
+ */
 const NETWORK_PROCESSOR_ID = '0';
 
 function writeConnectionMetrics(

@@ -31,7 +31,7 @@ const ResourceMetricsField = { RESOURCE: 1, SCOPE_METRICS: 2 } as const;
 const ResourceField = { ATTRIBUTES: 1 } as const;
 const ScopeMetricsField = { METRICS: 2 } as const;
 const MetricField = { NAME: 1, DESCRIPTION: 2, GAUGE: 5, SUM: 7 } as const;
-/** A gauge has only the data points, with the same number. */
+/** A Gauge message has only the field DATA_POINTS, with the same field number as in a Sum. */
 const SumField = { DATA_POINTS: 1, TEMPORALITY: 2, IS_MONOTONIC: 3 } as const;
 const DataPointField = { AS_DOUBLE: 4, AS_INT: 6, ATTRIBUTES: 7 } as const;
 const KeyValueField = { KEY: 1, VALUE: 2 } as const;

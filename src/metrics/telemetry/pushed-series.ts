@@ -70,7 +70,10 @@ function toPrometheusMetric({ name, description, kind, isMonotonic }: PushedMetr
   };
 }
 
-/** Prometheus reserves labels with two leading underscores. */
+/**
+ * Turns attribute names into valid label names. Leading underscores are reduced to one, because
+ * Prometheus reserves labels that begin with two.
+ */
 const toPrometheusLabels = (attributes: Attributes): Readonly<Record<string, string>> =>
   Object.fromEntries(
     attributes.map(([name, value]) => [

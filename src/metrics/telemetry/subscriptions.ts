@@ -39,7 +39,8 @@ export function computeSubscription(
     pushIntervalMs = Math.min(pushIntervalMs, intervalMs);
   }
 
-  // The id depends on the order of the names, so only Java's order gives Apache Kafka's id.
+  // Sorts the names like a Java hash table, because the subscription id depends on their order and
+  // has to equal Apache Kafka's.
   const metrics = requestedMetrics.has(ALL_METRICS_WILDCARD)
     ? [ALL_METRICS_WILDCARD]
     : sortLikeJavaHashMap([...requestedMetrics], (name) => name);
