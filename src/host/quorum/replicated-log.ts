@@ -293,7 +293,6 @@ export class ReplicatedLog implements QuorumLog {
     // Sync the truncation, or a power failure could bring back removed records after those that
     // replace them.
     await Promise.all([
-      // false: without the offset and time indexes.
       log.segmentList().at(-1)?.sync({ withIndexes: false }),
       files.syncDirectory(log.directory),
       this.sync(),
