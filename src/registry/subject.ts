@@ -55,7 +55,7 @@ export function isSubjectInScope(scope: string, subject: string): boolean {
   return name === '' && (context === GLOBAL_CONTEXT || context === getSubjectContext(subject));
 }
 
-export function isValidSubject(subject: string, isSettingScope = false): boolean {
+export function isValidSubject(subject: string, { isSettingScope = false } = {}): boolean {
   const { context, name } = parseSubject(subject);
   if (/\p{Cc}/u.test(subject) || name === '__GLOBAL' || name === '__EMPTY') return false;
   return isSettingScope || (name !== '' && context !== GLOBAL_CONTEXT);

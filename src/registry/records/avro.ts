@@ -12,9 +12,8 @@ export function parseAvroType({ schema, references }: SchemaWithReferences): Avr
   const referencedSchemas = new Map(
     references.map((reference) => [reference.name, reference.schema]),
   );
-  // Skips the validation of names and defaults, because the records of a schema that breaks those
-  // rules must still be readable.
-  return parseAvroSchema(schema, referencedSchemas, false).type;
+  // The records of a schema with invalid names or defaults must still be readable.
+  return parseAvroSchema(schema, referencedSchemas, { shouldValidate: false }).type;
 }
 
 /**
@@ -23,7 +22,7 @@ export function parseAvroType({ schema, references }: SchemaWithReferences): Avr
  */
 export function createAvroCodec(
   schema: SchemaWithReferences,
-  usesRegistrySerializer = true,
+  { usesRegistrySerializer = true } = {},
 ): RecordCodec {
   const type = parseAvroType(schema);
   // With the schema `bytes`, the serializers of a registry write the bytes without a length.

@@ -43,8 +43,7 @@ function requireReadable(
 ): SchemaVersion {
   if (canRead(schemaVersion.subject)) return schemaVersion;
 
-  // `true` includes soft-deleted versions.
-  const versionsWithSameId = listVersionsSharingId(state, schemaVersion, true);
+  const versionsWithSameId = listVersionsSharingId(state, schemaVersion, { includesDeleted: true });
   if (versionsWithSameId.some(({ subject }) => canRead(subject))) return schemaVersion;
   throw forbiddenError(schemaVersion.subject);
 }
@@ -125,7 +124,8 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     handle(request) {
       const { state, query, canRead } = request;
       const schemaVersion = findRequestedSchema(request);
-      const versions = listVersionsSharingId(state, schemaVersion, query.getBoolean('deleted'));
+      const includesDeleted = query.getBoolean('deleted');
+      const versions = listVersionsSharingId(state, schemaVersion, { includesDeleted });
       const subjects = versions.map(({ subject }) => subject);
       return query.paginate(subjects.filter(canRead).toSorted());
     },
@@ -136,7 +136,8 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     handle(request) {
       const { state, query, canRead } = request;
       const schemaVersion = findRequestedSchema(request);
-      const versions = listVersionsSharingId(state, schemaVersion, query.getBoolean('deleted'));
+      const includesDeleted = query.getBoolean('deleted');
+      const versions = listVersionsSharingId(state, schemaVersion, { includesDeleted });
       const matchingVersions = versions.filter(({ subject }) => canRead(subject));
       return query.paginate(matchingVersions.map(({ subject, version }) => ({ subject, version })));
     },

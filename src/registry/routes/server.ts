@@ -71,8 +71,7 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
         if (!state.listContexts().includes(context)) {
           throw subjectNotFoundError(toContextPrefix(context));
         }
-        // `true` includes soft-deleted versions.
-        if (hasVersions(state, toContextPrefix(context), true)) {
+        if (hasVersions(state, toContextPrefix(context), { includesDeleted: true })) {
           throw contextNotEmptyError(toContextPrefix(context));
         }
 

@@ -19,8 +19,7 @@ import type { RouteRequest, RegistryRoute } from './route.ts';
 
 /** Undefined for the default context. */
 function parseScope({ subject }: RouteRequest): string | undefined {
-  // `true`: validates the name as the scope of a setting, not as the subject of a schema.
-  if (!isValidSubject(subject, true)) throw invalidSubjectError(subject);
+  if (!isValidSubject(subject, { isSettingScope: true })) throw invalidSubjectError(subject);
   return subject === '' ? undefined : subject;
 }
 

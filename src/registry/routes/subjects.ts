@@ -91,7 +91,8 @@ const shouldIncludeDeleted = (request: RouteRequest): boolean =>
 function findRequestedVersion(request: RouteRequest): SchemaVersion {
   const { state, subject, query } = request;
   const version = parseVersionParameter(request);
-  const schemaVersion = requireVersion(state, subject, version, query.getBoolean('deleted'));
+  const includesDeleted = query.getBoolean('deleted');
+  const schemaVersion = requireVersion(state, subject, version, { includesDeleted });
 
   // Refuses `format=logical` instead of ignoring it like an unknown format, because Confluent's
   // registry would return a converted schema.
@@ -170,7 +171,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, subject, query } = request;
-      if (!hasVersions(state, subject, shouldIncludeDeleted(request))) {
+      if (!hasVersions(state, subject, { includesDeleted: shouldIncludeDeleted(request) })) {
         throw subjectNotFoundError(subject);
       }
 
@@ -259,12 +260,11 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, query } = request;
-      // `true` also finds a soft-deleted version.
       const { subject, version } = requireVersion(
         state,
         request.subject,
         parseVersionParameter(request),
-        true,
+        { includesDeleted: true },
       );
 
       const referrers = state
@@ -309,6 +309,6 @@ const schemaOrSubjectNotFoundError = (
   { state, subject }: RouteRequest,
   includesDeleted: boolean,
 ): Error =>
-  hasVersions(state, subject, includesDeleted)
+  hasVersions(state, subject, { includesDeleted })
     ? schemaNotFoundError()
     : subjectNotFoundError(subject);

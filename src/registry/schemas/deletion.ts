@@ -57,7 +57,9 @@ export function deleteVersion(
   if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
   const isOnlyVersion = versions.length === 1;
   return {
-    records: buildRemovalRecords(state, subject, [targetVersion], isOnlyVersion),
+    records: buildRemovalRecords(state, subject, [targetVersion], {
+      removesSubject: isOnlyVersion,
+    }),
     result: targetVersion.version,
   };
 }
@@ -82,7 +84,7 @@ export function deleteSubject(
   const versionNumbers = versionsToDelete.map(({ version }) => version);
   if (isPermanent) {
     return {
-      records: buildRemovalRecords(state, subject, versions.toReversed(), true),
+      records: buildRemovalRecords(state, subject, versions.toReversed(), { removesSubject: true }),
       result: versionNumbers,
     };
   }
@@ -123,7 +125,7 @@ export function buildRemovalRecords(
   state: RegistryState,
   subject: string,
   versions: readonly SchemaVersion[],
-  removesSubject: boolean,
+  { removesSubject }: { readonly removesSubject: boolean },
 ): readonly NewRecord[] {
   const settingKeys: readonly RecordKey[] = [
     ...(state.getMode(subject) === undefined ? [] : [{ keytype: 'MODE', subject } as const]),

@@ -17,6 +17,11 @@ import {
 
 export const LATEST_VERSION = -1;
 
+interface DeletedVersionsOption {
+  /** Whether soft-deleted versions count. */
+  readonly includesDeleted: boolean;
+}
+
 /**
  * The subject itself, and if it names no context, the subjects of this name in all other contexts.
  */
@@ -41,7 +46,7 @@ export function resolveAlias(state: RegistryState, subject: string): string {
 export const hasVersions = (
   state: RegistryState,
   subject: string,
-  includesDeleted: boolean,
+  { includesDeleted }: DeletedVersionsOption,
 ): boolean =>
   state
     .expandSubjectOrContext(subject)
@@ -53,7 +58,7 @@ export function requireVersion(
   state: RegistryState,
   subject: string,
   version: number,
-  includesDeleted: boolean,
+  { includesDeleted }: DeletedVersionsOption,
 ): SchemaVersion {
   for (const candidate of expandSubjectAcrossContexts(state, subject)) {
     const match =
@@ -63,7 +68,7 @@ export function requireVersion(
     if (match !== undefined && (includesDeleted || !match.isDeleted)) return match;
   }
 
-  throw hasVersions(state, subject, includesDeleted)
+  throw hasVersions(state, subject, { includesDeleted })
     ? versionNotFoundError(version)
     : subjectNotFoundError(subject);
 }
@@ -111,7 +116,7 @@ export function findSchemaById(
 export function listVersionsSharingId(
   state: RegistryState,
   { id, subject }: SchemaVersion,
-  includesDeleted: boolean,
+  { includesDeleted }: DeletedVersionsOption,
 ): readonly SchemaVersion[] {
   const versions = state.getSchemaIdIndex(getSubjectContext(subject)).getVersions(id);
   const newestBySubject = new Map(

@@ -79,7 +79,9 @@ export class SchemaParser {
     }
 
     const references = content.references.map((reference) => {
-      const { version } = resolveReference(state, subject, reference, options.isNew === true);
+      const { version } = resolveReference(state, subject, reference, {
+        acceptsDeleted: options.isNew !== true,
+      });
       return { ...reference, version };
     });
     const schema = buildSource(state, subject, { ...content, references }, options);
@@ -187,7 +189,7 @@ function resolveReference(
   state: RegistryState,
   subject: string,
   reference: Reference,
-  isNew: boolean,
+  { acceptsDeleted }: { readonly acceptsDeleted: boolean },
 ): SchemaVersion {
   const { name, version } = reference;
   if (name === '' || reference.subject === '' || version === 0) {
@@ -201,7 +203,7 @@ function resolveReference(
     version < 0
       ? state.getVersions(targetSubject).findLast(({ isDeleted }) => !isDeleted)
       : state.getVersion(targetSubject, version);
-  if (referencedVersion !== undefined && !(isNew && referencedVersion.isDeleted)) {
+  if (referencedVersion !== undefined && (acceptsDeleted || !referencedVersion.isDeleted)) {
     return referencedVersion;
   }
 
@@ -229,8 +231,7 @@ export function collectTransitiveReferences(
       );
     }
 
-    // `false`: a reference to a deleted version is accepted.
-    const version = resolveReference(state, parentSubject, reference, false);
+    const version = resolveReference(state, parentSubject, reference, { acceptsDeleted: true });
     totalLength += version.schema.length;
     if (totalLength > MAX_REFERENCED_LENGTH) {
       throw invalidSchemaError(

@@ -116,8 +116,9 @@ function buildClearRecords(state: RegistryState, scope: string): readonly NewRec
     if (hasOutsideReferrer) throw referenceExistsError(subject, version);
   }
 
-  // `false`: removes only the versions, and keeps the mode and config of the scope.
-  return versions.length === 0 ? [] : buildRemovalRecords(state, scope, versions, false);
+  if (versions.length === 0) return [];
+  // The scope keeps its mode and config.
+  return buildRemovalRecords(state, scope, versions, { removesSubject: false });
 }
 
 /** `isRecursive`: also deletes the modes of all subjects in the context. */

@@ -90,10 +90,15 @@ export type ConnectionAddresses = Pick<
   'localHost' | 'localPort' | 'remoteHost' | 'remotePort'
 >;
 
+/** How the listener that accepted a socket is reached. An outgoing socket has no listener. */
+interface ListenerAddressOptions {
+  readonly isWildcardListener?: boolean;
+  readonly publishedAddress?: PublishedAddress | undefined;
+}
+
 export function getConnectionAddresses(
   socket: Socket,
-  isWildcardListener: boolean,
-  publishedAddress?: PublishedAddress,
+  { isWildcardListener = false, publishedAddress }: ListenerAddressOptions = {},
 ): ConnectionAddresses {
   const localAddress = unmapIpv4Address(socket.localAddress ?? '');
   const remoteAddress = unmapIpv4Address(socket.remoteAddress ?? '');

@@ -168,8 +168,7 @@ export class NodeNetwork implements Network {
       });
     });
 
-    // `false`: the socket does not come from a wildcard listener.
-    const connectionAddresses = getConnectionAddresses(socket, false);
+    const connectionAddresses = getConnectionAddresses(socket);
     if (tls === undefined) return new NodeConnection(socket, connectionAddresses);
 
     const { connectTls } = await import('./node-tls-caller.ts');
@@ -181,9 +180,10 @@ export class NodeNetwork implements Network {
     accept: (socket: Socket, connectionAddresses: ConnectionAddresses) => void,
   ): Server {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
+    const publishedAddress = this.#publishedAddress;
     return createServer({ pauseOnConnect: true }, (socket) => {
       if (admitSocketWithinDescriptorLimit(socket)) {
-        accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
+        accept(socket, getConnectionAddresses(socket, { isWildcardListener, publishedAddress }));
       }
     });
   }

@@ -134,7 +134,8 @@ export function runInBackground(
 
     // Ignores EPERM on macOS, which returns it if all processes of the group have ended, but their
     // parents have not waited for them yet.
-    if (!isWindows) return signalGroup(pid, signal, process.platform === 'darwin');
+    const ignoresEperm = process.platform === 'darwin';
+    if (!isWindows) return signalGroup(pid, signal, { ignoresEperm });
 
     // Windows cannot suspend a process with a signal.
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') return undefined;
@@ -150,8 +151,10 @@ export function runInBackground(
   // another process as long as one of its members runs.
   child.once('exit', () => {
     hasEnded = true;
-    // Ignores EPERM, because the remaining processes may belong to another user.
-    if (!isWindows && child.pid !== undefined) signalGroup(child.pid, 'SIGKILL', true);
+    // EPERM is expected, because the remaining processes may belong to another user.
+    if (!isWindows && child.pid !== undefined) {
+      signalGroup(child.pid, 'SIGKILL', { ignoresEperm: true });
+    }
   });
 
   return { exitCodePromise: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
@@ -161,14 +164,14 @@ export function runInBackground(
 function signalGroup(
   pid: number,
   signal: NodeJS.Signals,
-  shouldIgnorePermissionError: boolean,
+  { ignoresEperm }: { readonly ignoresEperm: boolean },
 ): NodeJS.Signals | undefined {
   try {
     process.kill(-pid, signal);
     return signal;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ESRCH' || (code === 'EPERM' && shouldIgnorePermissionError)) return undefined;
+    if (code === 'ESRCH' || (code === 'EPERM' && ignoresEperm)) return undefined;
     throw error;
   }
 }

@@ -82,8 +82,8 @@ function performHandshake(
       // after the handshake.
       socket.on('error', (error: TlsError) => {
         if (/ALERT/.test(error.code ?? '')) {
-          // `true`: this is a rejection, and not a lost connection.
-          clientConfig.failed(addresses, explainTlsError(error, clientConfig), true);
+          const isRejection = true;
+          clientConfig.failed(addresses, explainTlsError(error, clientConfig), isRejection);
         }
       });
 

@@ -97,7 +97,7 @@ function explainVerifyError(code: string, message: string, certificate: X509Cert
 
 export function readTlsPeer(socket: TLSSocket): TlsPeer {
   const certificates: Buffer[] = [];
-  // `true`: with the chain of issuers.
+  // With `true`, Node.js links each certificate to its issuer.
   let certificate: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
   while (certificate?.raw !== undefined) {
     const derBytes = certificate.raw;

@@ -16,7 +16,9 @@ import type { AvroType } from './types.ts';
 export const avroFormat: SchemaFormat = {
   type: 'AVRO',
   parse: (text, referencedSchemas, options = {}) =>
-    new AvroSchema(parseAvroSchema(text, referencedSchemas, shouldValidate(options))),
+    new AvroSchema(
+      parseAvroSchema(text, referencedSchemas, { shouldValidate: shouldValidate(options) }),
+    ),
   findIncompatibilities,
 };
 

@@ -45,7 +45,7 @@ export interface AvroParseResult {
 export function parseAvroSchema(
   text: string,
   referencedSchemas: ReferencedSchemas,
-  shouldValidate: boolean,
+  { shouldValidate }: { readonly shouldValidate: boolean },
 ): AvroParseResult {
   const parser = new Parser(shouldValidate);
   const references = [...referencedSchemas.values()].map((reference) => parser.parse(reference));

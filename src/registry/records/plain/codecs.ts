@@ -43,8 +43,9 @@ async function loadInnerCodec(format: DataFormat): Promise<RecordCodec> {
         format.message,
       );
     case 'avro':
-      // `false`: the data comes from Avro's own library, not from a registry's serializer.
-      return (await import('../avro.ts')).createAvroCodec(toResolvedSchema(format, 'AVRO'), false);
+      return (await import('../avro.ts')).createAvroCodec(toResolvedSchema(format, 'AVRO'), {
+        usesRegistrySerializer: false,
+      });
   }
 }
 
