@@ -120,7 +120,7 @@ export function withUnresponsiveBrokerTimeout(
     request: ApiRequest<'describeQuorum'>,
   ): Promise<ApiResponse<'describeQuorum'>> => {
     const { quorumBrokerId } = probeState;
-    // `false` is the result if the time passes.
+    // Keep the previous broker only if it answers the probe quickly.
     const isStillResponsive =
       quorumBrokerId !== undefined &&
       (await waitForFractionOfTimeout(

@@ -37,7 +37,7 @@ function decodeByTopic(
 /** Undefined for user data, and for unknown record types. */
 export function decodeInternalOrControlRecord(
   topic: string | undefined,
-  isControl: boolean,
+  { isControl }: { readonly isControl: boolean },
   { key, value }: Pick<KafkaRecord, 'key' | 'value'>,
 ): DecodedRecord | undefined {
   try {

@@ -13,22 +13,22 @@ describe('decoding a record by its topic', () => {
       [SHARE_STATE_TOPIC, 'ShareSnapshot', fromHex(`0000 0001 67 ${'00'.repeat(20)}`), null],
       [CLUSTER_METADATA_TOPIC, 'NoOpRecord', null, fromHex('01 14 00 00')],
     ] as const) {
-      expect(decodeInternalOrControlRecord(topic, false, { key, value })?.kind).to.equal(kind);
-      expect(decodeInternalOrControlRecord(topic, false, { key: null, value: null })).to.equal(undefined);
+      expect(decodeInternalOrControlRecord(topic, { isControl: false }, { key, value })?.kind).to.equal(kind);
+      expect(decodeInternalOrControlRecord(topic, { isControl: false }, { key: null, value: null })).to.equal(undefined);
       for (const other of ['orders', undefined])
-        expect(decodeInternalOrControlRecord(other, false, { key, value })).to.equal(undefined);
+        expect(decodeInternalOrControlRecord(other, { isControl: false }, { key, value })).to.equal(undefined);
     }
   });
 
   it('reads a control record of any topic, if it has a key and a value', () => {
-    expect(decodeInternalOrControlRecord('orders', true, COMMIT)?.kind).to.equal('Commit');
-    expect(decodeInternalOrControlRecord('orders', true, { ...COMMIT, key: null })).to.equal(undefined);
-    expect(decodeInternalOrControlRecord('orders', true, { ...COMMIT, value: null })).to.equal(undefined);
+    expect(decodeInternalOrControlRecord('orders', { isControl: true }, COMMIT)?.kind).to.equal('Commit');
+    expect(decodeInternalOrControlRecord('orders', { isControl: true }, { ...COMMIT, key: null })).to.equal(undefined);
+    expect(decodeInternalOrControlRecord('orders', { isControl: true }, { ...COMMIT, value: null })).to.equal(undefined);
   });
 
   it('says why a record cannot be read', () => {
     const reasonOf = (topic: string, isControl: boolean, key: string, value: string) =>
-      decodeInternalOrControlRecord(topic, isControl, { key: fromHex(key), value: fromHex(value) })?.kind;
+      decodeInternalOrControlRecord(topic, { isControl }, { key: fromHex(key), value: fromHex(value) })?.kind;
     const emptyGroup = '0000 00000000 ffff ffff 00000000';
 
     expect(reasonOf('orders', true, 'ffff 0001', '0000 00000007')).to.include('key version -1');

@@ -68,7 +68,7 @@ function dumpBatch(batch: RecordBatch, position: number, topic: string | undefin
   }
 
   const decodedRecords = records.map((record) =>
-    decodeInternalOrControlRecord(topic, batch.isControl, record),
+    decodeInternalOrControlRecord(topic, batch, record),
   );
   const lines = records.map((record, i) => formatRecord(record, decodedRecords[i]));
   return {

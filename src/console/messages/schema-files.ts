@@ -65,7 +65,7 @@ interface SchemaFileOutline {
 
 const outlineFiles = (
   files: readonly SchemaFile[],
-  isAvro: boolean,
+  { isAvro }: { readonly isAvro: boolean },
 ): Promise<SchemaFileOutline[]> =>
   Promise.all(
     files.map(async (file) => {
@@ -113,9 +113,9 @@ export async function mergeSchemaFiles(
     return isPasted || isAvroFile === isAvro;
   });
 
-  const addedOutlines = await outlineFiles(addedFiles, isAvro);
+  const addedOutlines = await outlineFiles(addedFiles, { isAvro });
   const addedNames = new Set(addedOutlines.flatMap(({ importableNames }) => importableNames));
-  const retainedOutlines = await outlineFiles(retainedFiles, isAvro);
+  const retainedOutlines = await outlineFiles(retainedFiles, { isAvro });
   const allOutlines = [
     ...addedOutlines,
     ...retainedOutlines.filter(
@@ -155,8 +155,7 @@ export async function resolveSchemaReferences(
   otherFiles: readonly SchemaFile[],
 ): Promise<readonly SchemaFile[]> {
   if (schema === undefined) return [];
-  // `true`: the files contain Avro.
-  if (name === 'avro') return sortByDependencies(await outlineFiles(otherFiles, true));
+  if (name === 'avro') return sortByDependencies(await outlineFiles(otherFiles, { isAvro: true }));
 
   const references: SchemaFile[] = [];
   const seenPaths = new Set<string>();

@@ -44,6 +44,7 @@ export function DetailPanel({ label, title, actions, error, children }: DetailPr
           class="quiet"
           aria-label="Close"
           title="Close (Esc)"
+          // The query parameter `open` names the row whose details are shown.
           onClick={() => updateQueryParams({ open: undefined })}
         >
           ✕

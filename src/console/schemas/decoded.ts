@@ -93,7 +93,7 @@ export async function decodeContent(
       // Do not decode truncated bytes, because the beginning of a Protobuf message may look like a
       // whole message.
       if (fullSizeBytes !== undefined) return EMPTY_CONTENT;
-      const decoded = await decodeBytesToJson(format, content.bytes, isHumanReadable);
+      const decoded = await decodeBytesToJson(format, content.bytes, { isHumanReadable });
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
 
@@ -105,7 +105,7 @@ export async function decodeContent(
     const decoded =
       schema.schemaType === 'JSON'
         ? { json: UTF8_DECODER.decode(data) }
-        : await decodeBytesToJson(schema, data, isHumanReadable);
+        : await decodeBytesToJson(schema, data, { isHumanReadable });
     return { ...decoded, text: decoded.json };
   } catch (error) {
     return { problem: getErrorMessage(error) };

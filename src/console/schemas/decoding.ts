@@ -32,7 +32,7 @@ const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => 
 export const decodeBytesToJson = (
   encoding: SchemaOrDataFormat,
   bytes: Uint8Array<ArrayBuffer>,
-  isHumanReadable: boolean,
+  { isHumanReadable }: { readonly isHumanReadable: boolean },
 ): Promise<DecodedRecord> =>
   runCodecOperation(encoding, {
     decode: bytes,

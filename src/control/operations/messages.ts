@@ -447,8 +447,8 @@ function toMessageJson(
   schemaDecodedRecord: DecodedRecord | undefined,
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
-  // Decodes only records of internal topics. `false`: this is not a control record.
-  const internalRecord = decodeInternalOrControlRecord(topic, false, record);
+  // Decodes only the records of internal topics.
+  const internalRecord = decodeInternalOrControlRecord(topic, { isControl: false }, record);
   const decodedRecord =
     internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
 

@@ -424,11 +424,10 @@ async function diagnoseActiveGroup(
 
   const isRefetching = isFetchRepeated(firstUnexplainedPartition, memberActivity);
   const hasFetchProblem = memberActivity.unfetchedPartitions.size > 0 || isRefetching;
-  // The boolean argument of the ACL guess says whether the group is without members.
   const guesses = [
     ...timeoutGuesses,
     ...(await explainStalledRecords(group, unexplainedPartitions, context)),
-    ...(await guessMissingReadAcls(group.groupId, topics, false, context)),
+    ...(await guessMissingReadAcls(group.groupId, topics, { hasNoMembers: false }, context)),
     ...(hasFetchProblem ? [] : guessOffByOneCommit(observation)),
     ...(await guessQuotaCauses(group, context)),
   ];
@@ -481,7 +480,7 @@ async function diagnoseMissingGroup(
     symptom: await explainUnknownGroup(groupId, context),
     guesses: [
       ...(await explainMissingTopicsOfFormerMembers(groupId, history, context)),
-      ...(await guessMissingReadAcls(groupId, [], true, context)),
+      ...(await guessMissingReadAcls(groupId, [], { hasNoMembers: true }, context)),
     ],
     // No consumer is present, so the failure of an unidentified client may be the reason.
     isClientMissing: true,
@@ -555,7 +554,7 @@ async function diagnoseEmptyGroup(
     guesses: [
       ...timeoutGuesses,
       ...recordCauses,
-      ...(await guessMissingReadAcls(group.groupId, topics, true, context)),
+      ...(await guessMissingReadAcls(group.groupId, topics, { hasNoMembers: true }, context)),
     ],
     isClientMissing: true,
   };

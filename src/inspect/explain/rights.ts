@@ -144,7 +144,7 @@ const ACL_EXEMPTIONS_NOTE =
 export async function guessMissingReadAcls(
   groupId: string,
   topics: readonly string[],
-  hasNoMembers: boolean,
+  { hasNoMembers }: { readonly hasNoMembers: boolean },
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   const groupAcls = await fetchAcls(ResourceType.GROUP, groupId, context);

@@ -57,9 +57,8 @@ export async function explainUndecodableRecords(
 }
 
 /**
- * The size of a Long. Keys and values of this size may be binary numbers that only look like a
- * schema id, so an unknown id in them is no evidence by itself. The same holds for keys of any
- * size.
+ * The size of a Long. Values of this size, and keys of any size, may be binary numbers that only
+ * look like a schema id. So an unknown id in them is no evidence by itself.
  */
 const INT64_BYTES = 8;
 

@@ -259,9 +259,12 @@ class DecodedText implements FilterableMessage {
    */
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
-    // `false`: it is not a control record.
     if (!this.#isDecoded) {
-      this.#decodedRecord = decodeInternalOrControlRecord(this.#topic, false, record);
+      this.#decodedRecord = decodeInternalOrControlRecord(
+        this.#topic,
+        { isControl: false },
+        record,
+      );
     }
     this.#isDecoded = true;
 
