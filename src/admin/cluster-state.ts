@@ -153,8 +153,8 @@ async function probeBrokers(kafka: Kafka) {
 
 async function listFencedBrokers(kafka: Kafka) {
   if (!(await kafka.supportsApi('describeCluster', FIRST_VERSION_WITH_FENCED_BROKERS))) return [];
-  // `true` asks for the fenced brokers, too.
-  return (await describeCluster(kafka, true)).brokers.filter(({ isFenced }) => isFenced);
+  const { brokers } = await describeCluster(kafka, { includeFencedBrokers: true });
+  return brokers.filter(({ isFenced }) => isFenced);
 }
 
 interface QuorumState {

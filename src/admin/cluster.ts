@@ -16,7 +16,7 @@ import { throwOnErrorCode } from '../client/protocol-errors.ts';
 const TIMEOUT_MS = 30_000;
 export const ELECTION_TYPES = { PREFERRED: 0, UNCLEAN: 1 } as const;
 
-export async function describeCluster(kafka: Kafka, includeFencedBrokers = false) {
+export async function describeCluster(kafka: Kafka, { includeFencedBrokers = false } = {}) {
   const response = await kafka.sendToAnyBroker('describeCluster', {
     includeClusterAuthorizedOperations: false,
     includeFencedBrokers,

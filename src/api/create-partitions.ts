@@ -12,9 +12,9 @@ import type { Handler } from './context.ts';
 const STRICT_QUOTA_FROM_VERSION = 3;
 
 export const createPartitions: Handler<'createPartitions'> = async (request, context) => {
-  const mutationQuota = context.quotaCharge?.createMutationQuota(
-    context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
-  );
+  const mutationQuota = context.quotaCharge?.createMutationQuota({
+    isStrict: context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
+  });
   const results = await context.controller.submit('createPartitions', request, {
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,

@@ -15,9 +15,9 @@ import type { Handler } from './context.ts';
 const STRICT_QUOTA_FROM_VERSION = 6;
 
 export const createTopics: Handler<'createTopics'> = async (request, context) => {
-  const mutationQuota = context.quotaCharge?.createMutationQuota(
-    context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
-  );
+  const mutationQuota = context.quotaCharge?.createMutationQuota({
+    isStrict: context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
+  });
   const topics = await context.controller.submit('createTopics', request, {
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,

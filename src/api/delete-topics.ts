@@ -20,9 +20,9 @@ export const deleteTopics: Handler<'deleteTopics'> = async (request, context) =>
     return buildDeletionDisabledResponse(request, context.apiVersion);
   }
 
-  const mutationQuota = context.quotaCharge?.createMutationQuota(
-    context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
-  );
+  const mutationQuota = context.quotaCharge?.createMutationQuota({
+    isStrict: context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
+  });
   const responses = await context.controller.submit('deleteTopics', request, {
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,

@@ -110,14 +110,13 @@ async function createInternalTopics(
     timeoutMs: context.configs.int('request.timeout.ms'),
     validateOnly: false,
   };
-  // `true`: the quota is strict, so it refuses changes once it is exceeded.
-  const tryConsumeMutationQuota = context.quotaCharge?.createMutationQuota(true).tryConsume;
+  const mutationQuota = context.quotaCharge?.createMutationQuota({ isStrict: true });
 
   const finishedNames = new Set<string>();
   try {
     const results = await context.controller.submit('createTopics', request, {
       requester: context.requester,
-      mayChangePartitions: tryConsumeMutationQuota,
+      mayChangePartitions: mutationQuota?.tryConsume,
     });
 
     for (const { name = '', errorCode, errorMessage } of results) {

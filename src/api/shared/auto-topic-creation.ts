@@ -23,11 +23,10 @@ async function createTopics(names: readonly string[], context: RequestContext): 
 
   // If the quota is exceeded, no topic is created. The client is not throttled, because it did not
   // request the creation.
-  // `true` makes the quota strict: it refuses changes while it is exceeded.
-  const tryConsumeMutationQuota = context.quotaCharge?.createMutationQuota(true).tryConsume;
+  const mutationQuota = context.quotaCharge?.createMutationQuota({ isStrict: true });
   await context.controller.submit('createTopics', request, {
     requester: context.requester,
-    mayChangePartitions: tryConsumeMutationQuota,
+    mayChangePartitions: mutationQuota?.tryConsume,
   });
 }
 

@@ -23,7 +23,9 @@ export const KAFKA_CLUSTER: KafkaTool = {
       await unregisterBroker(id, client);
       await output.write(`Broker ${id} is no longer registered.\n`);
     } else {
-      const { brokers } = await describeCluster(client, options.has('include-fenced-brokers'));
+      const { brokers } = await describeCluster(client, {
+        includeFencedBrokers: options.has('include-fenced-brokers'),
+      });
       const getMaxWidth = (texts: readonly (string | null)[], defaultWidth: number): number =>
         Math.max(0, ...texts.map((text) => text?.length ?? 0)) || defaultWidth;
       const hosts = brokers.map(({ host }) => host);

@@ -130,10 +130,8 @@ export class RequestQuotaUsage {
     return Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
   }
 
-  createMutationQuota(rejectsWhenExceeded: boolean): RequestMutationQuota {
-    return this.#quotas.mutation.createRequestQuota(this.#client, {
-      isStrict: rejectsWhenExceeded,
-      now: this.#now,
-    });
+  /** A strict quota refuses changes while it is exceeded. Any other only throttles the client. */
+  createMutationQuota({ isStrict }: { readonly isStrict: boolean }): RequestMutationQuota {
+    return this.#quotas.mutation.createRequestQuota(this.#client, { isStrict, now: this.#now });
   }
 }

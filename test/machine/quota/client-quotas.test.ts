@@ -51,15 +51,15 @@ describe('the charge for a request', () => {
 
   it('refuses strict requests while the mutation quota is exceeded, and throttles older clients afterwards', () => {
     const { clock, charge } = charged({ controller_mutation_rate: 2 });
-    const strict = charge().createMutationQuota(true);
+    const strict = charge().createMutationQuota({ isStrict: true });
     expect([strict.tryConsume(30), strict.getThrottleTimeMs()]).to.deep.equal([true, 0]);
     expect([strict.tryConsume(1), strict.getThrottleTimeMs()]).to.deep.equal([false, 4000]);
     clock.ms = 1000;
     expect(strict.getThrottleTimeMs(), 'time has passed since').to.equal(3000);
-    const permissive = charge().createMutationQuota(false);
+    const permissive = charge().createMutationQuota({ isStrict: false });
     expect([permissive.tryConsume(1), permissive.getThrottleTimeMs()]).to.deep.equal([true, 3500]);
     clock.ms = 4500;
-    expect(charge().createMutationQuota(true).tryConsume(1)).to.equal(true);
+    expect(charge().createMutationQuota({ isStrict: true }).tryConsume(1)).to.equal(true);
   });
 
   it('includes the bytes that a client got', () => {
