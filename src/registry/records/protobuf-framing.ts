@@ -12,7 +12,7 @@ export const MISSING_INDEXES_REASON =
  * Reads the number of indexes and the indexes, which are zigzag varints. A single zero means the
  * first message.
  */
-function readMessageIndexes(bytes: Uint8Array): {
+export function readMessageIndexes(bytes: Uint8Array): {
   readonly indexes: readonly number[];
   readonly position: number;
 } {

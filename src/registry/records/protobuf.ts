@@ -9,6 +9,7 @@ import { parseProtoFile } from '../formats/protobuf/parser.ts';
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { formatAlternatives, parseRecordJson } from './mismatch.ts';
 import { buildProtobufExample } from './protobuf-example.ts';
+import { readMessageIndexes } from './protobuf-framing.ts';
 import { parseMessageJson } from './protobuf-from-json.ts';
 import { ProtobufPrinter } from './protobuf-to-json.ts';
 import { ProtobufTypes } from './protobuf-types.ts';
@@ -152,22 +153,4 @@ function findMessageIndexes(file: ProtoFile, name: string): readonly number[] {
     messages = messages[index]?.messages ?? [];
     return index;
   });
-}
-
-/**
- * Reads the number of indexes and the indexes, which are zigzag varints. A single zero means the
- * first message.
- */
-function readMessageIndexes(bytes: Uint8Array): {
-  readonly indexes: readonly number[];
-  readonly position: number;
-} {
-  const reader = protobuf.Reader.create(bytes);
-  const count = reader.sint32();
-  if (count < 0 || count > bytes.length) {
-    throw new Error(`${count} is not a valid number of message indexes`);
-  }
-
-  const indexes = Array.from({ length: count }, () => reader.sint32());
-  return { indexes: count === 0 ? [0] : indexes, position: reader.pos };
 }
