@@ -2,8 +2,10 @@
  * Assembles a broker from its parts, and shuts it down.
  *
  * Startup order: check settings, bind ports, open files, replay metadata, recover logs, start
- * coordinators, create topics, serve requests. Shutdown runs in reverse order, and records the
- * clean shutdown last. If a startup step fails, the previous steps are reverted.
+ * coordinators, serve requests. A broker that is the only voter creates its topics before it
+ * serves; any other does so afterwards, since the topics may need more brokers. Shutdown runs in
+ * reverse order, and records the clean shutdown last. If a startup step fails, the previous steps
+ * are reverted.
  */
 import { assertNeverRejects } from '../basics/never-rejects.ts';
 import type { BrokerServices } from '../api/context.ts';

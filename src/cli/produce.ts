@@ -282,7 +282,11 @@ function warnAboutEncoding({ problem, isUnicode }: EncodingIssue): void {
   warn(`The input ${problem}; ${advice}, or add --raw if these bytes are intended`);
 }
 
-/** Looks for mistakes that only the lines of standard input show. */
+/**
+ * Wraps `parseRecord` for lines of standard input; values given as arguments do not need it. Warns
+ * about likely mistakes, such as a trailing CR, an empty line, or JSON that spans several lines.
+ * With --text, throws for a line that is not valid text.
+ */
 function withInputWarnings(
   values: FlagValues<typeof FLAGS>,
   encoders: KeyValueEncoders,

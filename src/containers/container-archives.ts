@@ -1,4 +1,7 @@
-/** Copies files into a container and out of it, as `docker cp` and the libraries do. */
+/**
+ * Answers the archive requests of Docker's API, with which `docker cp` and libraries such as
+ * Testcontainers copy files into a container and out of it.
+ */
 import { basename, join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { packTar, unpackTar } from 'modern-tar';

@@ -1,4 +1,7 @@
-/** The words of a container's script: their quotes, and the few forms with `$` that are served. */
+/**
+ * Parses and expands the shell words of a container's script. Supports quoting and a few `$`
+ * expansions, and refuses the others.
+ */
 import { createUnsupportedError, type EngineError } from './failures.ts';
 import { ARITHMETIC_PATTERN, calculate } from './script-arithmetic.ts';
 

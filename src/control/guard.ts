@@ -17,7 +17,10 @@ export interface AccessPolicy {
   readonly allowedHostNames: readonly string[];
   /** Whether reading needs the token, too. That may depend on the address of the connection. */
   readonly isSecured: boolean | ((localAddress: string) => boolean);
-  /** Where users find the token, if no broker has printed it. */
+  /**
+   * Where to find the token, as a phrase for error messages. Default: the broker's ready line.
+   * `blumfeld console` sets it, because it runs without a broker of its own.
+   */
   readonly tokenSource?: string;
 }
 

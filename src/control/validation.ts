@@ -61,8 +61,9 @@ interface ErrorLabels {
 }
 
 /**
- * Chooses the error to describe. If a value matches no schema of a union, the errors of each schema
- * come first, and the error of the whole union comes last.
+ * Builds the message for one of `errors`. An unknown property is preferred. If a value matches no
+ * schema of a union, TypeBox lists the errors of the alternatives before that of the union; those
+ * are skipped, so that the message is about the whole union.
  */
 function formatSchemaError(
   errors: readonly SchemaError[],

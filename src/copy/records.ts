@@ -82,7 +82,10 @@ export interface MaskableFormat {
 export interface CopyOptions {
   readonly fields: readonly MaskedField[];
   readonly valueMasker: ValueMasker;
-  /** For keys and values that name no schema. */
+  /**
+   * The formats from `--key-format` and `--value-format`. If one is given, every key or value is
+   * decoded with it for masking, and no schema id is looked for.
+   */
   readonly formats?: { readonly [Part in RecordPart]?: MaskableFormat | undefined };
   /** The schemas of the source. */
   readonly schemas: SourceSchemas;

@@ -23,7 +23,8 @@ export const CONTENT_TYPES: Readonly<Record<TextFormat, string>> = {
 export interface ScrapeResult {
   readonly contentType: string;
   /**
-   * Each piece starts with the header of a metric, or continues the samples of the previous piece.
+   * The text of the response in pieces, to be sent or joined in this order. A piece from a broker
+   * in another process may end anywhere, even within a line.
    */
   readonly chunks: Iterable<string>;
 }

@@ -300,7 +300,10 @@ export class Partition {
   }
 
   /**
-   * Starts to verify the first batch of a transaction; see `startVerification` of ProducerState.
+   * Call it before appending the first batch of a transaction. Returns a guard that the append must
+   * present, after the coordinator has confirmed that this partition belongs to the transaction.
+   * The guard is undefined if the transaction is already open in this log, so that no confirmation
+   * is needed.
    */
   startVerification(
     batch: TransactionFirstBatch,

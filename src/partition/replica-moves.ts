@@ -220,7 +220,10 @@ export class ReplicaMoves {
     }
   }
 
-  /** Stops each move after its current step. Resolves when all of these steps have completed. */
+  /**
+   * Stops all moves without finishing them. Resolves when the reads, writes, metadata requests and
+   * renames that they have already begun are complete.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const resume of this.#resumeCallbacks) resume();

@@ -54,7 +54,10 @@ export interface Profile {
 export interface ProfileTopic {
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
-  /** The topic's own configs, with the names that the release has. */
+  /**
+   * The configs that are set on the topic itself, without inherited defaults. Only configs that
+   * exist in the Kafka release `Profile.release` are included.
+   */
   readonly configs: ReadonlyMap<string, string>;
 }
 

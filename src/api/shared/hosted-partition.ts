@@ -1,4 +1,7 @@
-/** Looks up a partition by name, for all handlers except Produce and Fetch. */
+/**
+ * Finds a partition on this broker by topic name and index, or returns the error code for the
+ * response.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext, Partition } from '../context.ts';
 

@@ -147,8 +147,9 @@ function verifyPartitionDirectory(
     findings,
   );
 
-  // While a replica moves between log directories, the checkpoints of this directory refer to the
-  // future log of the partition.
+  // Checkpoints are verified against the live log. If this log directory has only a future log of
+  // the partition, because the replica is moving here, its checkpoints describe that log, so use it
+  // instead.
   const key = `${topic} ${partition}`;
   if (parsedName.state === 'live' || !partitions.has(key)) partitions.set(key, verifiedPartition);
 

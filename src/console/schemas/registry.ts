@@ -9,8 +9,8 @@ const NO_REGISTRY_MESSAGE =
   'To decode this data, start the broker with --schema-registry and the URL of your schema registry.';
 
 /**
- * A failed request is repeated after this time, because the registry may have recovered, or the
- * schema may have been registered.
+ * How long a failed lookup stays in the cache. The next call after that asks again, because the
+ * registry may have recovered, or the schema may have been registered.
  */
 const RETRY_DELAY_MS = 10_000;
 

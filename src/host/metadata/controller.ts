@@ -126,7 +126,10 @@ export interface Metadata {
    */
   waitUntilPublished?(): Promise<unknown>;
   voters(): readonly VotersRecordVoterDraft[];
-  /** `names` limits the result to these topic configs. Default: all. */
+  /**
+   * For a topic, returns only the configs in `names`, or all if it is omitted. For other resources,
+   * `names` is ignored.
+   */
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs;
   /** `prepare` runs before the image changes, and delays the change until its promise resolves. */
   beforeChange(prepare: BeforeChangeHook): void;

@@ -41,7 +41,9 @@ export interface ReportParts {
   readonly causes: readonly { readonly rank: number; readonly text: string }[];
   /** What the requests show that may do harm in production. */
   readonly risks: readonly string[];
-  /** Why the report may lack something. */
+  /**
+   * The reasons why this report may be incomplete, printed under "This report may be incomplete:".
+   */
   readonly gaps: readonly string[];
 }
 

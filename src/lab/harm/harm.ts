@@ -103,8 +103,8 @@ export const isMinorHarm = ({ isCertain, hasOnlyEmptyTopics, isInFailedTest }: H
 export const LONGER_TIMEOUT_REMEDY = 'If the test has timed out, give it a longer timeout';
 
 /**
- * Whether a harm can only explain a test that timed out. If all tests have passed, none of them has
- * waited in vain for the harmed client.
+ * Whether the harm's only possible effect on a test is a timeout. The full report leaves such harms
+ * out if the run has passed, because then no test timed out.
  */
 export const explainsOnlyTimeouts = ({ kind, remedy }: Harm): boolean =>
   kind === 'never-started' || remedy === LONGER_TIMEOUT_REMEDY;

@@ -19,7 +19,10 @@ export interface TrackerContext {
   readMonotonicMs(): number;
 }
 
-/** Runs before the client gets the response. */
+/**
+ * A tracker returns this callback for a request that it observes. It runs when the response is
+ * ready but not yet sent, so the request's memory is still valid.
+ */
 export type ResponseListener = () => void;
 
 /**

@@ -50,7 +50,10 @@ export class RequestRecorder {
   #nextId = 1;
   readonly #subscribers = new Set<Subscriber>();
 
-  /** Records the requests of this broker, in addition to those already recorded. */
+  /**
+   * Starts recording the requests of `runningBroker`. Call it again after a restart; the requests
+   * from before the restart are kept.
+   */
   record(runningBroker: RunningBroker): void {
     const { services, intercept } = runningBroker;
     // Also starts the harm observer, because whoever records requests may ask for a failure report.

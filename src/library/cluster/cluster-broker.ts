@@ -116,7 +116,8 @@ export class ClusterBroker {
   }
 
   /**
-   * Client requests since this broker started, the newest last. Recording begins as in `Broker`.
+   * The recorded client requests of this broker, the newest last; empty while it does not run.
+   * Recording begins with the first call, or at startup if the option `requests` is true.
    */
   requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
     const broker = this.#incarnation?.broker;

@@ -26,8 +26,9 @@ import {
 } from '../../broker/storage/foreign-entries.ts';
 
 /**
- * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the
- * directory is unsuitable or in use. Removes what an earlier run has left.
+ * Returns the id of the cluster stored in `path`; undefined if none is stored yet. Rejects with a
+ * SettingsError if the directory is unsuitable or in use. For a stored cluster, removes the fault
+ * counters of its previous run and keeps all other data.
  */
 export async function inspectClusterDirectory(
   context: DirectoryCheckContext,

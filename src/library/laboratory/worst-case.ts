@@ -25,8 +25,9 @@ export function createWorstCaseSetup(
   olderRelease: OlderRelease | undefined,
 ): WorstCaseSetup {
   const selection = parseDelaySelection(options.worstCase ?? true);
-  // A virtual clock stands still while clients work. So the delays take real time, and a new group
-  // does not wait.
+  // A virtual clock stands still while clients work, so a delay on it would not end. The injected
+  // delays therefore also end when their time has passed in real time. The initial rebalance delay
+  // is not set, because the group coordinator would measure it on the virtual clock.
   const hasVirtualClock =
     isVirtualClockOption(options.clock) ||
     options.clock instanceof VirtualClock ||

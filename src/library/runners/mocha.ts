@@ -84,7 +84,10 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
   context.skip();
 }
 
-/** `mocha`: the global object, whose hooks Mocha replaces for each file. */
+/**
+ * Pass `globalThis` as `mocha`. Mocha sets new global hook functions for each test file, so they
+ * are looked up at each use and not stored.
+ */
 export const fixturesOf = (mocha: Mocha): Fixtures =>
   createFixtures((fixture) => {
     if (typeof mocha.before !== 'function') {

@@ -44,7 +44,10 @@ interface PendingFolder {
 const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 export class LazyPartitionFolders implements Files {
-  /** Rises whenever `isCreated` becomes true for a folder. */
+  /**
+   * The number of pending folders that have been created on disk. The checkpoints use it to notice
+   * that their list of dormant logs may have changed.
+   */
   createdFolderCount = 0;
   readonly #files: Files;
   readonly #logDirectoryPath: string;

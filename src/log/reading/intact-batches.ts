@@ -31,8 +31,9 @@ export async function* readCheckedBatches(
   let endOffset = log.logEndOffset;
 
   for await (const batch of log.readBatches(fromOffset)) {
-    // A truncation during the read is no damage. It lowers the log end offset, and the next batch
-    // may then begin before `nextOffset`, as the first one may.
+    // The log may be truncated and appended to during this read, which must not count as damage. So
+    // check against the highest log end offset seen, and accept a batch that begins before
+    // `nextOffset` if it ends at or after it. The first batch may also begin before `fromOffset`.
     endOffset = Math.max(endOffset, log.logEndOffset);
     const damage = findBatchDamage(batch, nextOffset - batch.lastOffsetDelta, endOffset);
     if (damage === undefined) nextOffset = batch.lastOffset + 1;

@@ -222,7 +222,10 @@ export interface MemberEvictedEffect {
    * client reports itself.
    */
   readonly missedDeadline: 'session' | 'rebalance' | 'poll';
-  /** The client's timeout; undefined if the broker's configs set it. */
+  /**
+   * The timeout that the member exceeded, as its client configured it. Undefined for the session
+   * timeout of the newer group protocols, which the broker configures.
+   */
   readonly timeoutMs: number | undefined;
 }
 

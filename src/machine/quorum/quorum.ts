@@ -28,7 +28,11 @@ export interface ReplicaProgress extends ReplicaKey {
   endOffset: number;
   /** Monotonic time of the last request that showed that the replica follows. */
   lastContactMs: number;
-  /** The offset in its last Fetch, or -1 - the position in its last FetchSnapshot. */
+  /**
+   * The offset in the replica's last Fetch. After a FetchSnapshot it is `-1 - position`, which is
+   * negative and so equals no offset. The leader compares it with the next request to see whether
+   * the replica makes progress.
+   */
   lastRequestedOffset: number;
   lastFetchMs: number;
   lastCaughtUpMs: number;
@@ -130,7 +134,12 @@ export interface Quorum {
   lastContactMs: number;
   /** The address at which the leader of this epoch has answered. */
   leaderAddress: Address | undefined;
-  /** The last epoch whose leader has shown that it takes part in elections. */
+  /**
+   * The last epoch whose leader has proved that it was elected, by sending BeginQuorumEpoch or
+   * answering a Vote request; -1 if none has. A controller of an earlier release led without an
+   * election and does neither. Used to clear `legacyLeaderId` if a snapshot hides the LeaderChange
+   * record (see `founder.ts`).
+   */
   lastEpochWithElectedLeader: number;
   /**
    * The follower's write in progress: the end of the log before it, and the high watermark after

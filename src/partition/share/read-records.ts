@@ -5,7 +5,10 @@
 import type { LogReadResult, LogReadOptions } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 
-/** Smaller reads would not be cheaper, because logs return whole batches. */
+/**
+ * The byte limit of the first read, when the size of the records is not known yet. Also added as a
+ * margin to the estimated size of later reads.
+ */
 const MIN_READ_BYTES = 64 * 1024;
 
 export interface ReadRecordsOptions extends LogReadOptions {

@@ -55,8 +55,9 @@ export interface Baseline {
 }
 
 /**
- * Throws an Error if the run shows nothing about the application, for example because the time ran
- * out.
+ * Runs the application once. Rejects if the run cannot be completed, so that there is no result to
+ * judge: for example, if the application does not start to read its input in time, or is still
+ * working when the run's time limit ends. An application that gets stuck gives an ordinary result.
  */
 export function runApplicationOnce(
   baseSetup: ProofSetup,

@@ -14,7 +14,7 @@ export interface TopicComparison {
 
 export interface ComparisonContext {
   readonly compactedTopics: ReadonlySet<string>;
-  /** Topics that the application reads again. */
+  /** Topics that the application both writes and reads. */
   readonly readBackTopics: ReadonlySet<string>;
   readonly retryTopics: readonly string[];
   readonly inputCount: number;

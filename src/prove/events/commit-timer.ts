@@ -23,8 +23,10 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
  */
 const MIN_LEAD_TIME_MS = 40;
 /**
- * The lead times to try next. Each is only twice the one before, so that the first one whose
- * records a commit covers cannot put them into an earlier batch.
+ * The lead times to try, in this order, if the commit covers none of the records at
+ * MIN_LEAD_TIME_MS. They only double, because with a much longer lead than needed the client would
+ * hand the records over in an earlier batch, and the application would finish their work before the
+ * commit.
  */
 const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 /**

@@ -33,7 +33,10 @@ export interface RunObservations {
    * failure.
    */
   readonly caveats: string[];
-  /** The strikes that were left out, because the service had stalled after an earlier one. */
+  /**
+   * The strikes (injected faults) that this run did not carry out, because the service had stalled
+   * after an earlier one. They are carried out in a new run, unless a run has already failed.
+   */
   postponedStrikes?: readonly Strike[];
   secondInstance?: SecondInstanceState;
   /**

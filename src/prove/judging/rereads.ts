@@ -32,8 +32,9 @@ interface ReadRestart {
 }
 
 /**
- * Returns the first read below a confirmed commit. The first read after an assignment is compared
- * with the commits before that assignment, because the former owner may still commit.
+ * Returns the first read that starts below an offset whose commit the broker had confirmed. For the
+ * first read after an assignment, only commits from before that assignment count: the former owner
+ * may commit after the new owner has got its start offset, and that is not the new owner's fault.
  */
 export function findReread(
   requests: readonly RecordedRequest[],

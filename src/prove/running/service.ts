@@ -295,8 +295,10 @@ async function produceInputWithStrikes(
     fault?.remove();
     if (!isHit || event.onCaughtUp === undefined) continue;
 
-    // An event that happens only once waits for commits: with `more-partitions`, records in the new
-    // partition would overtake those that a slow service has not processed yet.
+    // For events with one strike by default, wait until the service has committed its input, not
+    // merely written output, before calling `onCaughtUp`. `more-partitions` needs this: its
+    // `onCaughtUp` adds a partition, whose records could overtake earlier ones that a slow service
+    // has not processed yet.
     const waitCondition = event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined;
     await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
     remainingInput = await event.onCaughtUp(strikeContext);

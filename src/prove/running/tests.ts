@@ -193,8 +193,10 @@ function isJob(trial: ApplicationTrialRun, setup: ProofSetup): boolean {
 }
 
 /**
- * Detects the end of the first run. No earlier run shows how long the command takes, so it may go
- * on as long as it works or prints something.
+ * Detects the end of the first run, for which no earlier run gives a duration. A command that only
+ * produces is done after a long idle time, and causes an Error if it keeps writing for too long. A
+ * command is stuck if it neither works nor prints for a long time, or if it stays idle after
+ * printing test results.
  */
 function detectFirstRunEnd(
   trial: ApplicationTrialRun,

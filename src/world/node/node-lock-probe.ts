@@ -1,4 +1,7 @@
-/** Finds out whether a lock file of `node-lock.ts` is held, without taking it. It needs no write access. */
+/**
+ * Finds out whether a lock file of `node-lock.ts` is held. It needs no write access. On macOS and
+ * Windows, the test itself locks the file for a moment.
+ */
 import * as fs from 'node:fs';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { determineLockStatus, type LockClaim, parseLockClaim } from '../lock-claim.ts';

@@ -44,7 +44,10 @@ export function reserveTemporaryPath(name: string): string {
 /** For a file that other processes find by its name. */
 export const getTemporaryFilePath = (name: string): string => join(tmpdir(), name);
 
-/** Whether `reserveTemporaryPath` returned this path. No other process uses such a path. */
+/**
+ * Whether this process has reserved the path with `reserveTemporaryPath` and still tracks it. Its
+ * child processes, such as the nodes of a cluster, may use the directory, too.
+ */
 export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
 
 /** Names a temporary directory of the parent process, which removes it. */

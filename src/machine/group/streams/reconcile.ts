@@ -1,8 +1,8 @@
 /**
  * Moves a member from its current assignment towards its target assignment. The member first
- * revokes the tasks that it may not keep. It gets a new task only when no other member owns that
- * task, so no task ever has two owners. If only the role of a task changes, the copy of its state
- * stays with the member.
+ * revokes the tasks that it may not keep. It gets an active task only when no other member has it
+ * as active, and it gets a task in any role only when no other member of its process has that task.
+ * If only the role of a task changes, the member keeps the task's state.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Describes the format of keys or values that name no schema. Flags and links write it as text,
- * such as `time-window:long`.
+ * Describes how to decode keys or values whose bytes carry no id of a schema in a registry.
+ * Command-line flags and the console's URLs give the format as text, such as `time-window:long`.
  */
 import { findClosestName } from '../../../basics/nearest-name.ts';
 import type { SchemaWithReferences } from '../codec.ts';
