@@ -24,21 +24,24 @@ export type PasswordHider = (text: string) => string;
 const escapeForPattern = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
 
 export function createPasswordHider(connectionStrings: readonly string[]): PasswordHider {
-  const sources = connectionStrings.flatMap((connectionString) =>
-    findPasswords(connectionString).map((password) => {
-      const source = escapeForPattern(password);
-      // If the password is also another part of the URL, as in postgres://postgres:postgres@db,
-      // hide it only in a password's position. Hiding each occurrence would give it away.
-      const isAlsoAnotherPart = connectionString.split(password).length > 2;
-      return password.length < MIN_DISTINCTIVE_LENGTH || isAlsoAnotherPart
-        ? `(?<=:)${source}(?=@)|(?<=${PASSWORD_LABEL_SOURCE})${source}`
-        : source;
-    }),
+  const secrets = connectionStrings.flatMap((connectionString) =>
+    findPasswords(connectionString).map((password) => ({ password, connectionString })),
   );
-  if (sources.length === 0) return (text) => text;
+  if (secrets.length === 0) return (text) => text;
 
   // Try longer passwords first, because one password may begin with another.
-  const pattern = new RegExp(sources.sort((a, b) => b.length - a.length).join('|'), 'gi');
+  secrets.sort((a, b) => b.password.length - a.password.length);
+  const sources = secrets.map(({ password, connectionString }) => {
+    const source = escapeForPattern(password);
+    // If the password is also another part of the URL, as in postgres://postgres:postgres@db, hide
+    // it only in a password's position. Hiding each occurrence would give it away.
+    const isAlsoAnotherPart = connectionString.split(password).length > 2;
+    return password.length < MIN_DISTINCTIVE_LENGTH || isAlsoAnotherPart
+      ? `(?<=:)${source}(?=@)|(?<=${PASSWORD_LABEL_SOURCE})${source}`
+      : source;
+  });
+
+  const pattern = new RegExp(sources.join('|'), 'gi');
   return (text) => text.replaceAll(pattern, HIDDEN_TEXT);
 }
 
