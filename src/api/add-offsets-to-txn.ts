@@ -19,9 +19,9 @@ const FENCED_FROM_VERSION = 2;
 export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, context) => {
   const { apiVersion, transactions, groups } = context;
 
-  // Create the topic first, since partitions that this broker does not know get no transaction
-  // marker. Offsets that were committed through another broker would then stay pending. The look-up
-  // of a coordinator creates the topic.
+  // Create `__consumer_offsets` first, by looking up the coordinator. A partition that this broker
+  // does not know gets no transaction marker, so offsets that were committed through another broker
+  // would stay pending.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's response may arrive before the topic is in this broker's metadata.
   if (!groups.topic.exists) {

@@ -76,7 +76,11 @@ export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request,
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, resultsByTransaction };
 };
 
-/** `responseTopics`: the topics to list if all partitions get the same error. */
+/**
+ * Adds the partitions to the transaction, or with `verifyOnly` checks that it contains them.
+ * `responseTopics` are the topics that the result of an attempt to add lists; they differ from the
+ * transaction's if its id is repeated in the request.
+ */
 async function addOrVerifyPartitions(
   transaction: Transaction,
   context: RequestContext,
@@ -103,8 +107,9 @@ function isForbiddenInternalTopic(topic: string, { apiVersion }: RequestContext)
 }
 
 /**
- * The errors if a partition cannot be added. `deniedTopics` contains the topics to which the client
- * may not write.
+ * Builds the results of a request that adds nothing, because a partition is denied or unknown. The
+ * other partitions get OPERATION_NOT_ATTEMPTED. `deniedTopics` contains the topics to which the
+ * client may not write.
  */
 export function buildNotAttemptedResults(
   topics: readonly Topic[],

@@ -6,7 +6,7 @@
  *   registered.
  * - If the replicas are null, the reassignment is cancelled. If there is no reassignment, the error
  *   is NO_REASSIGNMENT_IN_PROGRESS.
- * - timeoutMs has no effect, since no other node takes part.
+ * - timeoutMs has no effect.
  */
 import type { Handler } from './context.ts';
 

@@ -86,8 +86,8 @@ function findRequestProblem(
 }
 
 /**
- * A regular expression matches only topics that the member may describe. Undefined if it may
- * describe all.
+ * Returns a function that selects the topics which the member may describe; a subscription by
+ * regular expression matches only those. Undefined if the broker checks no ACLs.
  */
 function createDescribableTopicsFilter({
   authorizer,

@@ -1,8 +1,8 @@
 /**
  * The services and request data that handlers use.
  *
- * Apart from `src/wire`, handlers import only this file. It declares what they need from other
- * folders, and `src/broker/composition.ts` provides the implementations.
+ * This file declares what handlers need from the rest of the broker, and
+ * `src/broker/composition.ts` provides the implementations.
  */
 import type { LoggerName } from '../config/logger-names.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
@@ -91,8 +91,8 @@ export interface ConnectionInfo {
    */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
   /**
-   * Lets the next Produce request start before the latest one is answered. Call it once that one
-   * has appended its batches.
+   * Lets the connection start its next Produce request before the current one is answered. Call it
+   * once the current request has appended its batches.
    */
   startNextProduce?(isIdempotent?: boolean): void;
   /**
@@ -148,25 +148,26 @@ export interface SchemaValidation {
   /** Undefined if the topic does not validate schema ids. */
   getRecordCheck(topic: string): RecordCheck | undefined;
   /**
-   * Undefined if `getRecordCheck` knows all schemas for these topics. Otherwise reads them, and
-   * resolves with any failure.
+   * Loads the schemas that `getRecordCheck` needs for these topics. Returns undefined if there is
+   * nothing to load. Otherwise the promise resolves with the reason of a failure, or with undefined
+   * on success.
    */
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined;
 }
 
 /**
- * A release of Apache Kafka that this broker imitates, possibly the newest: everything in which its
- * responses differ from those of a broker that imitates none.
+ * Describes the release of Apache Kafka that this broker imitates: how its responses differ from
+ * those of a broker without imitation. Despite the name, it can also be the newest release.
  */
 export interface OlderRelease {
   /** For example `kafka:2.8`. */
   readonly name: string;
-  /** The versions that are served, with their codecs. */
+  /** The API versions that this release accepts, with their codecs. */
   readonly apis: ServedApis;
   readonly advertisedApis: ReturnType<BrokerServices['advertisedApis']>;
   /**
-   * In a cluster: the versions in which brokers forward requests of clients and of their own to the
-   * controller.
+   * The API versions, with their codecs, that the brokers of a cluster use for requests to the
+   * controller: both forwarded requests of clients and their own.
    */
   readonly forwardedApis: ServedApis;
   /** Whether its brokers used ZooKeeper, not KRaft. */
@@ -175,7 +176,10 @@ export interface OlderRelease {
   readonly autoCreationPendingError: ErrorCode;
   /** For each behaviour that differs between releases, whether this release has it. */
   readonly behaviourFlags: Behaviour;
-  /** Defaults of broker configs that differ from today's. */
+  /**
+   * The release's defaults of broker configs, where they differ from the defaults without
+   * imitation.
+   */
   readonly defaults: ReadonlyMap<string, string>;
   /** The configs of that release by name. */
   readonly topicConfigs: ReadonlyMap<string, OlderConfig>;
@@ -183,11 +187,14 @@ export interface OlderRelease {
   readonly groupConfigs: ReadonlyMap<string, OlderConfig>;
   /** The supported features in ApiVersions. */
   readonly features: BrokerServices['supportedFeatures'];
-  /** The levels that a new metadata log stores. */
+  /** The feature levels with which a new metadata log starts. */
   readonly initialFeatures: ReadonlyMap<string, number>;
   /** Requested feature levels that the release cannot have, in the form `share.version=2`. */
   readonly ignoredFeatures: readonly string[];
-  /** The level that applies to clients if the metadata log has `storedLevel`. */
+  /**
+   * Returns the level of `feature` that applies to clients under this release, if the metadata log
+   * has `storedLevel`.
+   */
   getEffectiveFeatureLevel(feature: string, storedLevel: number): number;
   /**
    * Returns a warning if the metadata log was created for another release. The warning names the
@@ -206,7 +213,7 @@ export type HandlerTable = { readonly [N in ApiName]: Handler<N> | null };
 export interface BrokerServices {
   readonly clock: Clock;
   readonly random: Random;
-  /** The static configs. */
+  /** The static broker configs, as given at startup, without dynamic changes. */
   readonly settings: BrokerConfigs;
   /** The effective configs at the time of each call, including dynamic configs. */
   readonly configs: BrokerConfigs;
@@ -217,8 +224,8 @@ export interface BrokerServices {
   /** The active controller, which runs on this node or another node. */
   readonly controller: Controller & Metadata;
   /**
-   * True for a controller listener. Brokers validate changes to their own configs before they
-   * forward them.
+   * True if these services belong to a controller listener. It skips the validation of a broker's
+   * own configs, which that broker does before it forwards a change.
    */
   readonly isControllerListener?: boolean | undefined;
   /** Answers the voters and observers of the metadata log. Only for a controller listener. */
@@ -238,7 +245,10 @@ export interface BrokerServices {
    */
   controllers(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;
-  /** `validation` is undefined unless a topic validates schema ids. */
+  /**
+   * Holds the check of schema ids in produced records. `validation` is undefined unless a topic
+   * validates schema ids.
+   */
   readonly schemas: { validation?: SchemaValidation | undefined };
   /** The feature levels that this broker supports (KIP-584). */
   readonly supportedFeatures: ReadonlyMap<string, { readonly min: number; readonly max: number }>;
@@ -275,7 +285,7 @@ export interface BrokerServices {
   addressOf(host: string): Promise<string>;
   /** The worker thread for one kind of work. It ends with the broker. */
   getWorkerThread<Work, Result>(kind: string): WorkThread<Work, Result>;
-  /** The code for client metrics is loaded on first use. */
+  /** Returns the receiver of client metrics. Its code is loaded on first use. */
   clientMetrics(): Promise<ClientMetrics>;
   /** Undefined unless the broker imitates an older release. */
   readonly olderRelease?: OlderRelease | undefined;

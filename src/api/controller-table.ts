@@ -49,8 +49,8 @@ const APIS_SHARED_WITH_BROKERS: readonly ApiName[] = [
 ];
 
 /**
- * APIs that nodes need to start, and to keep their partitions available. All others are those of
- * administrators.
+ * APIs that nodes need to start, and to keep their partitions available. `withDelayedAdminRequests`
+ * delays all other APIs, which count as administrators' requests.
  */
 const INTER_NODE_APIS: ReadonlySet<string> = new Set<ApiName>([
   'allocateProducerIds',

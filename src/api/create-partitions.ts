@@ -5,7 +5,7 @@
  *
  * - If partitions exceed the client's quota (KIP-599), they are refused from version 3 on. In
  *   earlier versions, they are created and the client is throttled.
- * - timeoutMs has no effect, since no other node takes part.
+ * - timeoutMs has no effect.
  */
 import type { Handler } from './context.ts';
 

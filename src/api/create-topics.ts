@@ -8,7 +8,7 @@
  *   version 7).
  * - If topics exceed the client's quota (KIP-599), they are refused from version 6 on. In earlier
  *   versions, they are created and the client is throttled.
- * - timeoutMs has no effect, since no other node takes part.
+ * - timeoutMs has no effect.
  */
 import type { Handler } from './context.ts';
 

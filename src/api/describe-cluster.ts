@@ -24,7 +24,10 @@ export const describeCluster: Handler<'describeCluster'> = (request, context) =>
     brokers: listBrokers(request.includeFencedBrokers, context),
   }));
 
-/** `localEndpointType`: the type of the endpoint that has received the request. */
+/**
+ * Builds the DescribeCluster response of a broker or a controller. `localEndpointType` is the type
+ * of the endpoint that has received the request; a request for another type gets an error.
+ */
 export function describeNodes(
   { endpointType, includeClusterAuthorizedOperations }: Request<'describeCluster'>,
   { clusterId }: RequestContext,

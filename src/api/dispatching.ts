@@ -7,19 +7,25 @@ import type { ConnectionInfo } from './context.ts';
 /** Chunks of one response frame; undefined if the request expects no response. */
 export type ResponseChunks = readonly Chunk[] | undefined;
 
-/** `isDuringShutdown`: the request arrived during shutdown. */
+/**
+ * Processes one request, and returns its encoded response. `isDuringShutdown` is true if the
+ * request arrived while the broker was shutting down.
+ */
 export type Dispatch = (
   header: ParsedRequestHeader,
   connection: MutableConnection,
   isDuringShutdown?: boolean,
 ) => ResponseChunks | Promise<ResponseChunks>;
 
-/** Wraps `next`. A layer sees each request before `next` does, and each response after it. */
+/**
+ * Wraps `next` in another dispatch function, which sees each request before `next` does, and each
+ * response after it.
+ */
 export type DispatchMiddleware = (next: Dispatch) => Dispatch;
 
 export interface MutableConnection extends ConnectionInfo {
   readonly requester: Requester;
-  /** Whether further requests have arrived, and wait for their start. */
+  /** Whether the connection has received further requests that it has not started yet. */
   readonly hasQueuedRequests?: boolean;
   /** Starts no further request for `durationMs` milliseconds. Pending responses are still sent. */
   mute(durationMs: number): void;

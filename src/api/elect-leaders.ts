@@ -5,7 +5,7 @@
  *   for all partitions (null), the response omits such partitions.
  * - On a single node, a partition has no leader only if its log directory is offline. The error is
  *   then PREFERRED_LEADER_NOT_AVAILABLE or ELIGIBLE_LEADERS_NOT_AVAILABLE.
- * - timeoutMs has no effect, since no other node takes part.
+ * - timeoutMs has no effect.
  */
 import type { Handler } from './context.ts';
 

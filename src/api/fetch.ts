@@ -65,9 +65,15 @@ interface FetchState {
   readonly session: FetchContext;
   readonly replicaId: number;
   readonly isFollower: boolean;
-  /** Undefined if no quota limits the fetched bytes. */
+  /**
+   * Charges the fetched bytes to the client's quota. Undefined for followers, for internal
+   * requests, and if there are no quotas.
+   */
   readonly quotaCharge: RequestContext['quotaCharge'];
-  /** The errors that `validatePartitions` found in single partitions. */
+  /**
+   * Results for the partitions that `validatePartitions` has refused. They are added to the
+   * response.
+   */
   readonly errorResults: FetchedData[];
 }
 
@@ -140,14 +146,14 @@ function readPartitions(
   }
   let minBytes = Math.min(request.minBytes, maxBytes);
 
-  // A read ends at the end of its segment. If another segment follows, more data already exists, so
-  // there is no need to wait.
+  // Skips the wait for minBytes if a later segment has readable records. A read stops at the end of
+  // its segment, so it may return few bytes although more exist.
   const shouldSkipWait =
     request.minBytes > 1 &&
     partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context));
   if (shouldSkipWait) {
-    // A throttled follower waits for at least one byte. After an empty response, it would
-    // immediately fetch again.
+    // A follower still waits for one byte. If it is throttled, it gets no records, and would fetch
+    // again immediately after each empty response.
     minBytes = isFollower ? 1 : 0;
   }
 
@@ -196,7 +202,8 @@ function buildFetchResponse(
       : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
 
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
-    // This version has no field for the diverging epoch. The session advances nevertheless.
+    // A diverging log cannot be reported, because this version has no field for the diverging
+    // epoch. So the request fails, but its session is still updated.
     fetchSessions.answer(session, results);
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
@@ -285,7 +292,8 @@ function openSession(
         topic: name,
         topicId,
         index: requestedPartition.partition,
-        // Rounding is harmless, since no log reaches 2^53.
+        // Converting the bigint rounds offsets above 2^53, which is harmless, since no log reaches
+        // them.
         fetchOffset: Number(requestedPartition.fetchOffset),
         maxBytes: requestedPartition.partitionMaxBytes,
         currentLeaderEpoch: Math.max(NO_EPOCH, requestedPartition.currentLeaderEpoch),

@@ -25,7 +25,7 @@ export const incrementalAlterConfigs: Handler<'incrementalAlterConfigs'> = async
     if (resourceType !== ConfigResourceType.BROKER_LOGGER) continue;
     if (responses[i]?.errorCode !== ErrorCode.NONE) continue;
 
-    // The value of a DELETE is ignored.
+    // DELETE resets the level, whatever value the request has.
     for (const { name, configOperation, value } of configs) {
       loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
     }

@@ -2,7 +2,7 @@
  * ListPartitionReassignments, version 0 (KIP-455): returns the partitions that are being moved to
  * other brokers, for all topics or for the requested topics.
  *
- * timeoutMs has no effect, since no other node takes part.
+ * timeoutMs has no effect.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Response } from './context.ts';

@@ -54,7 +54,8 @@ export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, 
     ? undefined
     : yield* collectRequestedTopics(request.topics ?? []);
 
-  // Brokers and existing topics are read in one step, so that they show one state of the cluster.
+  // There is no `yield` between reading the brokers and the existing topics, so that both belong to
+  // the same state of the cluster.
   const brokers = listAliveBrokers(context);
   const controllerId = chooseAdvertisedControllerId(context);
   const brokerView = new BrokerLivenessLookup(context);
@@ -121,8 +122,9 @@ function* collectRequestedTopics(
 }
 
 /**
- * Iterates over the requested or the existing topics, whichever are fewer. It cannot yield, so a
- * huge request must not take longer than describing all topics.
+ * Describes the requested topics that exist, by name or id. This function does not yield to other
+ * clients. So it iterates over the requested or the existing topics, whichever are fewer, and a
+ * huge request takes no longer than describing all topics.
  */
 function describeExistingTopics(
   { usesTopicIds, keys }: RequestedTopics,

@@ -38,7 +38,7 @@ export const offsetDelete: Handler<'offsetDelete'> = async (request, context) =>
   const response = await context.groups.deleteOffsets({ ...request, topics });
   if (response.errorCode !== ErrorCode.NONE) return response;
 
-  // Topics need to be merged only if some of them were refused here.
+  // If no topic or partition was refused here, the coordinator's response is already complete.
   if (resultsByTopic.size === 0) return response;
   for (const { name, partitions } of response.topics) getOrAddResults(name).push(...partitions);
   return {

@@ -88,7 +88,10 @@ function withoutName({ topicId = ZERO_UUID, partitions = [] }: TopicResponse): T
   return { topicId, partitions };
 }
 
-/** From version 10 on, replaces names by ids and omits deleted topics. */
+/**
+ * Adapts the response to a request for all topics. From version 10 on, replaces names by ids and
+ * omits deleted topics.
+ */
 function adaptAllTopicsResponse(
   groupResponse: GroupResponse,
   context: RequestContext,

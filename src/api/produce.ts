@@ -56,7 +56,10 @@ const TOPIC_IDS_FROM_VERSION = 13;
 const ADMIN_CLIENT_ID = '__admin_client';
 const MULTIPLE_PRODUCERS_MESSAGE = 'Transactional records contained more than one producer ID';
 
-/** The errors of malformed records. */
+/**
+ * Append errors that indicate malformed records. The broker logs their reason if the response has
+ * no message.
+ */
 const MALFORMED_RECORD_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.UNKNOWN_SERVER_ERROR,
   ErrorCode.INVALID_RECORD,
@@ -70,11 +73,11 @@ interface PartitionBatch extends QueuedBatch {
   verification: VerificationResult | undefined;
 }
 
-/** A request on its way through the steps. */
+/** The state of one request, which the functions in `PRODUCE_STEPS` read and update. */
 interface ProduceState {
   readonly request: Request<'produce'>;
   readonly context: RequestContext;
-  /** Each topic and partition once. */
+  /** The request's topics, with repeated topics and partitions merged. */
   readonly topics: readonly Topic[];
   readonly batches: readonly PartitionBatch[];
   /** An error for the whole request, which skips the remaining steps. */
@@ -91,8 +94,8 @@ interface ProduceState {
 }
 
 /**
- * A step returns a promise only if it has to wait. After the steps come `waitForAcknowledgements`
- * and `buildProduceReply`.
+ * One stage in the handling of a request. It returns a promise only if it has to wait. After the
+ * steps come `waitForAcknowledgements` and `buildProduceReply`.
  */
 type ProduceStep = (produceState: ProduceState) => Promise<void> | void;
 
@@ -214,8 +217,8 @@ function validateRecordSets(produceState: ProduceState): void {
       if (producerId < 0 || rejection !== undefined) continue;
       if (!partitionExists(topic, data.index, context)) continue;
 
-      // The coordinator verifies one producer for each request. Batches of a second producer would
-      // be appended on the strength of the first one's transaction.
+      // Refuses transactional batches of more than one producer. The coordinator verifies only one
+      // producer for each request, so the batches of a second one would be appended unverified.
       produceState.producer ??= { producerId, producerEpoch };
       const { producer } = produceState;
       if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) {
@@ -367,8 +370,9 @@ function appendBatch(
 }
 
 /**
- * Whether the topic has fewer replicas than min.insync.replicas. Applies only with a profile of a
- * release that refuses acks=all in this case.
+ * Whether the topic would have fewer replicas than min.insync.replicas in the cluster that this
+ * broker imitates, which then refuses acks=all. False unless `settings.imitatedBrokers` provides
+ * that replication factor.
  */
 function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
   const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(

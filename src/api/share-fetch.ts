@@ -76,7 +76,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     connection: context.connection,
   });
   if ('error' in openResult) {
-    // Delay the response, since clients retry immediately.
+    // Delay this error by maxWaitMs, since clients retry immediately.
     if (openResult.error === ErrorCode.SHARE_SESSION_LIMIT_REACHED) {
       await sleep(request.maxWaitMs, context);
     }
@@ -214,8 +214,8 @@ function checkFetchablePartition(
 }
 
 /**
- * Whether a later response has to include the partition. After an error, the next response includes
- * it once more.
+ * Returns whether an incremental response has to include the partition: if it has records or an
+ * error, or had an error last time. Notes an error in the session for the next response.
  */
 function updateResponseInclusion(
   session: ShareSession,

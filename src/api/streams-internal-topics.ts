@@ -39,8 +39,8 @@ export function startInternalTopicCreation(
 
   const nowMs = context.clock.now();
   const startedTopics = creationTracker.begin(topics, nowMs);
-  // A failure is remembered for two heartbeat intervals, so that the next heartbeat returns it.
-  // After that, the creation is retried.
+  // A failure is remembered for two heartbeat intervals, so that the next heartbeat returns it. A
+  // heartbeat after that time starts a new attempt.
   const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
   if (startedTopics.length > 0) {
     assertNeverRejects(

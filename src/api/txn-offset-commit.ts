@@ -48,7 +48,7 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
       })),
     }));
 
-    // Topics need to be merged only if some of them were refused here.
+    // If no topic or partition was refused here, the coordinator's results are already complete.
     if (requestedTopics.areAllAccepted) {
       return {
         throttleTimeMs: 0,

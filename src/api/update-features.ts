@@ -16,7 +16,8 @@ type FeatureUpdateResult = NonNullable<Response<'updateFeatures'>['results']>[nu
 const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
-  // A release has feature levels if it knows features other than metadata.version (KIP-1022).
+  // Passes an imitated Kafka release on to the controller only if that release knows features other
+  // than metadata.version (KIP-1022).
   const release = context.olderRelease?.behaviourFlags.hasFeatureLevels
     ? context.olderRelease
     : undefined;

@@ -1,6 +1,6 @@
 /**
- * Applies the authorizer to one request. Guards pass the allowed part of the request to the handler
- * and refuse the rest.
+ * Applies the authorizer to one request. A guard is the function that checks the ACLs of one API:
+ * it passes the allowed part of the request to the handler and refuses the rest.
  */
 import {
   AclOperation,
@@ -53,7 +53,10 @@ export class RequestAccess<N extends ApiName> {
     return this.#apiName === apiName;
   }
 
-  /** `checkKind` is set if a denial does not fail the whole request. */
+  /**
+   * `checkKind` tells the authorizer how to log the check. It is set if a denial does not fail the
+   * whole request.
+   */
   isAllowed(
     operation: AclOperation,
     resourceType: ResourceType,
@@ -111,8 +114,9 @@ export class RequestAccess<N extends ApiName> {
   }
 
   /**
-   * Topics with unknown ids count as allowed, since the handler returns an error for them.
-   * With `usesTopicIds`, the request identifies its topics by id instead of by name.
+   * Splits `topics` into those on which the operation is allowed and those on which it is denied.
+   * With `usesTopicIds`, the request identifies its topics by id instead of by name. Topics with
+   * unknown ids count as allowed, since the handler returns an error for them.
    */
   splitTopicsByPermission<T extends { readonly name: string; readonly topicId: string }>(
     operation: AclOperation,

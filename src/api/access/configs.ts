@@ -1,6 +1,6 @@
 /**
- * Guards of requests for configs. Configs of brokers and client metrics need permissions on the
- * cluster.
+ * Guards (ACL checks before the handler) of requests for configs. Configs of brokers and client
+ * metrics need permissions on the cluster.
  */
 import { findDuplicates } from '../../basics/duplicates.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
@@ -16,7 +16,10 @@ interface ConfigResource {
 
 type PermissionCheck = RequestAccess<'describeConfigs'>['isAllowed'];
 
-/** Returns NONE for unknown resource types, which the handler refuses. */
+/**
+ * Returns the authorization error for the resource, or NONE if the operation is allowed. Unknown
+ * resource types also get NONE, because the handler refuses them.
+ */
 function authorizeResource(
   { resourceType, resourceName }: ConfigResource,
   operation: AclOperation,
@@ -85,7 +88,8 @@ export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (requ
 };
 
 /**
- * Apache Kafka's brokers refuse these resource types without a message, and its controller refuses
+ * The resource types whose authorization error in a change of configs has no message. This matches
+ * Apache Kafka, whose brokers refuse these types without a message, and whose controller refuses
  * the others with one.
  */
 const TYPES_WITHOUT_ERROR_MESSAGE: ReadonlySet<number> = new Set([

@@ -1,4 +1,4 @@
-/** Guards of requests for consumer groups (KIP-848). */
+/** Guards (ACL checks before the handler) of requests for consumer groups (KIP-848). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
@@ -52,8 +52,9 @@ type GroupDescribeApiName = 'consumerGroupDescribe' | 'shareGroupDescribe' | 'st
 type DescribedGroup<N extends GroupDescribeApiName> = Response<N>['groups'][number];
 
 /**
- * `redactGroup` returns the replacement for a group that has topics which the client may not
- * describe.
+ * Creates the guard of an API that describes groups. It requires DESCRIBE on each group, and on the
+ * topics that `listTopics` finds in the group's description. If a topic is denied, the result of
+ * `redactGroup` replaces that description.
  */
 export function createGroupDescribeGuard<N extends GroupDescribeApiName>(
   listTopics: (group: DescribedGroup<N>) => readonly string[],

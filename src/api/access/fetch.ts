@@ -1,13 +1,16 @@
 /**
- * Finds unreadable topics of a fetch. Handlers call it, since the requests of a session do not name
- * all of its topics.
+ * Finds the topics of a fetch that the requester may not read. Handlers make this check themselves,
+ * since an incremental request does not name all topics of its fetch session.
  */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { RequestContext, FetchContext } from '../context.ts';
 
 const NO_UNREADABLE_TOPICS: ReadonlySet<string> = new Set();
 
-/** A follower needs the permission CLUSTER_ACTION for all topics. */
+/**
+ * A consumer needs READ on each topic. A follower needs CLUSTER_ACTION on the cluster instead;
+ * without it, all topics are unauthorized.
+ */
 export function findUnauthorizedFetchTopics(
   { partitions }: FetchContext,
   isFollower: boolean,

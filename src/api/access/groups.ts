@@ -1,4 +1,6 @@
-/** Guards of requests for groups, their members and their offsets. */
+/**
+ * Guards (ACL checks before the handler) of requests for groups, their members and their offsets.
+ */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
@@ -201,7 +203,8 @@ function guardSingleGroupOffsetFetch(
 
     const fetchedTopics = response.topics ?? [];
     if (topics === null) {
-      // The client named no topics, so an error for a denied topic would reveal its name.
+      // Denied topics are left out without an error. The client named no topics, so an error would
+      // reveal a topic's name.
       const topicSplit = access.splitByPermission(
         AclOperation.DESCRIBE,
         TOPIC,

@@ -1,6 +1,7 @@
 /**
- * Finds the permissions without which a request is refused, also on a broker without ACLs. The
- * guards run without their handlers, and ask an authorizer that records each requested permission.
+ * Finds the permissions without which a request would be refused; this also works on a broker
+ * without ACLs. The API's guard (its ACL check) runs without the handler, and asks an authorizer
+ * that records the permissions.
  */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -33,7 +34,10 @@ export const APIS_AUTHORIZED_BY_RESPONSE: ReadonlySet<ApiName> = new Set([
   'streamsGroupDescribe',
 ]);
 
-/** Pass a `response` only for `APIS_AUTHORIZED_BY_RESPONSE`. */
+/**
+ * Lists the permissions that the request needs. Pass a `response` only for
+ * `APIS_AUTHORIZED_BY_RESPONSE`.
+ */
 export function listRequiredPermissions<N extends ApiName>(
   name: N,
   request: Request<N>,
@@ -74,7 +78,8 @@ function createRecordingAuthorizer(permissions: Permission[]): Authorizer {
       for (const resourceName of names) permissions.push({ operation, resourceType, resourceName });
       return new Set(names);
     },
-    // Only InitProducerId asks this, as the alternative to IDEMPOTENT_WRITE.
+    // Only InitProducerId calls this, to accept WRITE on any topic in place of IDEMPOTENT_WRITE.
+    // Both are recorded as IDEMPOTENT_WRITE.
     allowsAny: () => {
       permissions.push(IDEMPOTENT_WRITE_PERMISSION);
       return true;
@@ -93,7 +98,7 @@ export interface TopicReference {
   readonly topicId?: string;
 }
 
-/** Returns undefined for an unknown id. */
+/** Returns the topic's name, or undefined for an unknown id. */
 export const resolveTopicReference = (
   { name, topic, topicId = '' }: TopicReference,
   topicsById: Pick<ReadonlyMap<string, { readonly name: string }>, 'get'>,

@@ -1,4 +1,4 @@
-/** Guards of requests for share groups (KIP-932). */
+/** Guards (ACL checks before the handler) of requests for share groups (KIP-932). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
@@ -101,7 +101,8 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
       if (groupResult.errorCode !== ErrorCode.NONE) return groupResult;
 
       if (group.topics === null) {
-        // The client named no topics, so an error for a denied topic would reveal its name.
+        // Denied topics are left out without an error. The client named no topics, so an error
+        // would reveal a topic's name.
         const { allowed } = access.splitByPermission(
           AclOperation.DESCRIBE,
           TOPIC,
@@ -119,7 +120,10 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
   });
 };
 
-/** Hides the id of the topic as well. */
+/**
+ * Builds the result for a topic that the client may not describe: an error for each partition, and
+ * the zero id in place of the topic's id.
+ */
 function buildDeniedTopicOffsets({
   topicName,
   partitions,
@@ -208,8 +212,8 @@ export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupO
 };
 
 /**
- * Adds a message to each partition of a denied request. Other errors that fail these requests as a
- * whole have no message.
+ * Requires CLUSTER_ACTION. A denial gets an error message in each partition, unlike other errors
+ * that fail these requests as a whole.
  */
 export function guardShareStateChange<
   N extends 'initializeShareGroupState' | 'deleteShareGroupState',

@@ -1,4 +1,4 @@
-/** Guards of requests for streams groups (KIP-1071). */
+/** Guards (ACL checks before the handler) of requests for streams groups (KIP-1071). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findTopologyTopicsProblem, listTopologyTopics } from '../streams-group-heartbeat.ts';

@@ -94,7 +94,10 @@ const requireClusterPermissionWithMessage =
       ? access.handle(request)
       : access.buildMissingPermissionResponse(operation, request);
 
-/** If the protocol is disabled, the handler returns that error to every requester. */
+/**
+ * Applies `guard` only if the group protocol is enabled. Otherwise the handler returns the error
+ * for a disabled protocol, whatever permissions the requester has.
+ */
 const guardIfProtocolEnabled =
   <N extends ApiName>(
     protocol: GroupProtocol,
@@ -230,8 +233,8 @@ function withGuard<N extends ApiName>(
 }
 
 /**
- * Repeats the checks of a request that the controller has refused, so that the client's own broker
- * learns of the denials.
+ * Repeats the permission checks of a forwarded request that the controller has refused, so that the
+ * authorizer of the forwarding broker also sees the denials.
  */
 export function repeatAuthorizationChecks<N extends ApiName>(
   name: N,
@@ -244,7 +247,8 @@ export function repeatAuthorizationChecks<N extends ApiName>(
     allowed: (requester, operation, type, names, logContext) =>
       authorizer.allowed(requester, operation, type, names, {
         apiName: name,
-        // A denial still refuses the client, but is not logged as an unauthorized attempt.
+        // The denial counts as a refusal of the client, but is not logged as an unauthorized
+        // attempt.
         kind: 'denialRefusesQuietly',
         ...logContext,
       }),
@@ -254,7 +258,10 @@ export function repeatAuthorizationChecks<N extends ApiName>(
   runGuardWithoutHandler(name, request, context, nonLoggingAuthorizer);
 }
 
-/** Only asks the authorizer. With a `reply`, the guard also checks the resources in it. */
+/**
+ * Runs the guard of a request only for its calls to `authorizer`. The handler is replaced by one
+ * that returns `reply`; if that is given, the guard also checks the resources in it.
+ */
 export function runGuardWithoutHandler<N extends ApiName>(
   name: N,
   request: Request<N>,

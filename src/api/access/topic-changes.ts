@@ -1,6 +1,6 @@
 /**
- * Guards of the requests that create topics, add partitions and delete topics. The handler refuses
- * repeated topics.
+ * Guards (ACL checks before the handler) of the requests that create topics, add partitions and
+ * delete topics. Topics that a request repeats are left to the handler, which refuses them.
  */
 import { findDuplicates } from '../../basics/duplicates.ts';
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
@@ -72,8 +72,8 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
 };
 
 /**
- * An error for the whole request. It replaces all other errors in the response, including
- * authorization errors.
+ * Whether the error of one topic stands for the whole request. Such an error replaces all other
+ * results in the response, including authorization errors.
  */
 const isRequestLevelError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
   errorCode === ErrorCode.POLICY_VIOLATION || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;

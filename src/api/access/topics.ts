@@ -1,6 +1,6 @@
 /**
- * Guards of requests for topics. Responses combine the errors for refused topics with the handler's
- * results.
+ * Guards (ACL checks before the handler) of requests for topics. Responses combine the errors for
+ * refused topics with the handler's results.
  */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -277,7 +277,10 @@ function withAuthorizedOperations(
   };
 }
 
-/** Pages contain only topics that the requester may describe. */
+/**
+ * Filters the topics before the handler splits them into pages, so that denied topics take up no
+ * room in a page.
+ */
 export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPartitions'> = (
   request,
   access,

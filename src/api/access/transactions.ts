@@ -1,4 +1,4 @@
-/** Guards of requests for transactional ids and producers. */
+/** Guards (ACL checks before the handler) of requests for transactional ids and producers. */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { buildNotAttemptedResults } from '../add-partitions-to-txn.ts';

@@ -1,7 +1,7 @@
 /**
- * The configs of an older release: defaults that differed, and topic configs that did not exist
- * yet, or no longer exist. Topics store only today's configs, so that their data can be used
- * without the older release.
+ * The configs of an imitated older Kafka release: defaults that differed, and configs that did not
+ * exist yet, or no longer exist. Topics store only the configs of the newest release ("today's"),
+ * so that their data can also be used without the imitation.
  */
 import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
@@ -78,7 +78,8 @@ function buildOlderConfigs(
 ): OlderConfigs {
   const configs = new Map([...currentNames].map((name): [string, OlderConfig] => [name, { name }]));
 
-  // A config with a first release exists only if one of its rows covers the imitated release.
+  // Removes each config that has a row with `since`. The next loop adds it back if one of its rows
+  // covers the imitated release.
   for (const { name, since: sinceRelease } of olderDefinitions) {
     if (sinceRelease !== undefined) configs.delete(name);
   }
@@ -135,7 +136,8 @@ export function toCurrentReleaseConfigs<C extends NamedValue>(
 
   if (formerMin === undefined || config.value === null) return [config];
 
-  // A value that only the older release allows is raised to today's minimum, as in `[1,...]`.
+  // A value that only the older release allows is raised to today's minimum. That is read from the
+  // config's range of valid values, a text such as `[1,...]`.
   const validRangeText = TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '';
   const currentMin = Number(/^\[(-?\d+)/.exec(validRangeText)?.[1]);
 

@@ -30,7 +30,10 @@ const METADATA_VERSION_FEATURE = FEATURES.find(({ name }) => name === METADATA_V
 const isInRange = (level: number, { min, max } = { min: 0, max: 0 }): boolean =>
   level >= min && level <= max;
 
-/** Metadata records contain neither kraft.version nor level 0. */
+/**
+ * Selects the levels to store in the metadata log, whose records contain neither kraft.version nor
+ * level 0.
+ */
 const selectStorableLevels = (levels: ReadonlyMap<string, number>) =>
   new Map([...levels].filter(([name, level]) => name !== KRAFT_VERSION && level > 0));
 
@@ -99,8 +102,9 @@ export function buildReleaseFeatures(
 }
 
 /**
- * Before 4.0, only KRaft has a feature: the metadata version. Clients see its level, and the log
- * stores today's levels.
+ * Builds the features of a release before 4.0, which has only metadata.version, and only with
+ * KRaft. Clients are told that release's level, while the metadata log stores the levels of the
+ * newest release.
  */
 export function buildFeaturesBeforeKafka4(
   isReleaseAtLeast: ReleaseAtLeastCheck,

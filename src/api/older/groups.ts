@@ -1,4 +1,6 @@
-/** What group coordinators did before Apache Kafka 4. */
+/**
+ * Wraps group handlers, so that they answer like the group coordinators of Apache Kafka before 4.0.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type RequestContext, type Handler, NO_REPLY, type Reply } from '../context.ts';
 import { toGroupClientInfo } from '../shared/group-client.ts';
@@ -6,7 +8,10 @@ import { toGroupClientInfo } from '../shared/group-client.ts';
 const COMPLETING_REBALANCE_STATE = 'CompletingRebalance';
 const EMPTY_BUFFER = Buffer.alloc(0);
 
-/** Deletes an empty group with its last offset, even if a member is about to join. */
+/**
+ * After offsets were deleted, runs the group's expiry at once. So an empty group is deleted with
+ * its last offset, even if a member is about to join.
+ */
 export function withEmptyGroupDeletion(handler: Handler<'offsetDelete'>): Handler<'offsetDelete'> {
   return async (request, context) => {
     const reply = await handler(request, context);
@@ -21,7 +26,10 @@ export function withEmptyGroupDeletion(handler: Handler<'offsetDelete'>): Handle
 const hasNoError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
   errorCode === ErrorCode.NONE;
 
-/** In every version, a commit of a member to an unknown group returns ILLEGAL_GENERATION. */
+/**
+ * Replaces GROUP_ID_NOT_FOUND with ILLEGAL_GENERATION, which these releases return in every version
+ * of OffsetCommit if a member commits to an unknown group.
+ */
 export function withoutGroupNotFoundError(
   handler: Handler<'offsetCommit'>,
 ): Handler<'offsetCommit'> {
@@ -37,8 +45,8 @@ const MEMBERSHIP_ERRORS: readonly number[] = [
 ];
 
 /**
- * For releases that refuse every commit while the group is completing a rebalance, before they
- * check the member.
+ * Returns REBALANCE_IN_PROGRESS instead of an error about the member or generation while the group
+ * is completing a rebalance. For releases that check the group's state before the member.
  */
 export function withRebalanceCheckedBeforeMember(
   handler: Handler<'offsetCommit'>,
@@ -75,7 +83,10 @@ async function isCompletingRebalance(groupId: string, context: RequestContext): 
   return group?.groupState === COMPLETING_REBALANCE_STATE;
 }
 
-/** Returns the same reply if it has none of the errors. */
+/**
+ * Replaces `errorsToReplace` with `errorCode` in the partitions. Returns the same object if no
+ * partition has one of these errors.
+ */
 function replaceErrorCodes(
   reply: Reply<'offsetCommit'>,
   errorsToReplace: readonly number[],
@@ -97,8 +108,8 @@ function replaceErrorCodes(
 }
 
 /**
- * Shows assignments only of stable groups. Some releases call the state CompletingRebalance
- * AwaitingSync.
+ * Empties the members' assignments unless the group is stable. For some releases, also renames the
+ * state CompletingRebalance to AwaitingSync.
  */
 export function withOlderGroupDescriptions(
   handler: Handler<'describeGroups'>,

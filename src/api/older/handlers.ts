@@ -1,6 +1,7 @@
 /**
- * Handlers for the versions that only older releases serve. Newer versions go on to the usual
- * handlers unchanged.
+ * Builds the handlers of a broker that imitates an older Kafka release. They wrap the usual
+ * handlers to adapt configs, errors and messages, and add the API versions that only older releases
+ * support.
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import type { Handler, HandlerTable, OlderRelease } from '../context.ts';

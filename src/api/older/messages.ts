@@ -1,6 +1,6 @@
 /**
- * The error messages of releases with ZooKeeper, where the test suites of their clients compare
- * them.
+ * Rewords error messages to those of Kafka releases with ZooKeeper. Covers the messages that the
+ * test suites of client libraries compare.
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -9,7 +9,10 @@ import { type Handler, NO_REPLY, type Reply } from '../context.ts';
 /** Receives today's message of a result, and returns that of the older release. */
 type ErrorMessageRewriter = (message: string, errorCode: number) => string | null;
 
-/** Today's messages, and those of ZooKeeper clusters from 1.0 on. */
+/**
+ * Pairs of a pattern for this broker's usual message, and the message that ZooKeeper clusters from
+ * release 1.0 on have instead.
+ */
 const ZOOKEEPER_MESSAGE_REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [
     /^Unable to replicate the partition .* factor of (\d+) cannot be reached because only (\d+) broker[^.]*\./,

@@ -1,7 +1,7 @@
 /**
- * OffsetCommit and OffsetFetch, version 0: offsets that brokers store in ZooKeeper, apart from
- * those of later versions and without a coordinator. Blumfeld keeps them in memory. Brokers with
- * KRaft refuse these requests.
+ * OffsetCommit and OffsetFetch, version 0. Kafka stores these offsets in ZooKeeper, without a
+ * coordinator, and separately from the offsets of later versions. Blumfeld keeps them in memory. If
+ * it imitates a release with KRaft, it refuses these requests.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext, Handler, HandlerTable, OlderRelease } from '../context.ts';
@@ -14,7 +14,10 @@ export function createOlderOffsetHandlers({
 }: OlderRelease): Pick<HandlerTable, 'offsetCommit' | 'offsetFetch'> {
   const offsetsByKey = new Map<string, number>();
 
-  /** The partition's key for the group, or the error of a partition that cannot have offsets. */
+  /**
+   * Returns the key in `offsetsByKey` for the group and partition, or an error code if the
+   * partition cannot have offsets.
+   */
   const buildOffsetKey = (
     groupId: string,
     topic: string,

@@ -36,7 +36,10 @@ export function handleOlderProduce(
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', ({ index }) => index);
   if (hasUnreadableMessage(topics, context)) return buildCorruptMessageReply(topics, request.acks);
 
-  /** Partitions to which nothing is appended. */
+  /**
+   * The responses for partitions whose records are refused or empty, and so are not passed to
+   * `currentHandler`.
+   */
   const earlyResponsesByPartition = new Map<Topic['partitionData'][number], PartitionResponse>();
   const topicData = topics.map((topic) => ({
     ...topic,
@@ -75,7 +78,10 @@ export function handleOlderProduce(
   return reply instanceof Promise ? reply.then(mergeResponses) : mergeResponses(reply);
 }
 
-/** Checks as many messages as the imitated release reads before it appends any. */
+/**
+ * Whether the request has a malformed message among those that the imitated release reads before it
+ * appends any: none, the first of each partition, or all.
+ */
 function hasUnreadableMessage(topics: readonly Topic[], context: RequestContext): boolean {
   const { readsFirstMessage = true, readsAllMessages = false } =
     context.olderRelease?.behaviourFlags ?? {};
@@ -91,8 +97,8 @@ function hasUnreadableMessage(topics: readonly Topic[], context: RequestContext)
 }
 
 /**
- * Whether a message, or only the first one, has an invalid size or magic. Since 2.1, this refuses
- * the whole request.
+ * Whether a message has an invalid size or magic. Checks only the first one unless
+ * `shouldCheckAllMessages` is set. From Kafka 2.1 on, such a message fails the whole request.
  */
 function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
   try {
@@ -136,10 +142,14 @@ function checkFormats({ topicData }: Request<'produce'>, apiVersion: number): vo
   }
 }
 
-/** For releases that do not know INVALID_RECORD. */
+/**
+ * Replaces INVALID_RECORD with CORRUPT_MESSAGE, for releases that do not know the former. Also
+ * imitates how the oldest of them check message formats and acks.
+ */
 export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): Handler<'produce'> {
   return (request, context) => {
-    // Before 2.0, Produce first checks that the topic exists, not the partition.
+    // With `checksOnlyTopics` (before Kafka 2.0), invalid acks are reported even for a missing
+    // partition, as long as its topic exists.
     const { answersOlderFormats: respondsToOlderFormats = true, checksOnlyTopics = false } =
       context.olderRelease?.behaviourFlags ?? {};
     if (!respondsToOlderFormats) checkFormats(request, context.apiVersion);

@@ -1,7 +1,7 @@
 /**
- * An older release that this broker imitates for its clients. Everything that differs between
- * releases is data of this object, and read where the decision is made. Loaded only if a release is
- * chosen.
+ * Builds the `OlderRelease` for a name such as `kafka:2.8`: the Kafka release that this broker
+ * imitates for its clients. That object holds the differences between releases as data, and
+ * handlers read it where they need it. This file is loaded only if a release is chosen.
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import { APIS } from '../../wire/generated/apis.ts';
@@ -35,7 +35,10 @@ const RELEASE_NAMES = RELEASES.map(
 
 const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/;
 
-/** Where the user has named the release, for the error about an unknown one. */
+/**
+ * Describes where the user has named the release, so that the error about an unknown release can
+ * refer to that place.
+ */
 interface ReleaseOrigin {
   readonly sourceNounInError: 'option' | 'member';
   readonly createError: (problem: string) => SettingsError;
@@ -47,8 +50,9 @@ const LIKE_OPTION: ReleaseOrigin = {
 };
 
 /**
- * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a
- * cluster with ZooKeeper. `featureLevels` override the release's default levels of features.
+ * Parses a name such as `kafka:2.8`, `kafka:2.8.2` or `kafka:3.9-kraft`. Up to 3.9, a name without
+ * `-kraft` stands for a cluster with ZooKeeper. `featureLevels` override the release's default
+ * levels of features.
  */
 export function parseOlderRelease(
   text: string,

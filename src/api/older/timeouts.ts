@@ -1,6 +1,7 @@
 /**
- * CreateTopics, DeleteTopics and CreatePartitions without a timeout. Brokers with ZooKeeper do not
- * wait for the controller then: they return REQUEST_TIMED_OUT, although the change is made.
+ * Imitates CreateTopics, DeleteTopics and CreatePartitions with a timeoutMs of 0 or less. Brokers
+ * with ZooKeeper do not wait for the controller then: they return REQUEST_TIMED_OUT, although the
+ * change is made.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY } from '../context.ts';

@@ -95,8 +95,8 @@ function createDuplicateCheck<T>(
 }
 
 /**
- * Brokers with ZooKeeper return `true` for a new topic with the value `TRUE`, and those with KRaft
- * return the given text.
+ * Normalizes the value of a new topic's config, as brokers with ZooKeeper do: `TRUE` becomes
+ * `true`. Brokers with KRaft return the text of the request.
  */
 function withParsedValue<C extends PartialDescribedConfig>(config: C): C {
   const definition = TOPIC_CONFIGS_BY_NAME.get(config.name ?? '');
@@ -134,8 +134,8 @@ type ConfigEntries = readonly {
 type ConfigOwnerType = 'topic' | 'broker';
 
 /**
- * Translates the configs of the older release into today's. Logs a warning for each value that is
- * changed or has no effect.
+ * Translates the configs of the older release into today's. Logs a warning if a value is changed or
+ * has no effect, unless it is the release's default or is being deleted.
  */
 function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   configs: readonly C[],
@@ -230,7 +230,10 @@ function withOlderError(
 
 type AlterConfigsApiName = 'alterConfigs' | 'incrementalAlterConfigs';
 
-/** For AlterConfigs and IncrementalAlterConfigs. */
+/**
+ * Wraps the handler of AlterConfigs or IncrementalAlterConfigs. Refuses topic and group configs
+ * that the release does not accept, and translates topic and broker configs into today's.
+ */
 export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
   handler: Handler<N>,
   release: OlderRelease,
@@ -341,7 +344,10 @@ const LISTENER_PREFIX_PATTERN =
 
 type PartialDescribedConfig = Partial<Pick<DescribedConfig, 'name' | 'value' | 'configSource'>>;
 
-/** The configs that have replaced this one (`now`), and that the release does not have yet. */
+/**
+ * Returns the configs that have replaced `name` in later releases (its field `now`), as far as the
+ * imitated release does not have them yet.
+ */
 const findSuccessorsUnknownToRelease = (
   name: string,
   olderConfigs: OlderConfigs,
@@ -349,8 +355,8 @@ const findSuccessorsUnknownToRelease = (
   olderConfigs.get(name)?.now?.filter((successor) => !olderConfigs.has(successor)) ?? [];
 
 /**
- * Expresses the configs of a topic or broker by those of the older release. A config that no longer
- * exists has the value of its successor, or else its default.
+ * Translates today's configs of a topic or broker into those of the older release. A config that no
+ * longer exists gets the value of its successor if that is set, or else its old default.
  */
 function translateToOlderConfigs<C extends PartialDescribedConfig>(
   configs: readonly C[],

@@ -3,8 +3,8 @@ import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
 
 /**
- * Creates the error response of an API. `message` adds details to the error code. The caller adds
- * the throttle time.
+ * Creates the error response of an API. `message` is the text that explains this particular error,
+ * or null. The caller adds the throttle time.
  */
 export type ErrorResponseBuilder<N extends ApiName> = (
   request: ApiTypes[N]['request'],
@@ -17,7 +17,7 @@ export type ErrorResponseBuilderTable = { readonly [N in ApiName]: ErrorResponse
 
 export const buildErrorCodeOnly = (_request: unknown, errorCode: number) => ({ errorCode });
 
-/** The error message is null unless there are details. */
+/** Passes the given message on, even if it is null. */
 export const buildErrorWithOptionalMessage = (
   _request: unknown,
   errorCode: number,
@@ -28,7 +28,7 @@ export const buildErrorWithOptionalMessage = (
   errorMessage,
 });
 
-/** The error message is Kafka's default text unless there are details. */
+/** Uses Kafka's default text for the error code if the given message is null. */
 export const buildErrorWithMessageOrDefault = (
   _request: unknown,
   errorCode: number,
@@ -39,7 +39,7 @@ export const buildErrorWithMessageOrDefault = (
   errorMessage: message ?? getDefaultErrorMessage(errorCode),
 });
 
-/** The error message is always Kafka's default text. */
+/** Uses Kafka's default text for the error code, and ignores any given message. */
 export const buildErrorWithDefaultMessage = (_request: unknown, errorCode: number) => ({
   errorCode,
   errorMessage: getDefaultErrorMessage(errorCode),

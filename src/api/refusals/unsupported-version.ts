@@ -1,6 +1,6 @@
 /**
- * The response to an unsupported version. Only ApiVersions has such a response, which every client
- * can read (KIP-511).
+ * Handles a request in an unsupported version. ApiVersions gets an error response in version 0,
+ * which every client can read (KIP-511). For other APIs, the connection is closed.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {

@@ -34,8 +34,8 @@ const OPERATIONS_BY_RESOURCE_TYPE: ReadonlyMap<ResourceType, readonly AclOperati
 ]);
 
 /**
- * Bit fields with every operation. Guards replace them by the operations that the authorizer
- * allows.
+ * Bit fields with every operation. Handlers return these, and the ACL checks in `access/` replace
+ * them by the operations that the authorizer allows.
  */
 export const ALL_TOPIC_OPERATIONS = buildOperationsBitField(ResourceType.TOPIC);
 export const ALL_GROUP_OPERATIONS = buildOperationsBitField(ResourceType.GROUP);

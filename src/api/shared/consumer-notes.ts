@@ -1,7 +1,7 @@
 /**
- * The latest fetch and the latest assignment of each connection. A test can ask whether a consumer
- * has found its start positions. These notes answer that even if the consumer's fetch began before
- * the question.
+ * Records the latest fetch and the latest assignment of each connection. The test library uses them
+ * to tell whether a consumer has found its start positions, even if its fetch began before the test
+ * asked.
  */
 import type { FetchedPartition, RequestContext } from '../context.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Under `blumfeld check`, the topics of the profile exist from the start. A test's first
- * CreateTopics request for such a topic still succeeds, instead of getting TOPIC_ALREADY_EXISTS.
+ * `blumfeld check` creates the topics of a profile (the recorded setup of a real cluster) at
+ * startup. A test's first CreateTopics request for such a topic still succeeds, instead of getting
+ * TOPIC_ALREADY_EXISTS.
  */
 import type { TopicCreationRules } from '../../config/reader.ts';
 import { buildConfigLayers } from '../../config/valid-layers.ts';

@@ -1,4 +1,4 @@
-/** What the group coordinator knows about the clients of group members. */
+/** Extracts the details of a request's client that the group coordinator needs. */
 import { formatJavaAddress } from '../../basics/java-address.ts';
 import type { RequestContext } from '../context.ts';
 

@@ -26,8 +26,8 @@ export class LeaderHints {
   }
 
   resolveLeader(topic: string, index: number): LeaderHint {
-    // Reads the leader from the metadata image, which already has the latest one. While this broker
-    // catches up, its local replica still passes through each former leader.
+    // Reads the leader from the metadata image, not from the local replica. While this broker
+    // catches up with the metadata log, the replica may still have a former leader.
     const partitionImage = this.#context.image.partition(topic, index);
     const leaderId = partitionImage?.leader ?? -1;
     const leaderEpoch = partitionImage?.leaderEpoch ?? -1;

@@ -1,18 +1,21 @@
 /**
- * Waits until a broker's copy of the metadata has all acknowledged changes. Blumfeld's control
- * interface promises such reads. So do imitated releases with ZooKeeper, whose brokers read
- * configs, ACLs and quotas directly from ZooKeeper.
+ * Waits until a broker's copy of the metadata has all changes that the controller has acknowledged.
+ * Blumfeld's control interface needs this for up-to-date reads. So do imitated releases with
+ * ZooKeeper, whose brokers read configs, ACLs and quotas directly from ZooKeeper.
  */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import type { BrokerServices } from '../context.ts';
 
 /**
- * After this time, for example without a controller, the broker responds with the metadata that it
- * has.
+ * The longest wait for the metadata, for example without a controller. After it, the broker
+ * responds with the metadata that it has.
  */
 export const METADATA_CATCH_UP_TIMEOUT_MS = 3000;
 
-/** Resolves with false if the broker has not caught up in time. */
+/**
+ * Resolves with true once the broker has caught up, and with false after a timeout or a failure.
+ * Returns undefined if there is nothing to wait for.
+ */
 export function waitForMetadataCatchUp({
   controller,
   clock,

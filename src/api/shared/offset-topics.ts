@@ -33,7 +33,10 @@ interface TopicResponse {
 
 type ReadableTopicsFilter = (names: readonly string[]) => ReadonlySet<string>;
 
-/** Returns undefined if the requester may read all topics. */
+/**
+ * Returns a function that selects the topic names which the requester may read. Undefined if the
+ * broker checks no ACLs.
+ */
 export function createReadableTopicsFilter(
   { authorizer, requester }: RequestContext,
   requestName: string,

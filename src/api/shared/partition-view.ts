@@ -1,4 +1,7 @@
-/** Partitions and brokers as the client's listener shows them. */
+/**
+ * Finds the live brokers and the offline replicas for a client. A broker counts as alive if it is
+ * not fenced and has the listener that the client uses.
+ */
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 import type { RequestContext, Endpoint } from '../context.ts';
@@ -11,15 +14,15 @@ export function listAliveBrokers(context: RequestContext): readonly Endpoint[] {
 }
 
 /**
- * Any live broker forwards requests to the controller (KIP-590), so responses report this one as
- * the controller.
+ * Returns the broker to report as the controller: this one if it is alive, or else the first live
+ * one. Any live broker will do, because it forwards requests to the controller (KIP-590).
  */
 export function chooseAdvertisedControllerId(context: RequestContext): number {
   if (findAliveBrokerEndpoint(context.nodeId, context) !== undefined) return context.nodeId;
   return listAliveBrokers(context)[0]?.nodeId ?? NO_BROKER;
 }
 
-/** Looks up each broker only once per request. */
+/** Tells which brokers are alive, and caches the answers. Use one instance for each request. */
 export class BrokerLivenessLookup {
   readonly #context: RequestContext;
   readonly #isAliveByBrokerId = new Map<number, boolean>();

@@ -14,9 +14,15 @@ type ProduceTopicResponses = Response<'produce'>['responses'];
 
 export type ProducePartitionResponse =
   ProduceTopicResponses[number]['partitionResponses'][number] & {
-    /** May change until the response is sent. */
+    /**
+     * Writable, because the outcome may become known only after the append, while the response
+     * waits.
+     */
     errorCode: ErrorCode;
-    /** Why the log has refused the records, also if the response has no place for it. */
+    /**
+     * Why the log has refused the records. It is not sent to the client, and is set even if
+     * `errorMessage` is null.
+     */
     readonly reason?: string | null;
   };
 
@@ -63,8 +69,8 @@ export function buildProduceError(
 }
 
 /**
- * There is no log start offset if the log is missing or the records are invalid. Only record errors
- * have a message.
+ * Builds the response for records that the log has refused. It has a message only if single records
+ * are invalid, and no log start offset for `ERRORS_WITHOUT_LOG_START_OFFSET`.
  */
 export function buildLogAppendError(
   index: number,
@@ -86,7 +92,7 @@ export function buildLogAppendError(
 }
 
 /**
- * For a batch that the transaction coordinator did not verify. Source:
+ * Builds the error response for a batch that the transaction coordinator did not verify. Source:
  * ReplicaManager.handleProduceAppend.
  */
 export function buildTxnVerificationError(

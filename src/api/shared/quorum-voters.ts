@@ -27,7 +27,10 @@ export function buildUnsupportedVoterChangeError(
   return { error: ErrorCode.UNSUPPORTED_VERSION, message };
 }
 
-/** `action` completes the error message: adding or removing. */
+/**
+ * Returns the error of a request that is invalid whichever voters the quorum has, or undefined.
+ * `action` is used in the error messages.
+ */
 export function validateVoterChange(
   request: Voter & { readonly clusterId: string | null },
   action: 'adding' | 'removing',

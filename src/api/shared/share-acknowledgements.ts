@@ -28,8 +28,8 @@ const RENEW_ACKNOWLEDGE_TYPE = 4;
 const RENEW_FROM_VERSION = 2;
 
 /**
- * Resolves once all accepted acknowledgements are persisted. The requester may not read the topics
- * in `unreadableTopicNames`.
+ * Validates and applies the acknowledgements of a request. Resolves once the accepted ones are
+ * persisted. Topics in `unreadableTopicNames` get TOPIC_AUTHORIZATION_FAILED.
  */
 export async function applyShareAcknowledgements(
   member: ShareMember,

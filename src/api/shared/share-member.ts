@@ -1,4 +1,7 @@
-/** Checks the group and topics of ShareFetch and ShareAcknowledge requests (KIP-932). */
+/**
+ * Common parts of ShareFetch and ShareAcknowledge (KIP-932): validates the member, and groups the
+ * results by topic.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext } from '../context.ts';
 import { isValidShareMemberId } from '../share-group-heartbeat.ts';

@@ -11,8 +11,9 @@ import { runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { RequestContext, Handler, Reply, Request } from '../context.ts';
 
 /**
- * Any state may change at a `yield`, so `generateSteps` looks up each partition in the step that
- * answers for it.
+ * Creates a handler that runs the generator `generateSteps`, and lets other requests run at a
+ * `yield` when its time slice is used up. Any state may change there, so the generator must look up
+ * a partition and use it without a `yield` in between.
  */
 export const createTimeSlicedHandler =
   <N extends ApiName>(
@@ -28,7 +29,7 @@ export const createTimeSlicedHandler =
     );
     if (!(wrappedReply instanceof Promise)) return wrappedReply[0];
 
-    // A controller listener has no partitions.
+    // `partitions` is missing in the context of a controller listener.
     const { partitions } = context as Partial<RequestContext>;
     const trackedReply = partitions?.trackPendingWork(wrappedReply) ?? wrappedReply;
     return trackedReply.then(([reply]) => reply);

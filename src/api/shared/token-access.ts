@@ -6,8 +6,8 @@ import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { RequestContext } from '../context.ts';
 
 /**
- * Only clients that authenticated without a token may request tokens. For a forwarded request, the
- * forwarding broker has already checked the security protocol.
+ * Refuses clients that are not authenticated, or that authenticated with a delegation token. For a
+ * forwarded request, the forwarding broker has already checked the security protocol.
  */
 export function canRequestTokens({ principal, securityProtocol, isForwarded }: Requester): boolean {
   if (principal.tokenAuthenticated === true) return false;

@@ -5,7 +5,10 @@ import type { ClientTransactionSupport } from '../context.ts';
 const IMPLICIT_ADD_PARTITION_FROM_VERSION = 12;
 const ABORTABLE_ERROR_FROM_VERSION = 11;
 
-/** Returns undefined for a truncated batch, since its header cannot be trusted. */
+/**
+ * Returns the first batch if it is transactional. Returns undefined otherwise, and also for a
+ * truncated batch, since its header cannot be trusted.
+ */
 export function readTransactionalBatch(records: Buffer | null): RecordBatch | undefined {
   if (records === null || records.length < BATCH_HEADER_BYTES) return undefined;
   if (readCompleteBatchSize(records, 0) === undefined) return undefined;

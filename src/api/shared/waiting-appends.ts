@@ -1,8 +1,8 @@
 /**
- * Appends the batches of a Produce request in their order, without blocking other clients. A batch
- * waits for a worker thread if it is large. It waits for its turn if earlier batches have used up
- * the time slice of the event loop. A repeated batch may wait for a read of the log. Most requests
- * never wait, and get no promise.
+ * Appends the batches of a Produce request in their order, without blocking other clients. A large
+ * batch waits for its validation in a worker thread. A batch waits for the next turn of the event
+ * loop if earlier batches have used up the time slice. A batch that a producer has resent may wait
+ * until its earlier batches are read from the log. Most requests do not wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
@@ -27,18 +27,21 @@ type AppendWait =
       readonly kind: 'workerValidation';
       readonly partition: Partition;
       readonly records: Buffer;
-      /** A further check that can reject single records. */
+      /** An additional check of each record, such as the validation of schema ids. */
       readonly recordCheck: PartitionAppendOptions['recordCheck'];
     };
 
-/** An attempt that has to wait has changed nothing, and is repeated afterwards. */
+/**
+ * The result of an append, or what it has to wait for. An attempt that has to wait has changed
+ * nothing, and is repeated afterwards.
+ */
 export type AppendAttempt<T> = { readonly kind: 'done'; readonly result: T } | AppendWait;
 
 export interface QueuedBatch {
   readonly data: Request<'produce'>['topicData'][number]['partitionData'][number];
   /**
-   * The result of the worker thread. The batch goes there again if the config of its topic has
-   * changed meanwhile.
+   * The result of validating the batch in the worker thread. The batch is validated there again if
+   * the config of its topic has changed meanwhile.
    */
   prevalidated: PrevalidationResult | undefined;
   response: ProducePartitionResponse | undefined;
@@ -98,7 +101,10 @@ export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<vo
     : undefined;
 }
 
-/** Sets the `response` of each batch. */
+/**
+ * Calls `append` for each batch in order, and stores the result in the batch's `response`. Returns
+ * a promise only if a batch has to wait.
+ */
 export function appendInOrder<Q extends BatchQueue>(
   queue: Q,
   append: BatchAppender<Q>,
