@@ -25,14 +25,15 @@ const DESCRIBE_QUORUM_REQUEST = {
 const QUORUM_PROBE_INTERVAL_MS = 1000;
 
 /**
- * A broker gets producer ids from the controller, and lets it create the topics of the
- * coordinators.
+ * APIs that are not forwarded to the controller, but may wait for it: a broker gets producer ids
+ * from the controller, and lets it create the topics of the coordinators.
  */
 const CONTROLLER_DEPENDENT_APIS: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
 
 /**
- * Settles like `pendingResponse`, or rejects as soon as the broker reports an outage.
- * `getProbeChannel` must return another channel than the one that `pendingResponse` uses.
+ * Settles like `pendingResponse`, or rejects as soon as the broker reports that there is no active
+ * controller. `getProbeChannel` must return another channel than the one that `pendingResponse`
+ * uses.
  */
 export function rejectOnControllerOutage<T>(
   name: ApiName,

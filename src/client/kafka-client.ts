@@ -1,6 +1,6 @@
 /**
- * A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel
- * for each address and connection key.
+ * A client for any Kafka cluster over TCP. It finds the broker for each request. It keeps one
+ * channel (a connection that reconnects) for each address and `RequestOptions.connectionKey`.
  */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -45,7 +45,10 @@ export interface ClientConfig
   readonly metadataMaxAgeMs?: number | undefined;
   /** Replaces the codecs, for versions that only older releases serve. */
   readonly apis?: typeof APIS;
-  /** Other properties in the file: producer and consumer configs with Java's names. */
+  /**
+   * The remaining entries of the client's properties file: producer and consumer configs with
+   * Java's names.
+   */
   readonly properties: ReadonlyMap<string, string>;
 }
 
@@ -55,7 +58,10 @@ export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
   readonly warn?: (message: string) => void;
 }
 
-/** The caller of a request gets the response when this function has resolved. */
+/**
+ * Called with the response to a request, before the request's caller gets it. The caller waits
+ * until the promise resolves.
+ */
 export type ResponseHook = <N extends ApiName>(
   kafka: Kafka,
   name: N,
@@ -64,8 +70,8 @@ export type ResponseHook = <N extends ApiName>(
 ) => Promise<void>;
 
 /**
- * Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes
- * of a cluster.
+ * The software name and version that this client sends in ApiVersions. Brokers reject requests
+ * without a name, and `blumfeld` is reserved for the nodes of a cluster.
  */
 export const CLIENT_SOFTWARE = {
   clientSoftwareName: 'blumfeld-client',
@@ -126,7 +132,10 @@ export class KafkaClient implements Kafka {
   readonly #closeController = new AbortController();
   #cluster: ClusterMetadata | undefined;
   #metadataExpiresAtMs = 0;
-  /** True once it is known that the brokers do not require a login that the config lacks. */
+  /**
+   * True if the config has a login, or if a broker has answered a request without one. Until then,
+   * a lost connection may mean that the brokers require a login.
+   */
   #isLoginRequirementMet: boolean;
   #hasFoundCoordinator = false;
 
@@ -351,7 +360,9 @@ export class KafkaClient implements Kafka {
     }
   }
 
-  /** Pending and later requests fail, with an error that is not retriable. */
+  /**
+   * Closes all connections. Pending and later requests fail with an error that is not retriable.
+   */
   close(): void {
     this.#closeController.abort();
     for (const channel of this.#channels.values()) channel.close();
@@ -453,7 +464,9 @@ export class KafkaClient implements Kafka {
     this.#markSuspect(failedChannel);
   }
 
-  /** Ends early when the client is closed. */
+  /**
+   * Waits for the next backoff of `retries`. Ends early if `signal` aborts or the client is closed.
+   */
   async #pause(retries: RetryBackoff, signal?: AbortSignal): Promise<void> {
     const { promise: pauseEnded, end: endPause } = startDelay(this.clock, retries.nextPauseMs());
     const abortablePause = withAbortSignal(pauseEnded, signal, endPause);
@@ -462,7 +475,10 @@ export class KafkaClient implements Kafka {
     );
   }
 
-  /** Concurrent requests share one search, which keeps them in order. */
+  /**
+   * Returns a connected channel to the broker. Concurrent requests share one look-up, so that they
+   * are sent in the order of their calls.
+   */
   #findBrokerChannel(nodeId: number, connectionKey = ''): Promise<ClientChannel> {
     const key = `${nodeId} ${connectionKey}`;
     const pendingLookup = this.#pendingBrokerLookups.get(key);
@@ -564,8 +580,9 @@ export class KafkaClient implements Kafka {
   }
 
   /**
-   * A listener with SASL closes the connection of a client that does not authenticate, without a
-   * reason. Its response to a handshake tells this case from a lost connection.
+   * Throws if the listener at `address` requires SASL. Such a listener closes the connection of a
+   * client that does not authenticate, without a reason. Its response to a SaslHandshake tells this
+   * case from a lost connection.
    */
   async #assertLoginNotRequired(address: Address): Promise<void> {
     const channel = this.#getChannel(address, 'handshake');
@@ -605,7 +622,10 @@ function collectErrorCodes(response: unknown): readonly number[] {
 const toClientError = (error: unknown): unknown =>
   error instanceof ConnectionFailure ? createUnavailableError([error]) : error;
 
-/** The error is retriable if one of the failures is. */
+/**
+ * Combines the failures of one or more addresses into one error, which is retriable if one of the
+ * failures is.
+ */
 function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal {
   const addresses = failures.map(({ error }) => error?.subject).join(', ');
   const reasons = [...new Set(failures.map(({ reason }) => reason))].join('; ');

@@ -39,13 +39,16 @@ export interface RequestOptions {
    */
   readonly brokerWaitMs?: number;
   /**
-   * Each key has its own connection to the broker. Brokers respond in order, so a request that
-   * waits would delay all others on its connection.
+   * Selects the connection to the broker: each key has its own. Use it for requests that wait,
+   * because brokers respond in order, so they would delay all others on their connection.
    */
   readonly connectionKey?: string;
-  /** Rejects the request at once. The broker may still process it. */
+  /** Aborting it rejects the request at once. The broker may still process the request. */
   readonly signal?: AbortSignal;
-  /** Replaces the limit of `capApiVersion`, for a request that has topic ids as well as names. */
+  /**
+   * The highest API version to use, instead of the limit in `MAX_VERSION_BY_API`. For a request
+   * that has topic ids as well as names, and so is valid in later versions.
+   */
   readonly highestVersion?: number;
   /**
    * For ListOffsets, DeleteRecords, and Produce with one batch: repeats the request while a new
@@ -64,9 +67,10 @@ export interface Kafka {
   /** Sends a request to the controller. */
   readonly sendToController: SendRequest;
   /**
-   * Sends a request once to one broker, such as the leader of a partition. Each connection sends in
-   * the order of the calls. Rejects with a Refusal if the broker is unavailable;
-   * `isRetriableRequestError` tells whether another attempt can succeed.
+   * Sends a request to one broker, such as the leader of a partition. A request that changes
+   * something is not repeated after a lost connection. Each connection sends in the order of the
+   * calls. Rejects with a Refusal if the broker is unavailable; `isRetriableRequestError` tells
+   * whether another attempt can succeed.
    */
   sendToBroker<N extends ApiName>(
     nodeId: number,
@@ -91,8 +95,8 @@ export interface Kafka {
    */
   listBrokerIds(): Promise<readonly number[]>;
   /**
-   * Sends the next requests of `sendToAnyBroker` to another broker, because an isolated broker
-   * stays out of date.
+   * Makes the next requests of `sendToAnyBroker` prefer another broker. Call it if metadata seems
+   * stale, because a broker that is cut off from the controller stays out of date.
    */
   switchMetadataBroker?(): void;
   /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
@@ -118,6 +122,6 @@ const MAX_VERSION_BY_API: { readonly [N in ApiName]?: number } = {
   deleteTopics: 5,
 };
 
-/** The version for a broker that supports versions up to `maxVersion`. */
+/** Limits `maxVersion` to the API's entry in `MAX_VERSION_BY_API`, if it has one. */
 export const capApiVersion = (name: ApiName, maxVersion: number): number =>
   Math.min(maxVersion, MAX_VERSION_BY_API[name] ?? maxVersion);

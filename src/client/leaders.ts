@@ -13,14 +13,17 @@
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { ApiResponse, SendRequest, Kafka } from './kafka.ts';
 
-/** Before Apache Kafka 2.4, the leader epochs in metadata may be stale during a reassignment. */
+/**
+ * The first version of Metadata (Kafka 2.4) whose leader epochs are reliable. In earlier releases,
+ * they may be stale during a reassignment.
+ */
 const RELIABLE_EPOCHS_VERSION = 9;
 const MIN_OFFSET_FOR_LEADER_EPOCH_VERSION = 3;
 
 export interface PartitionLeader {
-  /** -1 if the partition has no leader. */
+  /** The leader's node id; -1 if the partition has no leader. */
   readonly nodeId: number;
-  /** -1 if the cluster has no reliable epochs. */
+  /** The leader epoch; -1 if the cluster has no reliable epochs. */
   readonly epoch: number;
   /** ZERO_UUID in releases before 2.8. */
   readonly topicId: string;
@@ -93,8 +96,8 @@ export const isStaleLeader = (
   hasOlderEpoch(reportedLeader, knownLeader.epoch);
 
 /**
- * Asks the brokers that the last metadata names. False as soon as one of them disagrees, or cannot
- * be reached.
+ * Runs `checkBroker` for each broker of the cluster, and returns true if all confirm. Returns false
+ * as soon as one of them does not, or cannot be reached.
  */
 export async function confirmWithAllBrokers(
   kafka: Kafka,
@@ -105,7 +108,7 @@ export async function confirmWithAllBrokers(
     const isConfirmed = await checkBroker((name, request) =>
       kafka.sendToBroker(nodeId, name, request),
     );
-    // A rejection ends the wait for the other brokers.
+    // Throws, so that `Promise.all` does not wait for the other brokers.
     if (!isConfirmed) throw new Error('the brokers disagree');
   });
 

@@ -22,11 +22,14 @@ export class Partitioner {
   readonly #random: Random;
   readonly #options: WriterOptions;
   #partitionCount = 1;
-  /** The partitions for records without a key. */
+  /**
+   * The partitions to choose from for records without a key: those with a leader, or all if none
+   * has one.
+   */
   #availablePartitions: readonly number[] = [0];
   #roundRobinCounter = 0;
   #stickyPartition = 0;
-  /** How many bytes the sticky partition still gets. */
+  /** How many more bytes go to the sticky partition before another one is chosen. */
   #remainingStickyBytes = 0;
 
   constructor(random: Random, options: WriterOptions) {

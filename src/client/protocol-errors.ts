@@ -11,13 +11,17 @@ interface ErrorExplanation {
   readonly kind: RefusalKind;
   /** The reason, used if the response has no error message. */
   readonly defaultReason: string;
-  /** Also follows the broker's own message, so it has to fit every reason for the error. */
+  /**
+   * What the user can do. It is also appended to the broker's own message, so it has to fit every
+   * cause of the error.
+   */
   readonly remedy?: string;
 }
 
 /**
- * The remedy speaks of the connection's user, because that can be a broker's: in a cluster, a
- * broker's control interface sends changes to the controller as the user of the broker.
+ * The explanation for all authorization errors. Its remedy says "the user of this connection",
+ * because that may be a broker's user: in a cluster, a broker's control interface sends changes to
+ * the controller under the broker's own login.
  */
 const NOT_AUTHORIZED: ErrorExplanation = {
   kind: 'conflict',

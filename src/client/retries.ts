@@ -16,8 +16,8 @@ const JITTER_PERCENT = 20;
 export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(errorCode);
 
 /**
- * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the
- * code NETWORK_EXCEPTION, and a missing response has REQUEST_TIMED_OUT.
+ * True for a Refusal with a retriable error code. That includes a lost connection, which has the
+ * code NETWORK_EXCEPTION, and a missing response, which has REQUEST_TIMED_OUT.
  */
 export const isRetriableRequestError = (caughtError: unknown): caughtError is Refusal =>
   caughtError instanceof Refusal &&
@@ -27,8 +27,8 @@ export const isRetriableRequestError = (caughtError: unknown): caughtError is Re
 export type RetryTiming = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
 
 /**
- * The attempts of one operation. The pauses between them double, and none lasts beyond the
- * deadline.
+ * Times the retries of one operation. The pauses double up to a maximum, with jitter, and none
+ * lasts beyond the deadline.
  */
 export class RetryBackoff {
   readonly #timing: RetryTiming;
@@ -36,7 +36,7 @@ export class RetryBackoff {
   readonly #initialBackoffMs: number;
   #pauseCount = 0;
 
-  /** `timeoutMs` can be infinite. */
+  /** `timeoutMs` is the time from now until the deadline, and can be Infinity. */
   constructor(
     timing: RetryTiming,
     timeoutMs: number,
@@ -58,7 +58,10 @@ export class RetryBackoff {
     return this.remainingMs === 0;
   }
 
-  /** The length of the next pause, for callers that wait in another way. */
+  /**
+   * Returns the length of the next pause, and counts that pause as taken. For callers that wait
+   * without `pause`.
+   */
   nextPauseMs(): number {
     const jitterFactorPercent =
       100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
@@ -79,8 +82,8 @@ export class RetryBackoff {
   }
 
   /**
-   * Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline,
-   * or after the signal.
+   * Repeats `attempt` while it throws a retriable Refusal. Throws the last Refusal at the deadline,
+   * or when `signal` aborts.
    */
   async run<T>(attempt: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     for (;;) {

@@ -29,7 +29,7 @@ export interface Address {
 interface BrokerConnectionOptions {
   readonly clock: Clock;
   readonly clientId: string;
-  /** The address, for messages. */
+  /** The remote address as text, for error messages. */
   readonly name: string;
   /** Returns the reason if TLS has ended the connection. */
   readonly getTlsFailure: () => string | undefined;
@@ -40,7 +40,10 @@ interface BrokerConnectionOptions {
   readonly closesOnInvalidResponse: boolean;
 }
 
-/** Large enough for the largest batch and the other fields of its response. */
+/**
+ * The limit for the size of a response. It is the largest int32, so that the largest batch fits
+ * together with the other fields.
+ */
 const MAX_RESPONSE_BYTES = 0x7fff_ffff;
 /**
  * The largest plausible ApiVersions response. ApiVersions is a client's first request, so a larger
@@ -81,7 +84,9 @@ export class BrokerConnection {
     MAX_PREALLOCATED_BYTES,
   );
   readonly #pendingRequests: PendingRequest[] = [];
-  /** Requests without a response that the operating system has not accepted yet. */
+  /**
+   * Requests that expect no response, and whose bytes the operating system has not accepted yet.
+   */
   readonly #unwrittenRequests = new Set<PendingRequest>();
   #onIdle: (() => void) | undefined;
   #lastCorrelationId = 0;
@@ -196,7 +201,7 @@ export class BrokerConnection {
     return this.#send(withSizePrefix(token), undefined, timeoutMs);
   }
 
-  /** Resolves when no request waits for a response. For one caller at a time. */
+  /** Resolves when no request waits for a response. Only one caller may wait at a time. */
   waitUntilIdle(): Promise<void> {
     if (this.inFlightCount === 0) return Promise.resolve();
     return new Promise((resolve) => {
@@ -316,7 +321,10 @@ export class BrokerConnection {
     this.#reader.copyBorrowedChunks();
   }
 
-  /** Returns false if the frame is not the expected response. */
+  /**
+   * Resolves the oldest pending request with the frame. Closes the connection and returns false if
+   * the frame is not its response.
+   */
   #handleFrame(frame: Buffer): boolean {
     const [oldestRequest] = this.#pendingRequests;
     const correlationId = frame.length < 4 ? undefined : frame.readInt32BE(0);

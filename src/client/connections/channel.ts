@@ -34,11 +34,14 @@ export interface ChannelOptions {
   readonly connectTimeoutMs: number;
   /** Minimum time between two connection attempts, such as reconnect.backoff.ms. */
   readonly backoffMs: number;
-  /** connections.max.idle.ms, for clients. */
+  /**
+   * connections.max.idle.ms: a client replaces a connection that has been idle for longer. Unused
+   * between the nodes of a cluster.
+   */
   readonly maxIdleMs?: number | undefined;
-  /** Undefined if the listener does not use SASL. */
+  /** How to authenticate; undefined if the listener does not use SASL. */
   readonly login?: SaslLogin | undefined;
-  /** Undefined if the listener does not use TLS. */
+  /** The TLS settings for connecting; undefined if the listener does not use TLS. */
   readonly tls?: TlsCaller | undefined;
   readonly outageReporter?: OutageReporter | undefined;
 }
@@ -63,12 +66,12 @@ export interface ChannelRole<Names extends ApiName> {
 export interface SendOptions {
   /** Default: the highest version that both sides support. */
   readonly version?: number | undefined;
-  /** Limits the default version. */
+  /** The highest version to choose if `version` is not given. */
   readonly highestVersion?: number;
   readonly timeoutMs?: number;
   /**
-   * An aborted request is not sent. If it is the only one in flight and has its own timeout, its
-   * connection is closed.
+   * Aborting rejects the request, and it is not sent if it is still queued. If it is the only
+   * request in flight and has a `timeoutMs`, its connection is closed.
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -84,8 +87,8 @@ const SESSION_RENEWAL_FRACTION = 0.85;
  */
 const MAX_IDLE_MS = 540_000;
 /**
- * Brokers with this version of ApiVersions respond before they throttle, and expect the client to
- * wait (KIP-219).
+ * A broker that supports this version of ApiVersions sends a throttled response at once, and
+ * expects the client to wait for `throttleTimeMs` (KIP-219).
  */
 const MIN_VERSION_FOR_CLIENT_THROTTLING = 2;
 
@@ -242,12 +245,16 @@ export class Channel<Names extends ApiName> {
         send: (readySession) => resolve(send(readySession)),
         reject,
       });
-      // Later requests share the session that is being prepared for the first.
+      // Only the first queued request starts `#sendQueued`, which also sends those that are queued
+      // meanwhile.
       if (this.#queue.length === 1) assertNeverRejects(this.#sendQueued());
     });
   }
 
-  /** Also closes a client's connection that has been idle for too long. */
+  /**
+   * Whether a request can be sent on the session right now. Also closes a client's connection that
+   * has been idle for too long.
+   */
   #checkReady(session: Session, needsVersions: boolean): boolean {
     const { connection, versions, renewsAtMs, throttledUntilMs, usedAtMs } = session;
     const { clock, maxIdleMs = MAX_IDLE_MS } = this.#options;
@@ -330,7 +337,8 @@ export class Channel<Names extends ApiName> {
     };
     this.#session = session;
 
-    // `close` could not reach this connection while it was being opened.
+    // If `close` was called while this connection was being opened, it has missed the connection,
+    // so close it here.
     if (this.#isStopped) connection.close(CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
     const versions = this.#role.isClient ? await this.#fetchApiVersions(session) : undefined;
     return { session, versions };

@@ -1,7 +1,10 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
-/** The code of every failed authentication, by SASL or by TLS. It is not retriable. */
+/**
+ * The error code of a ConnectionFailure after a rejected authentication, by SASL or by TLS. It is
+ * not retriable.
+ */
 export const AUTH_REJECTED_ERROR_CODE = ErrorCode.SASL_AUTHENTICATION_FAILED;
 
 export const CLOSED_BY_PEER_REASON = 'it closed the connection';

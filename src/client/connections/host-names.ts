@@ -13,7 +13,7 @@ import { startDelay } from '../../world/pause.ts';
 type Resolver = Pick<Network, 'lookUp'>;
 type Addresses = readonly string[] | undefined;
 
-/** How long a result is used, whether the name was found or not. */
+/** How long the result of a look-up is cached, whether the name was found or not. */
 const CACHE_TTL_MS = 1000;
 /** How long connections wait for a look-up, before they use the previous result. */
 const STALE_FALLBACK_AFTER_MS = 200;
@@ -26,7 +26,7 @@ interface HostCacheEntry {
    * The result that new connections use now. During a slow look-up, it is that of the previous one.
    */
   currentLookup?: Promise<Addresses>;
-  /** Infinity during a look-up. */
+  /** When the next look-up is due. Infinity while one is in progress. */
   expiresAtMs: number;
   hasFailedSlowly: boolean;
 }
@@ -91,10 +91,16 @@ class HostLookupCache {
   }
 }
 
-/** All channels of a node or a client share their results. */
+/**
+ * One cache for each network and clock, so that the channels of a node or a client share their
+ * look-ups.
+ */
 const cachesByResolver = new WeakMap<Resolver, WeakMap<Clock, HostLookupCache>>();
 
-/** Rejects with the error of the look-up. */
+/**
+ * Returns the addresses of `host`, from the cache if possible, or undefined if the look-up returns
+ * none. Rejects with the error of the look-up.
+ */
 export function resolveHostAddresses(
   network: Resolver,
   clock: Clock,

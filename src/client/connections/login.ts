@@ -25,8 +25,8 @@ export interface SaslLogin {
    */
   readonly usesAwsIam?: boolean;
   /**
-   * Called for each authentication, so that it can use a new token. `host`: the name of the other
-   * side.
+   * Creates the responder for one authentication. It is called again for each one, so that it can
+   * use a new token. `host` is the host name of the other side.
    */
   createResponder(host: string): SaslResponder | Promise<SaslResponder>;
   /** Hides the secrets in an error message, since the other side may quote what it has received. */
@@ -39,7 +39,10 @@ interface SaslExchangeContext {
   readonly connection: BrokerConnection;
   readonly host: string;
   readonly apis: { readonly [N in 'saslHandshake' | 'saslAuthenticate']: Api<N> };
-  /** Undefined for a node of the same cluster, which supports the latest versions. */
+  /**
+   * The API versions that the other side supports. Undefined for a node of the same cluster, which
+   * supports the latest versions.
+   */
   readonly versions: ApiVersionRanges | undefined;
   readonly timeoutMs: number;
 }

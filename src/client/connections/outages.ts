@@ -7,8 +7,8 @@ import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 
 /**
- * Failures are reported only after this time, because a client often finds another broker before
- * then.
+ * How long attempts to connect must have failed before this is reported. A client often finds
+ * another broker before then.
  */
 const REPORT_AFTER_FAILING_MS = 3000;
 const REPORT_AFTER_NO_RESPONSE_MS = 5000;
@@ -28,7 +28,10 @@ export class OutageReporter {
     this.#report = report;
   }
 
-  /** Returns the outcome of an attempt to connect. */
+  /**
+   * Watches an attempt to connect, and reports the address if the attempt hangs, or if attempts
+   * have been failing for a while. Settles like `attempt`.
+   */
   async trackAttempt<T>(address: string, attempt: Promise<T>): Promise<T> {
     if (!this.#reportDueAtMsByAddress.has(address)) {
       this.#reportDueAtMsByAddress.set(address, this.#clock.monotonic() + REPORT_AFTER_FAILING_MS);
@@ -52,7 +55,7 @@ export class OutageReporter {
     }
   }
 
-  /** Reports an outage of this address, however short it is. */
+  /** Reports the address at once if its last attempt has failed and that is not reported yet. */
   reportNow(address: string): void {
     const reason = this.#failureReasonByAddress.get(address);
     if (reason === undefined) return;

@@ -23,7 +23,10 @@ export class PeerPool<Key> {
     return this.#stopController.signal.aborted;
   }
 
-  /** Replaces the channel of this key if it leads to another address. */
+  /**
+   * Returns the channel for `key`. Creates it if there is none, and replaces it if it leads to
+   * another address.
+   */
   getPeer(key: Key, { host, port }: Address): Peer {
     const existingPeer = this.#peerByKey.get(key);
     if (existingPeer?.address.host === host && existingPeer.address.port === port) {

@@ -1,6 +1,6 @@
 /**
- * A channel from one node of a cluster to another. Brokers set the versions of most requests: the
- * cluster's metadata.version determines them (KIP-584).
+ * A channel from one node of a cluster to another. Callers pass an explicit version for most
+ * requests, because the cluster's metadata.version determines it (KIP-584).
  */
 import { Channel, type ChannelOptions } from './channel.ts';
 import { PEER_APIS, type PeerApi } from './peer-apis.ts';

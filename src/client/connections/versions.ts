@@ -11,7 +11,10 @@ export type ApiVersionRanges = ReadonlyMap<
   { readonly minVersion: number; readonly maxVersion: number }
 >;
 
-/** The first version with the name of the client's software. */
+/**
+ * The version of ApiVersions that is tried first. It is the first one with the name of the client's
+ * software.
+ */
 const FIRST_VERSION_WITH_SOFTWARE_NAME = 3;
 
 export async function requestApiVersions(

@@ -26,7 +26,7 @@ import type { OwnedPartitions } from './owned-partitions.ts';
 import type { Subscription } from './subscription.ts';
 
 export interface ClassicProtocolOptions {
-  /** In the order of preference. Default: all. */
+  /** The assignors that the member offers, in the order of preference. Default: all. */
   readonly assignors?: readonly AssignorName[] | undefined;
   readonly sessionTimeoutMs?: number | undefined;
   readonly heartbeatIntervalMs?: number | undefined;
@@ -70,14 +70,17 @@ export class ClassicMembership implements Membership {
   readonly #subscription: Subscription;
   readonly #ownedPartitions: OwnedPartitions;
   /**
-   * Each member joins over its own connection. The coordinator holds a JoinGroup request, which
-   * would block that of another member of the same client.
+   * A unique `connectionKey`, so that this member joins over its own connection. The coordinator
+   * holds a JoinGroup request, which would block that of another member of the same client.
    */
   readonly #joinConnectionKey: string;
   #previousAssignment: PreviousAssignment = NO_PREVIOUS_ASSIGNMENT;
   /** The topics in the last JoinGroup request. */
   #joinedTopics: readonly string[] = [];
-  /** The partition counts that this member has used as the leader. */
+  /**
+   * The partition counts, as text, from which this member last computed the assignment as the
+   * group's leader. If they change, it joins again.
+   */
   #assignedCountsFingerprint = '';
   #rejoinTrigger: WakeableSleeper | undefined;
 
@@ -137,8 +140,8 @@ export class ClassicMembership implements Membership {
   }
 
   /**
-   * A static member stays in the group until its session ends, so that its restart causes no
-   * rebalance.
+   * Sends LeaveGroup, except for a static member. That stays in the group until its session ends,
+   * so that its restart causes no rebalance.
    */
   async leave(signal: AbortSignal): Promise<void> {
     const { kafka, groupId, instanceId } = this.#group;
@@ -157,7 +160,10 @@ export class ClassicMembership implements Membership {
     return [...this.#subscription.groupPartitionCounts].join();
   }
 
-  /** The coordinator holds JoinGroup and SyncGroup until the other members are ready. */
+  /**
+   * The options for JoinGroup and SyncGroup, which the coordinator holds until the other members
+   * are ready.
+   */
   get #rebalanceRequestOptions(): RequestOptions {
     return {
       connectionKey: this.#joinConnectionKey,
@@ -302,7 +308,10 @@ export class ClassicMembership implements Membership {
     }
   }
 
-  /** Returns false if the member has to join again. Throws a Refusal for other errors. */
+  /**
+   * Returns true for NONE, and false if the member has to join again. Throws a Refusal for other
+   * errors.
+   */
   #handleErrorCode(errorCode: number): boolean {
     if (!REJOIN_ERROR_CODES.has(errorCode)) {
       throwOnErrorCode(

@@ -39,7 +39,11 @@ const groupPartitions = (partitions: readonly TopicPartition[]): GroupedPartitio
 const flattenPartitions = (topics: GroupedPartitions): TopicPartition[] =>
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
-/** Names no owned partitions, because the member gives up all of them before it joins. */
+/**
+ * Encodes the subscription for JoinGroup. It lists no owned partitions, because the member gives up
+ * all of them before it joins. Only the `sticky` assignor gets the previous assignment, as user
+ * data.
+ */
 export const encodeJoinMetadata = (
   assignor: AssignorName,
   topics: readonly string[],
@@ -60,7 +64,10 @@ function encodeStickyUserData({ owned, generationId }: PreviousAssignment): Buff
   return writer.concat();
 }
 
-/** As in Java, a member whose user data cannot be decoded had no partitions. */
+/**
+ * Decodes the previous assignment that a member sends to the `sticky` assignor. Invalid data counts
+ * as no partitions, as it does in Java's assignor.
+ */
 function decodeStickyUserData(userData: Buffer | null): PreviousAssignment {
   if (userData === null) return NO_PREVIOUS_ASSIGNMENT;
 
@@ -100,7 +107,10 @@ export function decodeSubscriber(
 export const encodeMemberAssignment = (partitions: readonly TopicPartition[]): Buffer =>
   encodeAssignment(groupPartitions(partitions), 0);
 
-/** The coordinator sends no bytes to a member that the leader has left out. */
+/**
+ * Empty bytes mean no partitions: the coordinator sends them to a member that the leader has left
+ * out.
+ */
 export function decodeAssignedPartitions(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
 

@@ -108,14 +108,15 @@ export class ConsumerMembership implements Membership {
   }
 
   /**
-   * Returns the time until the next heartbeat. Each request has all fields, so that a lost response
-   * loses nothing.
+   * Sends one heartbeat, and returns the time until the next. Each request has all fields, and not
+   * only the changed ones, so that it does not matter whether the coordinator has got the previous
+   * one.
    */
   async #sendHeartbeat(): Promise<number> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs, signal } = this.#group;
 
-    // The target counts as owned, because the member may begin to read it while the request is in
-    // flight.
+    // Reports the target assignment as owned, too, because the member may begin to read those
+    // partitions while the request is in flight.
     const ownedByKey = new Map([...this.#targetAssignment, ...this.#currentAssignment]);
     const ownedByTopicId = groupBy(ownedByKey.values(), ({ topicId }) => topicId);
     const request = {
@@ -187,8 +188,8 @@ export class ConsumerMembership implements Membership {
         await this.#ownedPartitions.revoke(
           revokedEntries.map(([, topicPartition]) => topicPartition),
         );
-        // The next heartbeat frees the partitions for other members. If it did so before the commit
-        // in `revoke`, they would read the last records again.
+        // Removes the partitions only after `revoke` has committed. The next heartbeat frees them
+        // for other members, which would otherwise read the last records again.
         for (const [key] of revokedEntries) currentAssignment.delete(key);
         this.#heartbeatSleeper.wake();
       } else if (this.#acquireTargetPartitions()) {
@@ -201,7 +202,10 @@ export class ConsumerMembership implements Membership {
     }
   }
 
-  /** Returns false if the metadata lacks a topic of the target. */
+  /**
+   * Starts to read the partitions of the target assignment that the member lacks. Returns false if
+   * some remain, because the metadata does not have their topic id yet.
+   */
   #acquireTargetPartitions(): boolean {
     const addedPartitions: (TopicIdPartition & TopicPartition)[] = [];
     for (const [key, { topicId, partition }] of this.#targetAssignment) {

@@ -26,11 +26,14 @@ export interface GroupMemberOptions
   readonly instanceId?: string | undefined;
   /** How long a rebalance waits for this member: `max.poll.interval.ms`. */
   readonly rebalanceTimeoutMs?: number | undefined;
-  /** `max.poll.records`. A rebalance waits until so many records are written out. */
+  /**
+   * `max.poll.records`: the most records in one call of `write`. A rebalance waits for the call
+   * that is in progress.
+   */
   readonly maxPollRecords?: number | undefined;
-  /** With Infinity, nothing is committed. */
+  /** The time between commits. With Infinity, nothing is committed. */
   readonly commitIntervalMs?: number | undefined;
-  /** How long the last commit may take. */
+  /** How long the final commit after `stop` may take. */
   readonly timeoutMs?: number | undefined;
   readonly warn?: ((text: string) => void) | undefined;
   /** Gets all partitions of the member after each change. */
@@ -45,9 +48,12 @@ const CLOSE_TIMEOUT_MS = 30_000;
  * group's lag see progress. An offset that has not changed is not committed again.
  */
 const COMMIT_INTERVAL_MS = 1000;
-/** An interval of 0 would keep an idle member busy. */
+/** The lower limit for `commitIntervalMs`. An interval of 0 would keep an idle member busy. */
 const MIN_COMMIT_INTERVAL_MS = 50;
-/** How long `stop` waits for a blocked output. */
+/**
+ * How long `read` waits after `stop` for a `write` that is in progress, for example to a blocked
+ * pipe.
+ */
 const FINAL_WRITE_TIMEOUT_MS = 3000;
 /**
  * How long to wait for the response when leaving the group. If the coordinator does not answer, it
@@ -81,7 +87,8 @@ export class GroupMember {
 
     this.#reader = new PartitionReader(kafka, {
       ...options.reader,
-      // This protocol assigns partitions by topic id, so the reader must stay with those ids.
+      // The protocol `consumer` assigns partitions by topic id, so the reader must not switch to a
+      // new topic of the same name.
       keepsTopicIds: options.protocol === 'consumer',
     });
     this.#subscription = new Subscription(group, options);
@@ -185,7 +192,7 @@ export class GroupMember {
     }
   }
 
-  /** Ignores a failure of the task. */
+  /** Returns whether the task resolves or rejects within `timeoutMs`. Its error is ignored. */
   async #settlesWithin(timeoutMs: number, task: Promise<void>): Promise<boolean> {
     const sleeper = new WakeableSleeper(this.#group.kafka.clock);
     let hasEnded = false;

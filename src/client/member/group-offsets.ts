@@ -1,6 +1,6 @@
 /**
- * Reads and commits the offsets of a member's partitions. Each function makes one attempt, and
- * throws a Refusal.
+ * Reads and commits the offsets of a member's partitions. The functions throw a Refusal if the
+ * coordinator reports an error, and leave retries to their callers.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { mayBeSameTopic } from '../leaders.ts';
@@ -30,8 +30,8 @@ function throwOnPartitionError(
 }
 
 /**
- * The keys come from `toPartitionKey`. Fails with a retriable error while an open transaction has
- * offsets for the partitions.
+ * Returns the committed offsets by `toPartitionKey`, and omits partitions without one. Fails with a
+ * retriable error while an open transaction has offsets for the partitions.
  */
 export async function fetchStableCommittedOffsets(
   group: GroupContext,

@@ -1,4 +1,4 @@
-/** What the parts of a member share. */
+/** The state and services that the classes of one group member share. */
 import type { Kafka } from '../kafka.ts';
 
 export interface GroupContext {
@@ -7,21 +7,24 @@ export interface GroupContext {
   /** `group.instance.id`; null for a dynamic member. */
   readonly instanceId: string | null;
   readonly rebalanceTimeoutMs: number;
-  /** Aborts after the last commit. */
+  /**
+   * Ends the member's requests and background tasks. It aborts when the member shuts down, after
+   * its final commit.
+   */
   readonly signal: AbortSignal;
   /** Runs a task in the background. Its failure ends the member. */
   readonly runInBackground: (task: Promise<void>) => void;
   readonly warn: (text: string) => void;
 }
 
-/** The member's side of one of the two protocols. */
+/** The member's side of a group protocol: `classic` or `consumer`. */
 export interface Membership {
   readonly memberId: string;
   /** The generation or the member epoch. */
   readonly epoch: number;
   /** Joins the group and follows its rebalances, until the group's signal aborts. */
   run(): Promise<void>;
-  /** Tells that the subscribed topics or their partitions may have changed. */
+  /** Call it when the subscribed topics or their partitions may have changed. */
   onMetadata(): void;
   leave(signal: AbortSignal): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /**
- * The partitions that a member owns: passes their records on, and commits how far they were written
- * out.
+ * Manages the partitions that a group member owns: passes their records to a `RecordSink`, and
+ * commits the offsets up to which the sink has written them out.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf } from '../../wire/refusal.ts';
@@ -17,9 +17,9 @@ import {
 import type { GroupContext, Membership } from './group.ts';
 
 /**
- * Writes records of one partition out. All of them count as written when the promise resolves,
- * unless it calls `onWritten` with a smaller number. That number also counts if it rejects. The
- * member stops if records are left.
+ * Writes records of one partition out. If it does not call `onWritten`, all records count as
+ * written when the promise resolves. If it does, that number counts, even if the promise rejects.
+ * The member stops if some records were not written.
  */
 export type RecordSink = (
   records: readonly ConsumerRecord[],
@@ -34,7 +34,10 @@ export interface OwnedPartitionsOptions {
   readonly onAssignment: ((partitions: readonly TopicPartition[]) => void) | undefined;
 }
 
-/** Only the protocol `consumer` assigns partitions with the id of their topic. */
+/**
+ * Identifies a partition. `topicId` is set only with the protocol `consumer`, whose assignments
+ * have topic ids.
+ */
 type PartitionIdentity = Pick<Assignment, 'topic' | 'topicId' | 'partition'>;
 
 interface OwnedPartition extends PartitionIdentity {
@@ -82,8 +85,8 @@ const needsCommit = (ownedPartition: OwnedPartition): boolean =>
   ownedPartition.hasLostCommit === true || isUncommitted(ownedPartition);
 
 /**
- * Writes the records from `startIndex` up to `endIndex`. Resolves with false if `write` has left
- * some of them.
+ * Writes the records from `startIndex` up to `endIndex`, and advances the partition's
+ * `writtenPosition`. Resolves with false if `write` has not written all of them.
  */
 async function writeRecordSlice(
   write: RecordSink,
@@ -183,7 +186,10 @@ export class OwnedPartitions {
     this.#drop([...this.#ownedByKey.values()]);
   }
 
-  /** Passes records to `write`, until the signal aborts or `write` leaves records. */
+  /**
+   * Passes records to `write`, until the signal aborts or `write` reports that it has not written
+   * all records.
+   */
   async read(write: RecordSink, signal: AbortSignal): Promise<void> {
     const { maxPollRecords } = this.#options;
     while (!signal.aborted) {
@@ -238,7 +244,7 @@ export class OwnedPartitions {
     }
   }
 
-  /** Like `commit`, but throws only if later commits would fail, too. */
+  /** Like `commit`, but ignores retriable errors and errors from a rebalance. */
   async tryToCommit(timeoutMs: number): Promise<void> {
     try {
       await this.commit(timeoutMs);
@@ -254,7 +260,8 @@ export class OwnedPartitions {
     const partitionsToCommit = [...this.#ownedByKey.values()].filter(needsCommit);
     if (partitionsToCommit.length === 0) return;
 
-    // Writing goes on during the request, and only what was sent may count as committed.
+    // Remembers the positions that this request sends. `writtenPosition` may advance during the
+    // request, and the new value must not count as committed.
     const positions = partitionsToCommit.map(({ writtenPosition }) => writtenPosition);
     const offsets = partitionsToCommit.map(({ topic, partition, writtenPosition }) => ({
       topic,

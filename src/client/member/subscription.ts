@@ -62,7 +62,10 @@ export class Subscription {
     return matchingTopics.map(({ name }) => name).toSorted();
   }
 
-  /** The counts for the topics of `watchGroupTopics`, in the order of their names. */
+  /**
+   * The partition counts of the topics that were passed to `watchGroupTopics`, sorted by topic
+   * name.
+   */
   get groupPartitionCounts(): PartitionCounts {
     const topics = new Set(this.#groupTopics);
     const knownGroupTopics = this.#knownTopics
@@ -75,7 +78,10 @@ export class Subscription {
     return this.#knownTopics.find((topic) => topic.topicId === topicId)?.name;
   }
 
-  /** Also watches these topics of the group's members, instead of earlier ones. */
+  /**
+   * Includes the topics of the group's other members in the metadata refreshes, and refreshes now.
+   * Replaces the topics of the previous call.
+   */
   async watchGroupTopics(topics: readonly string[]): Promise<void> {
     this.#groupTopics = topics;
     if (topics.length === 0) return;
@@ -83,7 +89,10 @@ export class Subscription {
     if (this.#lacksTopic) this.#refreshSleeper.wake();
   }
 
-  /** One refresh runs at a time, so that an older response cannot replace a newer one. */
+  /**
+   * Fetches the metadata of the watched topics. One refresh runs at a time, so that an older
+   * response cannot replace a newer one.
+   */
   refresh(): Promise<void> {
     const { kafka, signal } = this.#group;
     this.#refreshQueue = this.#refreshQueue.then(() =>
@@ -95,7 +104,8 @@ export class Subscription {
   /** Calls `onMetadata` after each periodic refresh, until the group's signal aborts. */
   async watch(onMetadata: () => void): Promise<void> {
     const { signal } = this.#group;
-    // The metadata of all topics can be large, so a regular expression keeps Java's default.
+    // With a regular expression, refreshes only as often as Java's consumer does by default,
+    // because each refresh fetches the metadata of all topics, which can be large.
     const defaultMaxAgeMs =
       this.#options.topics instanceof RegExp
         ? METADATA_MAX_AGE_MS

@@ -17,7 +17,7 @@ export class WakeableSleeper {
     this.#endSleep?.();
   }
 
-  /** `ms` can be infinite. */
+  /** Resolves after `ms`, which can be Infinity, or earlier on `wake` or if `signal` aborts. */
   async sleep(ms: number, signal?: AbortSignal): Promise<void> {
     if (!this.#isWakePending && !signal?.aborted) {
       const { promise: sleepEnded, end: endSleep } = startDelay(this.#clock, ms, signal);

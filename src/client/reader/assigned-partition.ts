@@ -34,27 +34,36 @@ export type AutoOffsetReset = 'earliest' | 'latest' | 'none' | { readonly agoMs:
 export interface ReaderOptions extends FetchOptions {
   /** Where to start without an offset, and where to continue if the offset is out of range. */
   readonly autoOffsetReset: AutoOffsetReset;
-  /** How long a partition may be unreadable. Default: no limit, as in Java. */
+  /**
+   * How long to retry an unreadable partition before the reader fails. Default: no limit, as in
+   * Java's consumer.
+   */
   readonly timeoutMs?: number | undefined;
   /** Fails if a topic is deleted. By default, the reader waits until the topic exists again. */
   readonly failsIfTopicIsDeleted?: boolean | undefined;
   /**
-   * Does not go on with a new topic of the same name, because a coordinator assigns partitions by
-   * topic id.
+   * If true, the reader does not switch to a new topic of the same name, and treats it as the error
+   * UNKNOWN_TOPIC_ID. For group members, whose coordinator assigns partitions by topic id.
    */
   readonly keepsTopicIds?: boolean | undefined;
   /** `metadata.max.age.ms`. */
   readonly metadataMaxAgeMs?: number | undefined;
-  /** Called once for each outage that lasts, and if a log was truncated or replaced. */
+  /**
+   * Receives a warning once for each longer outage, and if a log was truncated or a topic was
+   * created again.
+   */
   readonly warn?: ((text: string) => void) | undefined;
 }
 
 export interface Assignment extends TopicPartition {
-  /** The topic to which the offsets belong. Default: the first one that the reader finds. */
+  /**
+   * The id of the topic to which the offsets belong. Default: the first id that the metadata
+   * reports for this name.
+   */
   readonly topicId?: string | undefined;
   /**
-   * Default: `autoOffsetReset`. With a leader epoch, the reader detects that the log was truncated
-   * before the offset.
+   * Where to begin reading. Default: `autoOffsetReset`. With a leader epoch, the reader detects
+   * that the log was truncated before the offset.
    */
   readonly start?:
     | { readonly offset: number; readonly leaderEpoch?: number | undefined }
@@ -69,7 +78,7 @@ export interface Assignment extends TopicPartition {
 interface Outage {
   readonly sinceMs: number;
   readonly retries: RetryBackoff;
-  /** Since when all attempts have failed with `errorCode`. */
+  /** The time since which all attempts have failed with `errorCode`. */
   errorSinceMs: number;
   errorCode: number | undefined;
   retryAtMs: number;
@@ -82,12 +91,11 @@ export class AssignedPartition implements TopicPartition {
   /** Where the next fetch begins. Undefined while the offset for `resetTimestamp` is unknown. */
   position: OffsetAndEpoch | undefined;
   resetTimestamp = LATEST_TIMESTAMP;
-  /** Undefined until the next metadata arrives. */
+  /** The partition's leader. Undefined while it has to be looked up in new metadata. */
   leader: PartitionLeader | undefined;
-  /** Whether a request for this partition is in flight. */
   hasRequestInFlight = false;
   outage: Outage | undefined;
-  /** The topic to which the position belongs; ZERO_UUID until a broker tells an id. */
+  /** The id of the topic to which the position belongs; ZERO_UUID until a broker reports one. */
   topicId: string;
   readonly #kafka: Kafka;
   readonly #options: ReaderOptions;
@@ -95,7 +103,7 @@ export class AssignedPartition implements TopicPartition {
   #lastEpoch: number | undefined;
   /** True if all brokers have reported the partition as missing since it last had a leader. */
   #wasMissing = false;
-  /** The leader epoch in which the position was known to be part of the log. */
+  /** The last leader epoch in which the position was confirmed to be part of the leader's log. */
   #validatedLeaderEpoch: number | undefined;
   #isResetDue = false;
   #isLeaderOutdated = false;
@@ -148,7 +156,8 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /**
-   * Asks for new metadata before the next request. A request in flight still belongs to the present
+   * Forgets the leader, so that it is looked up again before the next request. If a request is in
+   * flight, this happens in `finishRequest`, because the response still belongs to the present
    * leader.
    */
   invalidateLeader(): void {
@@ -156,7 +165,7 @@ export class AssignedPartition implements TopicPartition {
     else this.leader = undefined;
   }
 
-  /** Ends the request in flight. */
+  /** Call it after the response to this partition's request has been handled. */
   finishRequest(): void {
     this.hasRequestInFlight = false;
     if (this.#isLeaderOutdated) this.leader = undefined;
@@ -172,8 +181,9 @@ export class AssignedPartition implements TopicPartition {
       );
     }
 
-    // Fails with a retriable error, which refreshes the metadata before the reset. The topic may
-    // have been created again, and finding that out later would cause a second reset.
+    // Calls `fail` with a retriable error, so that the metadata is refreshed before the new offset
+    // is looked up. The topic may have been created again, and finding that out later would cause a
+    // second reset.
     this.fail(
       createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`),
     );
@@ -203,7 +213,8 @@ export class AssignedPartition implements TopicPartition {
 
   /**
    * Takes the leader from new metadata, or the error code that explains why there is none. Throws a
-   * Refusal without a leader.
+   * Refusal if there is no leader, if it is a former one, or if the position is lost and cannot be
+   * reset.
    */
   updateLeader(reportedLeader: PartitionLeader | number): void {
     if (typeof reportedLeader === 'number') {
@@ -253,8 +264,8 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /**
-   * The last leader that any reader of this client has seen. It may date from before this
-   * assignment, so it does not show to which topic the position belongs.
+   * The last leader of this partition that any reader of this client has seen. It may date from
+   * before this assignment, so its topic id need not be that of the position.
    */
   get #lastLeaderSeenByClient(): KnownLeader | undefined {
     return getLastSeenLeaders(this.#kafka).get(toPartitionKey(this));
@@ -296,8 +307,9 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /**
-   * `epochEndOffset`: where the epoch of the position ends in the leader's log. Returns true if the
-   * position has moved back.
+   * Moves the position back if the leader's log was truncated before it, and returns true in that
+   * case. `epochEndOffset` is where the position's leader epoch ends in that log. If the log lacks
+   * the epoch, applies `auto.offset.reset`.
    */
   rewindIfTruncated(position: OffsetAndEpoch, epochEndOffset: OffsetResult): boolean {
     if (epochEndOffset.offset < 0 || epochEndOffset.leaderEpoch < 0) {
@@ -321,7 +333,10 @@ export class AssignedPartition implements TopicPartition {
     return true;
   }
 
-  /** Plans another attempt with new metadata. Throws `error` if that is useless or too late. */
+  /**
+   * Schedules another attempt, with new metadata. Throws `error` instead if it is not retriable, if
+   * `timeoutMs` has passed, or for a deleted topic with `failsIfTopicIsDeleted`.
+   */
   fail(error: unknown): void {
     const errorCode = error instanceof Refusal ? error.error?.errorCode : undefined;
     // Like Java's consumer, and unlike Java's other clients, the reader retries

@@ -17,13 +17,19 @@ import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 /** The defaults of `fetch.max.bytes` and `max.partition.fetch.bytes`. */
 const MAX_BYTES = 50 * 1024 * 1024;
 const PARTITION_MAX_BYTES = 1024 * 1024;
-/** The version of Apache Kafka 3.1, in which a broker refuses the id of a former topic. */
+/**
+ * The first Fetch version with topic ids (Apache Kafka 3.1). It is used if all ids are known,
+ * because the broker then refuses a fetch for a deleted topic whose name was reused.
+ */
 const TOPIC_IDS_VERSION = 13;
 
 export interface FetchOptions {
   /** Default: READ_UNCOMMITTED. */
   readonly isolationLevel?: number | undefined;
-  /** How long the leader waits for `minBytes`. A single fetch does not wait by default. */
+  /**
+   * How long the leader waits for `minBytes`. Default: 0 in this file's functions, and 500 ms in
+   * `PartitionReader`.
+   */
   readonly maxWaitMs?: number | undefined;
   readonly minBytes?: number | undefined;
   readonly maxBytes?: number | undefined;
@@ -41,7 +47,7 @@ export interface FetchPosition extends TopicPartition {
 
 /** What the leader has returned for one partition. */
 export interface FetchedPartition extends TopicPartition {
-  /** NONE or any other error. The other fields count only for NONE. */
+  /** The partition's error code. The offsets and batches are valid only if it is NONE. */
   readonly errorCode: number;
   readonly logStartOffset: number;
   readonly highWatermark: number;
@@ -90,8 +96,8 @@ export function checkCrc(partition: TopicPartition, batch: RecordBatch): void {
 }
 
 /**
- * The keys come from `toPartitionKey`. A broker that throttles the client omits all partitions.
- * Does not check CRCs.
+ * Sends one Fetch request, and returns the results by `toPartitionKey`. The map is empty if the
+ * broker throttles the client. Does not check CRCs.
  */
 export async function fetchFromLeader(
   kafka: Kafka,

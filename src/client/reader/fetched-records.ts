@@ -4,7 +4,10 @@ import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import { checkCrc, createCorruptBatchError, type FetchedPartition } from './fetch.ts';
 
-/** A compressed response may expand to gigabytes, so its records are returned in parts. */
+/**
+ * The limits of one `RecordChunk`. A compressed response may expand to gigabytes, so its records
+ * are returned in chunks.
+ */
 const MAX_CHUNK_RECORDS = 2000;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
@@ -27,14 +30,15 @@ export interface OffsetAndEpoch {
 
 export interface RecordChunk extends TopicPartition {
   /**
-   * Empty if only the position has moved: after a reset, or past markers, aborted records and gaps.
+   * Empty if only the position has moved: after an offset reset, or past transaction markers,
+   * aborted records and gaps in the offsets.
    */
   readonly records: readonly ConsumerRecord[];
   readonly nextPosition: OffsetAndEpoch;
 }
 
 export interface PollResult extends RecordChunk {
-  /** The topic to which the offsets belong; ZERO_UUID if the brokers tell no id. */
+  /** The id of the topic to which the offsets belong; ZERO_UUID if the brokers report none. */
   readonly topicId: string;
 }
 
@@ -84,7 +88,10 @@ export function* decodeRecordChunks(
   yield { topic, partition, records, nextPosition: endPosition };
 }
 
-/** Yields a part that ends after its last record, if there is one. */
+/**
+ * Yields `records` as a chunk whose next position follows the last of them. Yields nothing if there
+ * are no records.
+ */
 function* flushChunk(records: readonly ConsumerRecord[]): Generator<RecordChunk, void> {
   const lastRecord = records.at(-1);
   if (lastRecord === undefined) return;

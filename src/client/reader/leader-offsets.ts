@@ -28,7 +28,8 @@ export async function fetchLeaderLookup(
     topics: names,
     allowAutoTopicCreation: false,
   });
-  // A broker that has just started knows neither brokers nor topics.
+  // A broker that has just started knows neither brokers nor topics. So this response must not make
+  // the topics count as missing.
   if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
 
   const leadersByTopic = new Map<
@@ -75,8 +76,8 @@ function createOffsetLookup(entries: readonly (readonly [string, OffsetResult])[
 }
 
 /**
- * Finds the first offset with a timestamp or a later one. A time after the last record gives the
- * end of the partition.
+ * Asks one leader for the first offset at or after each partition's `timestamp`. A time after the
+ * last record gives the end of the partition.
  */
 export async function listOffsets(
   kafka: Kafka,
@@ -150,8 +151,9 @@ export async function fetchEpochEndOffsets(
 }
 
 /**
- * Like `listOffsets`, by partition of one topic. Follows the leaders until the timeout, and then
- * throws a Refusal.
+ * Returns the first offset at or after `timestamp` for each of these partitions, or its end offset
+ * if there is no such record. Looks up the leaders itself, and retries until `timeoutMs` has
+ * passed; then throws a Refusal.
  */
 export async function fetchOffsetsForTime(
   kafka: Kafka,

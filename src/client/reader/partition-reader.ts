@@ -3,7 +3,7 @@
  * cluster.
  *
  * Invariants: each leader has at most one request in flight, and each partition is in at most one
- * request. A leader gets its next fetch only when the caller has begun the last partition of its
+ * request. A leader gets its next fetch only when `poll` has reached the last partition of its
  * previous response, which bounds the memory.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -37,7 +37,10 @@ const MAX_WAIT_MS = 500;
  * causes no warning.
  */
 const WARN_AFTER_MS = 2000;
-/** Stands for a node id, for requests that go to any broker. */
+/**
+ * Used in place of a node id for partitions without a known leader, whose Metadata request goes to
+ * any broker.
+ */
 const ANY_BROKER = -1;
 
 const UNCONFIRMED_METADATA_REASON =
@@ -46,7 +49,7 @@ const UNCONFIRMED_METADATA_REASON =
 /** A response for one partition that the caller has not received yet. */
 interface CompletedFetch {
   readonly assignedPartition: AssignedPartition;
-  /** The leader that has sent records. */
+  /** The leader that has sent the records. Undefined if this entry only reports a new position. */
   readonly nodeId?: number;
   readonly topicId: string;
   readonly chunks: Iterator<RecordChunk, void>;
@@ -65,7 +68,9 @@ function getRetryAtMs({ leader, outage }: AssignedPartition): number {
 export class PartitionReader {
   readonly #kafka: Kafka;
   readonly #options: ReaderOptions;
-  /** In the order of the next fetch. */
+  /**
+   * The assigned partitions by `toPartitionKey`, in the order in which the next fetch lists them.
+   */
   readonly #assignedPartitions = new Map<string, AssignedPartition>();
   readonly #busyNodeIds = new Set<number>();
   readonly #closeController = new AbortController();
@@ -74,7 +79,7 @@ export class PartitionReader {
   #failure: { readonly error: unknown } | undefined;
   #retryTimer: Timer | undefined;
   #partitionDiscoveryTimer: Timer | undefined;
-  /** Infinite until the next metadata arrives. */
+  /** When the leaders have to be looked up again. Infinity until a lookup has completed. */
   #metadataExpiresAtMs = Infinity;
   #hasWarned = false;
   #hasAssignmentChanged = false;
@@ -100,7 +105,7 @@ export class PartitionReader {
 
   /**
    * Watches a topic that has `knownCount` partitions, and reads each added partition from its
-   * beginning. For one topic.
+   * beginning. A reader can watch only one topic.
    */
   watchForNewPartitions(topic: string, knownCount: number): void {
     const knownPartitions = Array.from({ length: knownCount }, (_, partition) => ({
@@ -115,7 +120,7 @@ export class PartitionReader {
 
   /**
    * Calls `listPartitions` periodically, and reads each partition that is new in the list from its
-   * beginning. A reader watches one list.
+   * beginning. Call it at most once for a reader.
    */
   watchPartitionList(
     knownPartitions: readonly TopicPartition[],
@@ -149,7 +154,10 @@ export class PartitionReader {
     return Math.max(this.#options.metadataMaxAgeMs ?? defaultMs, MIN_METADATA_AGE_MS);
   }
 
-  /** No later `poll` returns records of this partition, and neither does one that waits. */
+  /**
+   * Removes the partition, and drops its buffered records. No `poll` returns records of it
+   * afterwards, not even one that is already waiting.
+   */
   unassign(partition: TopicPartition): void {
     const assignedPartition = this.#assignedPartitions.get(toPartitionKey(partition));
     this.#assignedPartitions.delete(toPartitionKey(partition));
@@ -163,9 +171,9 @@ export class PartitionReader {
   }
 
   /**
-   * Waits for the next records of one partition. Returns undefined after the signal, after `close`,
-   * and when all partitions have reached their end offsets. Without partitions, it waits for
-   * `assign`. Throws a Refusal. Only one call may wait at a time.
+   * Waits for the next records of one partition. Returns undefined if `signal` aborts, after
+   * `close`, and when all partitions have reached their end offsets. Without partitions, it waits
+   * for `assign`. Throws a Refusal if a partition cannot be read. Only one call may wait at a time.
    */
   async poll(signal?: AbortSignal): Promise<PollResult | undefined> {
     const wake = (): void => this.#wake();
@@ -271,7 +279,10 @@ export class PartitionReader {
     }
   }
 
-  /** A partition is fetched only when it has a leader and a position that is valid there. */
+  /**
+   * Sends the request that these partitions need next. In the order of priority, it finds their
+   * leaders, finds missing positions, validates positions with a new leader, or fetches.
+   */
   #sendNextRequest(nodeId: number, partitions: readonly AssignedPartition[], nowMs: number): void {
     const partitionsWithoutPosition = partitions.filter(
       (assignedPartition) => !hasPosition(assignedPartition),
@@ -282,7 +293,8 @@ export class PartitionReader {
     );
 
     if (nodeId === ANY_BROKER) {
-      // One response serves all partitions without a leader, as soon as the first of them is due.
+      // One Metadata request covers all partitions without a leader. It is sent as soon as the
+      // retry of one of them is due.
       if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs)) {
         void this.#send(nodeId, partitions, () => this.#findLeaders(partitions));
       }
@@ -303,7 +315,7 @@ export class PartitionReader {
 
   #invalidateLeaders(): void {
     this.#metadataExpiresAtMs = Infinity;
-    // The client then asks another broker for metadata.
+    // Asks another broker for the next metadata, because the present one may be cut off as well.
     this.#kafka.switchMetadataBroker?.();
     for (const assignedPartition of this.#assignedPartitions.values()) {
       assignedPartition.invalidateLeader();
@@ -311,8 +323,9 @@ export class PartitionReader {
   }
 
   /**
-   * `sendRequest` resolves with a function that applies its response to one partition, or throws
-   * that partition's error.
+   * Runs one request for `partitions`, applies the response to each, and then sends the next
+   * requests. `sendRequest` resolves with a function that applies its response to one partition, or
+   * throws that partition's error.
    */
   async #send<P extends AssignedPartition>(
     nodeId: number,

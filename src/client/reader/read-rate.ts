@@ -1,6 +1,6 @@
 /**
- * Limits how many bytes a second are read from a cluster, so that searches leave its network and
- * disks to others.
+ * Limits how many bytes a second are read from a cluster, so that a search through a topic's
+ * records does not use up the cluster's network and disks.
  */
 import type { ReadRateLimiter } from '../kafka.ts';
 import type { Clock } from '../../world/clock.ts';

@@ -1,4 +1,7 @@
-/** What became of a record, and what the errors of Produce say about it. */
+/**
+ * The outcome of writing a record, and helpers that tell from a Produce error whether the record
+ * may have been stored.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Refusal } from '../../wire/refusal.ts';
 import { NotSent } from '../kafka.ts';
@@ -8,7 +11,7 @@ export interface DeliverySuccess {
   /** With acks=0, this only means that the record was sent. */
   readonly status: 'stored';
   readonly partition: number;
-  /** -1 if the broker does not tell it. */
+  /** The record's offset; -1 if the broker does not report it. */
   readonly offset: number;
   /**
    * True if the record was sent again in a way that the broker cannot recognize as a repetition,

@@ -1,10 +1,12 @@
 /**
- * The batches of one partition that have no outcome yet: their order, sequence numbers and retries.
+ * Holds the batches of one partition until they are stored or have failed, and manages their order,
+ * sequence numbers and retries.
  *
  * Invariants: a batch that the broker may have stored keeps its sequence number, so that the broker
- * recognizes it. Only the error of the first batch decides anything, because later batches may have
- * failed because of it. Several batches are in flight only after the broker has stored one in this
- * epoch: a broker accepts any sequence number from a producer that it does not know.
+ * recognizes it, unless the broker rejects that number. Only an error of the first batch leads to a
+ * decision, because later batches may have failed because of it. Several batches are in flight only
+ * after the broker has stored one in this epoch, because a broker accepts any sequence number from
+ * a producer that it does not know.
  *
  * Source: RecordAccumulator, Sender and TransactionManager of Apache Kafka's producer.
  */
@@ -36,11 +38,14 @@ export interface ProducerBatch {
   readonly createdAtMs: number;
   /** The size without compression. */
   sizeBytes: number;
-  /** No record is added after the first attempt. */
+  /** Whether the batch has been sent at least once. No record is added to it afterwards. */
   wasSent: boolean;
   isInFlight: boolean;
   mayBeStored: boolean;
-  /** The batch may be stored with a sequence number that it no longer has. */
+  /**
+   * Whether an earlier attempt may have stored the batch under another sequence number, so that the
+   * broker cannot detect a duplicate.
+   */
   mayBeStoredWithOldSequence: boolean;
   failureCount: number;
   producerState: ProducerState | undefined;
@@ -51,7 +56,7 @@ export interface QueueOwner {
   readonly retryTiming: RetryTiming;
   readonly topic: string;
   readonly options: WriterOptions;
-  /** The records of a batch have got their outcomes. */
+  /** Called after the records of a batch have got their outcomes. */
   onBatchFinished(records: readonly QueuedRecord[]): void;
   onStopped(refusal: Refusal): void;
 }
@@ -59,7 +64,10 @@ export interface QueueOwner {
 const DEFAULT_BATCH_BYTES = 900_000;
 /** The default of `delivery.timeout.ms`. */
 const DEFAULT_DELIVERY_TIMEOUT_MS = 120_000;
-/** Brokers remember this many batches of each producer and partition. */
+/**
+ * The limit of batches in flight for an idempotent producer. To detect duplicates, brokers remember
+ * this many batches of each producer and partition.
+ */
 export const MAX_IDEMPOTENT_IN_FLIGHT_BATCHES = 5;
 const SEQUENCE_MODULUS = 2 ** 31;
 
@@ -82,7 +90,10 @@ export class PartitionQueue {
   readonly #batches: ProducerBatch[] = [];
   readonly #maxBatchBytes: number;
   readonly #deliveryTimeoutMs: number;
-  /** Brokers keep the epoch for each partition, so each queue raises its own. */
+  /**
+   * The producer id and epoch; undefined without idempotence. Brokers track the epoch for each
+   * partition, so each queue raises its own.
+   */
   #producer: ProducerId | undefined;
   #nextSequence = 0;
   /**
@@ -90,9 +101,14 @@ export class PartitionQueue {
    * epoch.
    */
   #hasSequenceGap = false;
-  /** The last response was a success, and came in order. */
+  /**
+   * Whether the last response was a success for the first batch, and left no gap among the batches
+   * in flight. Only then may several batches be in flight.
+   */
   #wasLastAckInOrder = false;
-  /** Includes batches that have expired in flight. */
+  /**
+   * The number of batches that wait for a response, including those that have expired meanwhile.
+   */
   #inFlightCount = 0;
   #inFlightLeaderId = -1;
   #backoff: RetryBackoff | undefined;
@@ -123,7 +139,7 @@ export class PartitionQueue {
     return (this.#batches[0]?.createdAtMs ?? Infinity) + this.#deliveryTimeoutMs;
   }
 
-  /** The epochs of the producer id are used up. */
+  /** Whether the queue needs a new epoch, but has reached the highest epoch of its producer id. */
   get needsProducerId(): boolean {
     return this.#producer?.producerEpoch === MAX_PRODUCER_EPOCH && this.#mustResetSequences();
   }
@@ -170,7 +186,10 @@ export class PartitionQueue {
     return this.#batches[this.#inFlightCount]?.sizeBytes ?? 0;
   }
 
-  /** Returns the next batch, which has to be ready, and its bytes. */
+  /**
+   * Marks the next batch as in flight to `leader`, and returns it with its encoded bytes. Call it
+   * only when `getReadyAtMs` has been reached.
+   */
   takeNextBatch(leader: number): { readonly batch: ProducerBatch; readonly encodedBatch: Buffer } {
     const batch = this.#batches[this.#inFlightCount] as ProducerBatch;
 
@@ -202,7 +221,7 @@ export class PartitionQueue {
     return { batch, encodedBatch: batch.encodedBatch };
   }
 
-  /** Numbers all batches from 0 again. No batch may be in flight. */
+  /** Switches to `producer`, and numbers all batches from 0 again. No batch may be in flight. */
   resetSequences(producer: ProducerId | undefined): void {
     this.#producer = producer;
     this.#nextSequence = 0;
@@ -345,7 +364,8 @@ export class PartitionQueue {
     this.#wasLastAckInOrder = false;
     batch.mayBeStored ||= mayHaveStoredBatch(refusal, acks);
 
-    // A later batch may have failed only because an earlier one has. It waits for its retry.
+    // Leaves a batch that is not the first in the queue, to be sent again later. It may have failed
+    // only because an earlier one has.
     if (batch !== this.#batches[0]) return;
 
     const hasSequence = batch.producerState !== undefined;
@@ -434,7 +454,10 @@ export const shouldStopWriter = (
 ): boolean =>
   stopsAtFailure === true && !(skipsInvalidRecords === true && isRecordLevelError(refusal));
 
-/** The halves keep the sequence numbers of their records, so the later batches keep theirs. */
+/**
+ * Splits a batch into two halves. Their records keep their sequence numbers, so that the later
+ * batches can keep theirs.
+ */
 function splitBatch(batch: ProducerBatch): ProducerBatch[] {
   const { records, producerState } = batch;
   const middleIndex = Math.ceil(records.length / 2);

@@ -1,4 +1,7 @@
-/** Sends record batches to the leader of their partitions, once. */
+/**
+ * Sends record batches to the leader of their partitions. Nothing is retried here, except with
+ * `retriesUntilLeaderIsReady`.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { buildBatch } from '../../wire/record-batch-builder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
@@ -29,7 +32,8 @@ export interface ProducerState {
 export interface ProduceTarget extends Pick<RequestOptions, 'retriesUntilLeaderIsReady'> {
   readonly topic: string;
   /**
-   * If negative, any broker gets the request, and its error tells why the partition has no leader.
+   * The node id of the leader. If negative, any broker gets the request, and its error tells why
+   * the partition has no leader.
    */
   readonly leader: number;
   readonly acks?: number | undefined;
@@ -41,7 +45,7 @@ export interface ProduceTarget extends Pick<RequestOptions, 'retriesUntilLeaderI
 export interface PartitionProduceResult {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
-  /** -1 if the broker does not tell it. */
+  /** The offset of the batch's first record; -1 if the broker does not report it. */
   readonly baseOffset: number | bigint;
   readonly logStartOffset?: number | bigint;
 }
@@ -76,9 +80,9 @@ export async function sendBatches(
     topicData: [{ name: topic, partitionData }],
   };
 
-  // Requests with acks=0 get their own connection, on which no response arrives. A response that
-  // arrives after the client has closed a connection resets it, and the broker loses the requests
-  // that it has not read yet.
+  // Requests with acks=0 get their own connection, on which no response ever arrives. On a shared
+  // one, a response that arrived after the client had closed it would cause a TCP reset, and the
+  // broker would lose the requests that it has not read yet.
   const connectionKey = acks === 0 ? 'unacknowledged' : '';
   const response =
     leader < 0

@@ -8,7 +8,10 @@ import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export type ProducerId = Omit<ProducerState, 'baseSequence'>;
 
-/** Brokers ignore the timeout of a producer without transactions. Java sends this value. */
+/**
+ * The transaction timeout in InitProducerId. Brokers ignore it for a producer without transactions,
+ * and Java's producer sends this value.
+ */
 const NO_TIMEOUT_MS = 0x7fff_ffff;
 
 /**

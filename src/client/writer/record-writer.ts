@@ -59,7 +59,10 @@ export class RecordWriter {
   readonly #topic: string;
   readonly #options: WriterOptions;
   readonly #producer: ProducerId | undefined;
-  /** The writer itself refuses larger batches. */
+  /**
+   * The size above which the writer fails a batch with MESSAGE_TOO_LARGE instead of sending it.
+   * Infinity unless acks=0.
+   */
   readonly #maxBatchBytes: number;
   readonly #partitioner: Partitioner;
   readonly #queueOwner: QueueOwner;
@@ -76,7 +79,7 @@ export class RecordWriter {
   /** Why the last request for metadata has failed. */
   #metadataError: Refusal | undefined;
   #usedBytes = 0;
-  /** Callers that wait until fewer bytes are used. */
+  /** Callers that wait until `#usedBytes` is below their threshold. */
   #bufferWaiters: { readonly thresholdBytes: number; readonly resolve: () => void }[] = [];
   #isScheduled = false;
   #timer: Timer | undefined;
@@ -108,7 +111,10 @@ export class RecordWriter {
     this.#setLeaders(leaders);
   }
 
-  /** Lets the broker create a missing topic. Throws a Refusal. */
+  /**
+   * Creates a writer once the topic exists and the producer id, if needed, is known. Lets the
+   * broker create a missing topic. Throws a Refusal if that fails.
+   */
   static async open(
     kafka: Kafka,
     topic: string,
@@ -148,8 +154,8 @@ export class RecordWriter {
   }
 
   /**
-   * Calls `onOutcome` once, possibly before it returns. `onOutcome` must neither throw nor call the
-   * writer.
+   * Queues a record. Calls `onOutcome` once with the result, possibly before `write` returns.
+   * `onOutcome` must neither throw nor call the writer.
    */
   write(
     record: NewRecord & { readonly partition?: number | undefined },
@@ -249,7 +255,8 @@ export class RecordWriter {
   #scheduleProcessing(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    // Records that are written in the same turn of the event loop can then share a batch.
+    // Waits for the end of this turn of the event loop, so that the records written in it can share
+    // a batch.
     this.#kafka.clock.endOfTurn(() => {
       this.#isScheduled = false;
       this.#processQueues();
@@ -332,7 +339,8 @@ export class RecordWriter {
       });
     if (takenBatches.length === 0) return this.#scheduleProcessing();
 
-    // Moves these queues to the end, so that those that did not fit come first next time.
+    // Moves these queues to the end, so that queues whose batches did not fit into this request
+    // come first next time.
     for (const queue of queues) {
       if (this.#nonEmptyQueues.delete(queue)) this.#nonEmptyQueues.add(queue);
     }

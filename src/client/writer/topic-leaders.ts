@@ -17,7 +17,7 @@ import { createProtocolRefusal, throwOnErrorCode } from '../protocol-errors.ts';
 import { isRetriable, isRetriableRequestError, RetryBackoff } from '../retries.ts';
 import type { WriterOptions } from './writer-options.ts';
 
-/** By partition. */
+/** The leader of each partition, by partition index. */
 export type PartitionLeaders = readonly PartitionLeader[];
 
 /** The default of `max.block.ms`. */
@@ -71,8 +71,9 @@ async function requireLeaders(
 }
 
 /**
- * Asks once, and returns `knownLeaders` if the response is stale. As with Java's producer, the
- * broker may create a deleted topic again. Throws a Refusal.
+ * Refreshes the leaders of the topic without retries, and returns `knownLeaders` if the response is
+ * stale. The request allows the broker to create the topic again if it was deleted, like that of
+ * Java's producer. Throws a Refusal for an error of the topic.
  */
 export async function fetchCurrentLeaders(
   kafka: Kafka,
@@ -107,7 +108,10 @@ export async function fetchCurrentLeaders(
 
 const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
 
-/** The size is Infinity if the cluster does not tell the configs to this user. */
+/**
+ * Reads from the topic's configs how large a batch may be, and whether the topic stores records
+ * uncompressed. The size is Infinity if the configs cannot be read.
+ */
 export async function fetchTopicLimits(
   kafka: Kafka,
   topic: string,
@@ -220,7 +224,8 @@ async function assertTopicWillBeCreated(
     ignorePermanentRefusal,
   );
 
-  // Somebody has just created the topic, and this broker does not know it yet.
+  // Somebody has just created the topic, and the broker that answered Metadata does not know it
+  // yet.
   if (dryRunResult?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return;
   if (isAutoCreateEnabled === false) {
     throw createAbsentTopicError(`the brokers create no topics (${AUTO_CREATE_CONFIG}=false)`);
@@ -246,7 +251,10 @@ function ignorePermanentRefusal(error: unknown): undefined {
   return undefined;
 }
 
-/** Returns undefined if this user may not read the configs of brokers. */
+/**
+ * Reads auto.create.topics.enable of a broker. Returns undefined if it cannot be read, for example
+ * because the user lacks the permission.
+ */
 async function fetchAutoCreateSetting(
   kafka: Kafka,
   nodeId: number | undefined,

@@ -10,20 +10,23 @@ export interface WriterOptions {
   readonly codec?: CompressionCodec | undefined;
   readonly compressionLevel?: number | undefined;
   /**
-   * Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster
-   * has to allow it.
+   * `enable.idempotence`. Default: true if `acks`, `retries` and the cluster allow it. With an
+   * explicit true, the writer fails if the cluster does not allow it.
    */
   readonly isIdempotent?: boolean | undefined;
   /**
-   * `batch.size`. Default: slightly below the default `max.message.bytes` of brokers, except with
-   * acks=0.
+   * `batch.size`. Default: slightly below the default `max.message.bytes` of brokers; with acks=0,
+   * Java's default.
    */
   readonly batchBytes?: number | undefined;
   /** `linger.ms`. Default: a batch is sent at the end of the current turn of the event loop. */
   readonly lingerMs?: number | undefined;
   /** `max.request.size`. Default: only the broker limits the size of a record. */
   readonly maxRequestBytes?: number | undefined;
-  /** `buffer.memory`: `waitForBufferSpace` waits while the records without an outcome need more. */
+  /**
+   * `buffer.memory`: `waitForBufferSpace` waits while the unfinished records use at least this many
+   * bytes.
+   */
   readonly bufferBytes?: number | undefined;
   /** `max.block.ms`: how long `open` waits for the topic and the producer id. */
   readonly maxBlockMs?: number | undefined;
@@ -39,9 +42,12 @@ export interface WriterOptions {
   readonly metadataMaxAgeMs?: number | undefined;
   /** The client whose default partitioner is applied to keys. */
   readonly partitioner?: 'java' | 'librdkafka' | undefined;
-  /** Treats all records like those without a key. */
+  /** Chooses the partition of each record as if it had no key. */
   readonly ignoresKeys?: boolean | undefined;
-  /** Each record without a key goes to the next partition. */
+  /**
+   * Distributes records without a key over the partitions in turn, instead of filling a batch for
+   * one partition at a time.
+   */
   readonly isRoundRobin?: boolean | undefined;
   /**
    * After a record has failed, the later records of its partition fail too, and so do all new
