@@ -1,9 +1,9 @@
 /**
- * Waits until the brokers show a change that the controller has confirmed, so that the next request
- * or command finds it.
+ * Waits until the brokers' responses reflect a change that the controller has confirmed, such as a
+ * new topic, so that the next request or command finds it.
  *
- * The change is stored either way. So the wait is short, and ends for a broker that is unavailable
- * or refuses the question.
+ * The change is stored either way. So the wait is short, and skips a broker that is unavailable or
+ * refuses the request that checks for the change.
  */
 import type { ApiResponse, SendRequest, ApiRequest, Kafka } from '../client/kafka.ts';
 import { type ResponseHook, CLIENT_SOFTWARE } from '../client/kafka-client.ts';
@@ -23,7 +23,7 @@ import { QUOTA_MATCH_TYPE } from './quotas.ts';
 const TIMEOUT_MS = 3000;
 const INITIAL_BACKOFF_MS = 10;
 
-/** Whether one broker shows the change. */
+/** Asks one broker whether it has applied the change. */
 type PropagationCheck = (
   sendRequest: SendRequest,
   nodeId: number,
@@ -90,7 +90,11 @@ export const waitForMetadataPropagation: ResponseHook = async (kafka, name, requ
   await withTimeoutFallback(kafka.clock, TIMEOUT_MS, propagation, undefined);
 };
 
-/** `getExpectedPartitionCount`: the least number of partitions, or 0 for a deleted topic. */
+/**
+ * Creates the check that a broker has the created, deleted or extended topics in its metadata.
+ * `getExpectedPartitionCount` returns the least number of partitions to wait for, or 0 for a
+ * deleted topic.
+ */
 function createTopicChecks(
   results: readonly { readonly name: string | null; readonly errorCode: number }[],
   getExpectedPartitionCount: (topic: string | null) => number,
@@ -123,7 +127,8 @@ function createTopicChecks(
           : [],
       ),
     );
-    // This request waits until the broker has taken over its partitions.
+    // The offsets are not needed. The call is made because it waits until the broker acts as the
+    // leader of these partitions.
     await listOffsetsFromLeaders(
       kafka,
       leaderPartitions,
@@ -174,7 +179,10 @@ const createConfigsCheck =
     });
   };
 
-/** Brokers describe the parsed value: `0.50` as `0.5`, and `compact, delete` without the blank. */
+/**
+ * Makes a requested config value comparable with the described one. Brokers describe the parsed
+ * value: `0.50` as `0.5`, and `compact, delete` without the blank.
+ */
 function normalizeConfigValue(text: string): string | number {
   const normalizedText = text.replaceAll(/\s/g, '').toLowerCase();
   return Number.isNaN(Number(normalizedText)) ? normalizedText : Number(normalizedText);
@@ -210,8 +218,9 @@ const createQuotaCheck =
   };
 
 /**
- * Compares only the iterations, which are undefined for a deletion. Brokers do not reveal
- * passwords, so the check cannot tell two passwords with the same iterations apart.
+ * Creates the check that a broker has applied a change of a SCRAM credential. It compares only the
+ * iterations, which are undefined for a deletion. Brokers do not reveal passwords, so the check
+ * cannot tell two passwords with the same iterations apart.
  */
 const createCredentialCheck =
   ({

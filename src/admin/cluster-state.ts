@@ -36,9 +36,10 @@ const VOTER_FETCH_TIMEOUT_MS = 3000;
 const MAX_LISTED_TOPICS = 20;
 
 /**
- * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each
- * other. With the id of a replica, it counts as a request between brokers, so it triggers no fault
- * of a test and is not recorded.
+ * Returns whether the broker responds. The ping is a ListOffsets request without topics, which
+ * needs no ACL, and which Blumfeld's brokers can also send to each other. Its `replicaId` makes it
+ * count as a request between brokers, so it neither triggers a test's injected faults nor appears
+ * among the recorded requests.
  */
 export const pingBroker = (nodeId: number, kafka: Kafka): Promise<boolean> =>
   kafka
@@ -100,7 +101,10 @@ export const createPlaceholderNode = (nodeId: number): ClusterNode => ({
   replicas: 0,
 });
 
-/** The metadata still lists a dead broker until a controller fences it, so each broker is asked. */
+/**
+ * Returns the metadata, and each broker with its state. The metadata lists a dead broker until a
+ * controller fences it, so each listed broker is pinged.
+ */
 async function probeBrokers(kafka: Kafka) {
   const metadata = await kafka.sendToAnyBroker('metadata', {
     topics: null,
@@ -158,7 +162,7 @@ async function listFencedBrokers(kafka: Kafka) {
 }
 
 interface QuorumState {
-  /** Null if it is unknown whether there is a leader. */
+  /** The node id of the active controller. NO_LEADER if there is none; null if that is unknown. */
   readonly leaderId: number | null;
   readonly voters: readonly (Pick<ClusterNode, 'nodeId' | 'state' | 'address'> & {
     endOffset: number | null;
@@ -236,8 +240,9 @@ function toQuorumState({
 }
 
 /**
- * Without an active controller, a dead broker stays a leader and stays in the ISR. So only running
- * brokers count.
+ * Counts the partitions that lack a leader or in-sync replicas. Only running brokers count as
+ * leaders and ISR members, because without an active controller a dead broker keeps both roles in
+ * the metadata.
  */
 function summarizePartitionHealth(
   metadata: ApiResponse<'metadata'>,

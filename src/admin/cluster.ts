@@ -125,7 +125,8 @@ export interface Coordinated {
 }
 
 /**
- * Moves the leader of the partition that stores the group or transactional id. Returns the topic.
+ * Makes `brokerId` the coordinator of the group or transactional id, by making it the leader of the
+ * partition that stores their state. Returns the name of that partition's internal topic.
  */
 export async function moveCoordinator(
   { group, transactionalId }: Coordinated,
@@ -200,7 +201,8 @@ export async function moveLeader(
   );
   if (failedResult === undefined) return;
 
-  // Restores the order. Otherwise, a later election would make the broker the leader after all.
+  // Restores the previous order of the replicas. Otherwise, a later preferred election would make
+  // the broker the leader after all.
   await reassignReplicas(replicaNodes);
   const message = `broker ${brokerId} cannot lead ${partitionLabel}: ${failedResult.errorMessage} In sync: ${isrNodes.join(', ')}`;
   throw new Refusal('conflict', message, { subject: partitionLabel, ...failedResult });

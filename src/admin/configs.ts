@@ -18,15 +18,18 @@ const BROKER_RESOURCE_TYPES: readonly number[] = [
 const FIRST_VERSION_WITH_DOCUMENTATION = 3;
 
 /**
- * Only a broker itself can describe and validate its configs. Any broker can do this for other
- * resources.
+ * Sends the requests for a broker's configs or loggers to that broker, because no other can
+ * describe and validate them. Requests for other resources go to any broker.
  */
 const selectRequestSender = ({ type, name }: ConfigResource, kafka: Kafka): SendRequest =>
   BROKER_RESOURCE_TYPES.includes(type) && /^\d+$/.test(name)
     ? (api, request) => kafka.sendToBroker(Number(name), api, request)
     : kafka.sendToAnyBroker;
 
-/** Returns protocol errors in the result. `names` selects the configs; null selects all. */
+/**
+ * Describes the configs in `names`, or all if it is null. If the broker refuses, the result has its
+ * error code; nothing is thrown for that.
+ */
 export async function describeConfigs(
   resource: ConfigResource,
   kafka: Kafka,
@@ -86,7 +89,10 @@ interface AlterConfigsResult {
   readonly errorMessage: string | null;
 }
 
-/** Applies all changes or none. The protocol error is in the result. */
+/**
+ * Applies all changes or none. If the broker refuses them, the result has its error code; nothing
+ * is thrown for that.
+ */
 export async function alterConfigs(
   resource: ConfigResource,
   changes: ConfigChanges,
@@ -167,7 +173,10 @@ const replaceAllConfigs: AlterConfigsStrategy = async (
   return responses;
 };
 
-/** The source of the configs that are set for the resource itself. */
+/**
+ * Returns the ConfigSource that DescribeConfigs reports for configs that are set on the resource
+ * itself, and not inherited.
+ */
 export function getDynamicConfigSource({ type, name }: ConfigResource): number {
   if (type === ConfigResourceType.GROUP) return ConfigSource.GROUP_CONFIG;
   if (type === ConfigResourceType.CLIENT_METRICS) return ConfigSource.CLIENT_METRICS_CONFIG;

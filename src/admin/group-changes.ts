@@ -27,13 +27,16 @@ export type OffsetResetTarget =
   | 'earliest'
   | 'latest'
   | { readonly timeMs: number }
-  /** A negative number counts records back from the end. */
+  /** An absolute offset. A negative number counts back from the end offset. */
   | { readonly offset: number }
   | { readonly shiftBy: number };
 
 export interface OffsetResetOptions {
   readonly to: OffsetResetTarget;
-  /** Default: all topics that the group has read. `shiftBy` moves only committed offsets. */
+  /**
+   * The topic to reset. Default: all topics that the group reads or has read; with `shiftBy`, only
+   * the partitions that have a committed offset.
+   */
   readonly topic?: string | undefined;
   /** Default: all partitions of the topic. */
   readonly partitions?: readonly number[] | undefined;
@@ -55,7 +58,8 @@ export async function resetOffsets(
 ): Promise<readonly NewOffset[]> {
   const { topic, partitions, to: target, validateOnly } = options;
 
-  // The first FindCoordinator request creates the topic __consumer_offsets.
+  // Sent only for its side effect: FindCoordinator creates the topic __consumer_offsets if it does
+  // not exist yet.
   await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
   const group = await findGroup(groupId, kafka);
   if (group === undefined && topic === undefined) throw createMissingGroupError(groupId);
@@ -87,8 +91,8 @@ export async function resetOffsets(
 }
 
 /**
- * Returns the committed offsets of the given partitions. Without `partitions`, returns all
- * partitions of the topic.
+ * Returns an entry for each requested partition, with its offset from `committedOffsets`, or -1 if
+ * it has none. A topic without `partitions` stands for all of its partitions.
  */
 export async function selectCommittedOffsets(
   requestedTopics: readonly {
@@ -122,8 +126,9 @@ export async function selectCommittedOffsets(
 }
 
 /**
- * Limits offsets to the range of the log, like Apache Kafka's tool. A time after the last record
- * selects the end of the log.
+ * Computes the new offset of each partition for `target`, without committing it. Limits offsets to
+ * the range of the log, like Apache Kafka's tool. A time after the last record selects the end of
+ * the log.
  */
 export async function computeResetOffsets(
   partitionsToReset: readonly Pick<Committed, 'topic' | 'partition' | 'committedOffset'>[],
@@ -175,7 +180,9 @@ export async function computeResetOffsets(
 interface PartitionOffsets {
   readonly startOffset: number;
   readonly endOffset: number;
-  /** The offset for the requested time; -1 if there is no such record. */
+  /**
+   * The offset of the first record at or after the requested time; -1 if there is no such record.
+   */
   readonly offsetAtTime: number;
   readonly committedOffset: number;
 }

@@ -78,7 +78,8 @@ interface GroupDescriber {
    */
   readonly api: ApiName;
   /**
-   * Describes the groups of this type, and omits all others. Calls `onGroupError` for other errors.
+   * Describes those of `groupIds` that are groups of this type. Missing groups and groups of other
+   * types are omitted. A group with any other error is omitted too, and passed to `onGroupError`.
    */
   describe(
     groupIds: readonly string[],
@@ -147,7 +148,8 @@ const GROUP_DESCRIBERS: readonly GroupDescriber[] = [
       protocol: protocolData,
       members: members.map(
         ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
-          // Members choose the format of these bytes, so they may be invalid.
+          // Only the protocol type `consumer` has a known format for metadata and assignments.
+          // Clients write these bytes, so decoding may fail even then.
           const isConsumer = protocolType === 'consumer';
           const subscribedTopics = isConsumer ? decodeSubscribedTopics(memberMetadata) : undefined;
           const assignment = isConsumer ? decodeAssignment(memberAssignment) : undefined;

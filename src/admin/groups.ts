@@ -28,7 +28,7 @@ import { yieldToEventLoopFairly } from '../world/slices.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
-  /** A GroupType. Empty for brokers before 3.8. */
+  /** A GroupType, or empty if the broker is older than Kafka 3.8 and reports none. */
   readonly type: string;
   readonly state: string;
   readonly protocolType: string;
@@ -74,8 +74,8 @@ export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> 
 }
 
 /**
- * Returns whether a broker lists a group. Throws if none does and a broker has not answered. Unlike
- * a request for a coordinator, this creates no topic.
+ * Returns whether any broker lists a group. Throws if none does and a broker has not answered.
+ * Unlike FindCoordinator, this does not create the topic __consumer_offsets.
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
   const brokerIds = await kafka.listBrokerIds();
@@ -90,11 +90,13 @@ export async function hasGroups(kafka: Kafka): Promise<boolean> {
 }
 
 /**
- * With `topic`, returns only the groups that read this topic, with their lag in it. `omitted`
- * names what the list lacks.
+ * Lists the groups with their member count, topics and lag. With `topic`, returns only the groups
+ * that read this topic, with their lag in it. `omitted` has notes on groups that are left out,
+ * because their broker failed or the user may not describe them.
  */
 export async function listGroupSummaries(kafka: Kafka, topic?: string) {
-  // The right to describe the cluster is enough to list all groups, but not to describe them.
+  // Collects the groups that are listed but may not be described. DESCRIBE on the cluster is enough
+  // to list all groups, but not to describe them.
   const deniedGroupIds = new Set<string>();
   const brokerIds = await kafka.listBrokerIds();
   const { responses, refusals } = await requestFromEachBroker(brokerIds, async (nodeId) => {
@@ -141,7 +143,10 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   };
 }
 
-/** Adds the groups that the user may not describe to `deniedGroupIds`, and omits them. */
+/**
+ * Adds the member count, topics and lag to listed groups. Omits the groups that the user may not
+ * describe, and adds their ids to `deniedGroupIds`.
+ */
 async function summarizeGroups(
   listedGroups: readonly ListedGroup[],
   kafka: Kafka,
@@ -278,9 +283,9 @@ export const sumLag = (progress: readonly Progress[]): number | null =>
   );
 
 /**
- * Returns all partitions of the topics that each group reads or has read. The broker does not know
- * auto.offset.reset, so the lag of a partition without a committed offset includes all its records.
- * This may be too high, but never hides an unread record.
+ * Returns, for each group, the offsets and the lag of the partitions that it reads or has read. The
+ * broker does not know auto.offset.reset, so the lag of a subscribed partition without a committed
+ * offset includes all its records. This may be too high, but it hides no unread record.
  */
 async function fetchProgressOfGroups(
   groups: readonly GroupWithOffsets[],
@@ -350,8 +355,8 @@ const listConsumedTopics = ({ group, committedOffsets }: GroupWithOffsets): read
 
 /**
  * Returns the partitions that a group reads. A group with a subscription reads all partitions of
- * its topics. Other groups read only partitions with an offset: groups without a protocol type
- * assign partitions manually, and share groups have an offset for every partition.
+ * its topics. For share groups, and for groups without a protocol type, which assign partitions
+ * manually, only partitions that have an offset or are assigned to a member count.
  */
 export function listConsumedPartitions(
   groupWithOffsets: GroupWithOffsets,

@@ -1,4 +1,7 @@
-/** Finds partitions that wait for an election after a lost log directory, in any Kafka cluster. */
+/**
+ * Finds partitions that have lost their leader with a log directory, and stay without one until an
+ * unclean election. Works with any Kafka cluster.
+ */
 import { formatTruncatedList } from '../basics/shortened.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
@@ -12,7 +15,10 @@ import {
 import { fetchReplicaSizes } from './replica-sizes.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
-/** Ignores partitions with a single replica, because no election can replace that replica. */
+/**
+ * Returns a diagnosis if partitions of the topic wait for such an election. Ignores partitions with
+ * a single replica, because no election can replace that replica.
+ */
 export async function findLostReplicas(
   { name, partitions }: Pick<Topic, 'name' | 'partitions'>,
   kafka: Kafka,
@@ -26,7 +32,8 @@ export async function findLostReplicas(
     topics: [],
     allowAutoTopicCreation: false,
   });
-  // The last argument is a warning to put before the remedy; there is none yet.
+  // The first call only finds the affected partitions, so its last argument, the warning about data
+  // loss, is empty. The second call includes the warning.
   const lostReplicas = diagnoseLostReplicas(name, leaderlessPartitions, brokers, '');
   if (lostReplicas === undefined) return undefined;
 

@@ -73,7 +73,7 @@ export interface QuotaChange {
   readonly remove?: readonly string[] | undefined;
 }
 
-/** The entity as requests and metadata records have it. */
+/** Converts the entity to the list of types and names that requests and metadata records use. */
 export const toQuotaEntityComponents = (entity: QuotaEntity) =>
   ENTITY_FIELDS.flatMap((field) => {
     const entityName = entity[field];

@@ -6,8 +6,8 @@ import { requestFromEachBroker } from '../client/protocol-errors.ts';
 
 /**
  * Returns the size of each replica of the topics in bytes: a map by broker id, then by
- * `toPartitionKey`. Omits brokers that do not respond, or whose ACLs do not allow it. Default: all
- * topics.
+ * `toPartitionKey`. Omits brokers that do not respond, or that deny DescribeLogDirs. Without
+ * `requestedTopics`, covers all topics.
  */
 export async function fetchReplicaSizes(
   kafka: Kafka,

@@ -10,8 +10,8 @@ import { formatPartitionName } from '../wire/topic-name.ts';
 const TIMEOUT_MS = 30_000;
 const USE_BROKER_DEFAULT = -1;
 /**
- * Release 2.4 added defaults to the request, and the numbers of partitions and replicas to the
- * response.
+ * The first version of CreateTopics (Kafka 2.4) that both accepts -1 for the broker's defaults and
+ * returns the numbers of partitions and replicas.
  */
 const FIRST_VERSION_WITH_DEFAULTS = 5;
 /** The oldest version of DescribeConfigs that this client can send. It came with Kafka 1.1. */
@@ -56,7 +56,10 @@ export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka)
   });
 }
 
-/** Adds the defaults of a broker to the topics that need them. */
+/**
+ * Fills in missing numbers of partitions and replicas from a broker's configs, for releases whose
+ * CreateTopics cannot apply these defaults.
+ */
 async function withDefaults(
   newTopics: readonly NewTopic[],
   kafka: Kafka,
@@ -190,11 +193,14 @@ export async function addPartitions(name: string, count: number, kafka: Kafka): 
 
 export interface RecordsToDelete {
   readonly partition: number;
-  /** -1 deletes all records. */
+  /** Records before this offset are deleted. -1 stands for the high watermark. */
   readonly offset: number;
 }
 
-/** Deletes records in the partitions whose leaders are available. */
+/**
+ * Deletes the records before the given offsets, and returns the new start offsets. Partitions
+ * without an available leader are skipped, and are missing from the result.
+ */
 export async function deleteRecords(
   name: string,
   offsets: readonly RecordsToDelete[],

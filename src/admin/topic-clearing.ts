@@ -29,7 +29,8 @@ export async function clearTopic(
   kafka: Kafka,
   beforePolicyChange: () => void,
 ): Promise<StartOffsets> {
-  // The first attempt needs no right to configs, and shows whether the user may delete at all.
+  // Try without changing the policy first. This needs no permission for configs, and a user who may
+  // not delete records fails before any config is changed.
   try {
     return await deleteAllRecords(topic, kafka);
   } catch (error) {

@@ -29,12 +29,13 @@ export async function listTopicSummaries(kafka: Kafka) {
   const pendingBatches: Promise<ReturnType<typeof summarizeTopics>>[] = [];
   for (let batchStart = 0; batchStart < topics.length; batchStart += TOPIC_BATCH_SIZE) {
     const topicBatch = topics.slice(batchStart, batchStart + TOPIC_BATCH_SIZE);
-    // Does not wait for the responses, because a cluster may be far away.
+    // The next batch is requested without waiting for these responses, so that the round trips to a
+    // distant cluster overlap.
     const summaries = fetchTopicStats(topicBatch, leaderLookup, kafka).then((stats) =>
       summarizeTopics(topicBatch, leaderLookup, stats),
     );
-    // A failure before the end of this loop would be an unhandled rejection, which ends the
-    // process.
+    // Marks the promise as handled; `Promise.all` below still reports its failure. A failure before
+    // the end of this loop would otherwise be an unhandled rejection, which ends the process.
     summaries.catch(() => undefined);
     pendingBatches.push(summaries);
     await yieldToEventLoopFairly(kafka.clock);
@@ -101,7 +102,7 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
   );
 
   // Reads the high watermarks first, then the followers, and the leaders last. In this order,
-  // neither seems to be ahead of the leader while records arrive.
+  // neither a high watermark nor a follower seems to be ahead of the leader while records arrive.
   const highWatermarks = await fetchOffsets(
     partitionsWithLeader,
     LATEST_TIMESTAMP,

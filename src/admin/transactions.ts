@@ -84,7 +84,7 @@ export async function findPartitionsWithOpenTransaction(
   });
 }
 
-/** The keys come from `toPartitionKey`. */
+/** Maps the `toPartitionKey` of each partition to its last stable offset. */
 export const mapStableOffsets = (
   partitions: readonly BlockedPartition[],
 ): ReadonlyMap<string, number> =>
@@ -92,8 +92,8 @@ export const mapStableOffsets = (
 
 export interface OpenTransaction {
   /**
-   * Undefined if the transaction has ended in the meantime, or if the leader of the partition does
-   * not respond.
+   * The producer that has the transaction open. Undefined if the transaction has ended in the
+   * meantime, or if the leader of the partition does not respond.
    */
   readonly producerId: bigint | undefined;
   readonly transaction: Awaited<ReturnType<typeof findTransaction>>;
@@ -161,8 +161,8 @@ async function findBlockingProducers(
         const key = toPartitionKey({ topic: name, partition: partitionIndex });
         const lastStableOffset = stableOffsets.get(key) ?? -1;
 
-        // If the first records of a transaction were deleted, it starts before the last stable
-        // offset.
+        // Compares with `<=`, because a transaction whose first records were deleted starts before
+        // the last stable offset.
         const blockingProducer = activeProducers.find(
           ({ currentTxnStartOffset: start }) => start >= 0 && start <= lastStableOffset,
         );
