@@ -46,7 +46,10 @@ function isUncleanElection({ leader }: PartitionImage, previous: PartitionImage)
 const isController = ({ settings }: BrokerServices): boolean =>
   settings.list('process.roles').includes('controller');
 
-/** Yields after each topic, so that other work can run. */
+/**
+ * Adds the metrics of the whole cluster, if this node is a controller. Yields before each topic, so
+ * that other work can run.
+ */
 export function* writeClusterMetrics(
   services: BrokerServices,
   exposition: MetricsExposition,

@@ -29,7 +29,10 @@ export interface ScrapeResult {
   readonly chunks: Iterable<string>;
 }
 
-/** Length of the pieces. Other requests can be processed between two pieces. */
+/**
+ * A piece of the text ends once it has this many characters. Other requests can be processed
+ * between two pieces.
+ */
 const CHUNK_LENGTH = 32_768;
 
 interface MetricFamily {
@@ -93,7 +96,7 @@ const escapeText = (text: string): string =>
 const escapeTextAndQuotes = (text: string): string =>
   escapeText(text).replaceAll('"', String.raw`\"`);
 
-/** Escapes the values of labels, but not their names. */
+/** Formats labels as `{name="value"}`. Escapes their values, but not their names. */
 export function formatLabels(labels: Readonly<Record<string, string | number>>): string {
   const pairs = Object.entries(labels).map(
     ([name, value]) => `${name}="${escapeTextAndQuotes(String(value))}"`,

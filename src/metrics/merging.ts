@@ -11,7 +11,10 @@ interface BrokerSamples {
   readonly brokerId: number | undefined;
 }
 
-/** All scrapes must have the same format. */
+/**
+ * Merges the scrapes, which must all have the same format. `brokerIds` has the id of each scrape's
+ * broker, in the same order.
+ */
 export function mergeScrapes(
   scrapes: readonly ScrapeResult[],
   brokerIds: readonly number[],

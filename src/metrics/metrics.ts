@@ -2,8 +2,8 @@
  * The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of
  * the broker.
  *
- * A broker that nobody scrapes pays nothing: the first scrape installs the layer that counts
- * requests (`request-times.ts`), and the callbacks that count records (`partition/traffic.ts`).
+ * Nothing is counted on a broker that nobody scrapes: the first scrape installs the middleware that
+ * counts requests (`request-times.ts`), and the callbacks that count records (`traffic.ts`).
  */
 import type { ConnectionInfo, BrokerServices } from '../api/context.ts';
 import type { DispatchMiddleware } from '../api/dispatching.ts';
@@ -50,7 +50,7 @@ export interface MonitoredBroker {
     readonly port: number;
   }[];
   readonly telemetry: Telemetry;
-  /** Passes all client requests through a layer, until the returned function is called. */
+  /** Passes the requests of clients through `middleware`, until the returned function is called. */
   intercept(middleware: DispatchMiddleware): () => void;
   listConnections(): Iterable<ConnectionInfo>;
 }
@@ -62,7 +62,10 @@ export interface Telemetry {
    * clients.
    */
   onScrape(): void;
-  /** Undefined until a client has requested its subscription. */
+  /**
+   * The clients that push metrics. Undefined until a client has requested its telemetry
+   * subscription.
+   */
   readonly instances: Promise<ClientInstances> | undefined;
 }
 
@@ -79,7 +82,8 @@ export class Metrics {
   }
 
   /**
-   * `acceptHeader`: the client's Accept header, which selects the text format 0.0.4 or OpenMetrics.
+   * Collects the current metrics. The client's `acceptHeader` selects the text format 0.0.4 or
+   * OpenMetrics.
    */
   async scrape(acceptHeader?: string): Promise<ScrapeResult> {
     const { clock } = this.#source;

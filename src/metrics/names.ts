@@ -6,12 +6,19 @@
 import type { Metric, MetricType } from './exposition.ts';
 
 export interface BrokerMetric extends Metric {
-  /** Undefined for metrics of the process, which the exporter reads from the JVM. */
+  /**
+   * The MBean of Apache Kafka to which this metric corresponds. Undefined for metrics of the
+   * process, which the JMX exporter reads from the JVM.
+   */
   readonly mbean?: string;
   readonly labels: readonly string[];
 }
 
-/** The rules join the domain, type and name of the MBean. A rate becomes a counter. */
+/**
+ * Returns a function that defines metrics for the MBeans under `mbeanPrefix`. Like Strimzi's rules,
+ * it joins the domain, type and name of the MBean into the metric's name, and turns a rate
+ * (`PerSec`) into a counter.
+ */
 const createMBeanMetricFactory =
   (mbeanPrefix: string, ...labels: readonly string[]) =>
   (name: string, help: string): BrokerMetric => {
@@ -84,7 +91,10 @@ const defineRequestTimeMetric = createMBeanMetricFactory(
   'quantile',
 );
 
-/** The number of samples from which a metric of `defineRequestTimeMetric` is computed. */
+/**
+ * Defines the counter that accompanies a metric of `defineRequestTimeMetric`: the number of
+ * measured requests.
+ */
 const defineRequestCountMetric = (name: string, help: string): BrokerMetric => {
   const metric = createMBeanMetricFactory(REQUEST_MBEAN_PREFIX, 'request')(name, help);
   return { ...metric, type: 'counter', name: `${metric.name}_count_total` };
@@ -212,7 +222,7 @@ export const REPLICA_METRICS = {
 
 const defineControllerMetric = createMBeanMetricFactory('kafka.controller:type=KafkaController');
 
-/** Only the controller reports these metrics. */
+/** Only nodes with the controller role report these metrics. */
 export const CONTROLLER_METRICS = {
   activeControllers: defineControllerMetric(
     'ActiveControllerCount',
@@ -292,7 +302,10 @@ export const CONNECTION_METRICS = {
   ),
 } as const;
 
-/** One event loop does the work of Apache Kafka's network and request threads. */
+/**
+ * Both metrics report the same value, because one event loop does the work of Apache Kafka's
+ * network and request threads.
+ */
 export const EVENT_LOOP_METRICS = {
   networkProcessorIdleRatio: createMBeanMetricFactory('kafka.network:type=SocketServer')(
     'NetworkProcessorAvgIdlePercent',

@@ -19,7 +19,10 @@ function getPartitionLabels(partition: Partition): string {
   return labels;
 }
 
-/** Yields after each partition, so that other work can run: there may be tens of thousands. */
+/**
+ * Adds the metrics of each replica, and the totals. Yields before each partition, so that other
+ * work can run: there may be tens of thousands.
+ */
 export function* writePartitionMetrics(
   { partitions, image, controller, fetchSessions }: BrokerServices,
   exposition: MetricsExposition,
@@ -75,7 +78,10 @@ function writeLogMetrics(log: Log, labels: string, exposition: MetricsExposition
   exposition.add(LOG_METRICS.segments, log.segmentCount, labels);
 }
 
-/** Only leaders have these values. Other replicas report 0, as in Apache Kafka. */
+/**
+ * Adds the metrics about a partition's replicas and ISR, and returns its flags for the totals. Only
+ * the leader has these values; other replicas report 0, as Apache Kafka's do.
+ */
 function writeReplicaMetrics(partition: Partition, labels: string, exposition: MetricsExposition) {
   const { isLeader, replicas, isr, effectiveMinIsr, log } = partition;
   const toLeaderFlag = (condition: boolean): number => (isLeader && condition ? 1 : 0);

@@ -21,7 +21,10 @@ interface ApiStats {
 export class RequestTimes {
   readonly #statsByApi = new Map<ServedApi | string, ApiStats>();
   readonly #clock: Clock;
-  /** True during the synchronous part of a follower's request. */
+  /**
+   * Whether the request that is being dispatched is a follower's Fetch. Valid only until its
+   * handler returns.
+   */
   #isFollower = false;
 
   constructor(clock: Clock) {

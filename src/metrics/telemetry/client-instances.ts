@@ -20,12 +20,14 @@ import {
 } from './subscriptions.ts';
 
 const ACCEPTED_COMPRESSION_TYPES = [ZSTD, LZ4, GZIP, SNAPPY];
-/** Above this number, the instance with the oldest request is removed. */
+/**
+ * The most instances to keep. Above it, the instance whose last request is the oldest is removed.
+ */
 const MAX_INSTANCES = 16_384;
 const MIN_EXPIRY_MS = 60_000;
 /**
- * Keeps the last metrics of a disconnected client for the next scrape. By default, Prometheus
- * scrapes every minute.
+ * How long the last metrics of a disconnected client are kept, so that the next scrape gets them.
+ * By default, Prometheus scrapes every minute.
  */
 const DISCONNECTED_RETENTION_MS = 120_000;
 
@@ -50,8 +52,8 @@ interface ClientInstance {
   /** The error code of the last push. */
   error: ErrorCode;
   /**
-   * Time by the monotonic clock at which the instance expires. Each scrape checks it, because a
-   * timer would keep the process running.
+   * Time by the monotonic clock at which the instance expires. Scrapes and requests check it,
+   * instead of a timer, which would keep the process running.
    */
   expiresAtMs: number;
 }
@@ -246,7 +248,10 @@ export class ClientInstances {
   }
 }
 
-/** Clients choose their instance ids, so without a limit they could fill the broker's memory. */
+/**
+ * Removes the first entry if there are more than MAX_INSTANCES. Clients choose their instance ids,
+ * so without a limit they could fill the broker's memory.
+ */
 function evictOldestIfOverLimit(entriesById: Map<string, unknown>): void {
   if (entriesById.size <= MAX_INSTANCES) return;
 

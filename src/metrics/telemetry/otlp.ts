@@ -105,7 +105,7 @@ function decodeDataPoint(message: Buffer, resourceAttributes: Attributes): DataP
   return { attributes: [...resourceAttributes, ...pointAttributes], value };
 }
 
-/** `fieldNumber` is that of the attributes in the message. */
+/** Decodes the attributes of `message`, which are stored under the protobuf field `fieldNumber`. */
 function decodeAttributes(message: Buffer, fieldNumber: number): (readonly [string, string])[] {
   return [...readProtobufFields(message)]
     .filter((field) => field.number === fieldNumber)

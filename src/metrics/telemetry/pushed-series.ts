@@ -33,7 +33,8 @@ export class PushedSeries {
     for (const pushedMetric of metrics) {
       const metric = toPrometheusMetric(pushedMetric);
       for (const { attributes, value } of pushedMetric.points) {
-        // The client's identity comes last, so that its attributes cannot pose as another client.
+        // The labels that identify the client come last, so that pushed attributes with the same
+        // names cannot override them.
         const labels = formatLabels({ ...toPrometheusLabels(attributes), ...this.#clientLabels });
         const key = `${metric.name}${labels}`;
 
@@ -55,8 +56,9 @@ export class PushedSeries {
 }
 
 function toPrometheusMetric({ name, description, kind, isMonotonic }: PushedMetric): Metric {
-  // A name cannot be empty or begin with a digit. The prefix keeps clients from adding samples to
-  // the broker's own metrics.
+  // Makes the name valid for Prometheus, where it cannot be empty or begin with a digit. A name
+  // that begins like the broker's own metrics gets the prefix `client_`, so that clients cannot add
+  // samples to those.
   const sanitizedName = name
     .replaceAll(/[^a-zA-Z0-9_]/g, '_')
     .replace(/^(?=\d|$)/, '_')

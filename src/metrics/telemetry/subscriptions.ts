@@ -48,7 +48,10 @@ export function computeSubscription(
   return { id: checksum ^ hashUuid(instanceId), metrics, pushIntervalMs };
 }
 
-/** Each selector must match the whole value. */
+/**
+ * Whether the client matches every `name=pattern` selector of the config `match`. A pattern must
+ * match the attribute's whole value.
+ */
 function matchesSelectors(matchConfig: string, matchAttributes: ClientMatchAttributes): boolean {
   const selectors = new Map(
     splitCommaList(matchConfig).map(
