@@ -1,6 +1,6 @@
 /**
- * Builds and parses the addresses of views. The path contains names, and the query contains the
- * filters and the selected row.
+ * Builds and parses the URLs of the console's pages. The path contains names, and the query
+ * contains the filters and the selected row.
  */
 import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 
@@ -20,7 +20,7 @@ export type QueryParams = Readonly<Record<string, string | number | undefined>>;
 
 /**
  * Browsers resolve `.` and `..` in a path even when they are encoded, and a group may have such a
- * name. So these names get a prefix.
+ * name. So names that match this pattern get the prefix `~` in URLs, which parsing removes.
  */
 const DOT_SEGMENT_PATTERN = /^~*\.*$/;
 

@@ -1,4 +1,7 @@
-/** HTTP client of the control interface, which has the same origin as the page. */
+/**
+ * HTTP client of the control interface, Blumfeld's API below `/api/`, which has the same origin as
+ * the page.
+ */
 import { signal } from '@preact/signals';
 import { basePath } from './served-as.ts';
 
@@ -29,8 +32,8 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly signal?: AbortSignal;
   /**
-   * Gets the ids of the brokers whose data the response lacks, because they did not respond in
-   * time.
+   * Called with the ids of the brokers whose data the response lacks, because they did not respond
+   * in time.
    */
   onUnresponsiveBrokers?(ids: string): void;
 }
@@ -84,8 +87,9 @@ async function sendRequest(
 }
 
 /**
- * Only the request for the identity decides that the cluster is unreachable. Other requests may
- * fail because of a single broker, or because of the schema registry.
+ * Handles an `unavailable` error. Only an error for IDENTITY_PATH marks the cluster as unreachable.
+ * Other requests may fail because of a single broker or the schema registry, so they trigger a
+ * request for IDENTITY_PATH.
  */
 async function handleUnavailable(path: string, { message }: ControlError): Promise<void> {
   if (path !== IDENTITY_PATH) return requestApi(IDENTITY_PATH).then(noop, noop);
@@ -96,7 +100,10 @@ async function handleUnavailable(path: string, { message }: ControlError): Promi
 
 const noop = (): void => undefined;
 
-/** Opening the address with the token sets a cookie that authorizes changes from this browser. */
+/**
+ * Requests the page's URL with the access token. The response sets a cookie that authorizes changes
+ * from this browser.
+ */
 export async function signIn(token: string): Promise<void> {
   const queryString = new URLSearchParams({ token: token.trim() }).toString();
   const response = await trackReachability(fetch(`${basePath}/?${queryString}`));

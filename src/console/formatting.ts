@@ -19,7 +19,7 @@ const DURATION_UNITS: readonly (readonly [number, string])[] = [
 
 export const formatNumber = (value: number): string => INTEGER_FORMAT.format(value);
 
-/** Separates thousands, unlike the messages of the broker. */
+/** Returns a text such as `1,200 records`. */
 export const formatCountWithNoun = (
   value: number,
   singularNoun: string,
@@ -80,7 +80,10 @@ export function formatDate(ms: number): string {
 export const formatDateTime = (ms: number): string =>
   `${formatDate(ms)} ${formatTimeOfDay(ms)}`.trim();
 
-/** Converts a point in time to the value of an input field for times, which has no time zone. */
+/**
+ * Converts a point in time to the value of a `datetime-local` input field, in the browser's time
+ * zone.
+ */
 export const toDateTimeInput = (time: string): string =>
   formatDateTime(new Date(time).getTime()).slice(0, 19).replace(' ', 'T');
 

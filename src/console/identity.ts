@@ -7,11 +7,17 @@ export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfi
   readonly clusterId: string;
   readonly isCluster: boolean;
   readonly bootstrapServers: string;
-  /** The console's lists and features that the cluster's release does not support. */
+  /**
+   * The console's lists and features, such as `quotas`, that the Kafka version of an external
+   * cluster does not support.
+   */
   readonly unsupported: readonly string[];
 }
 
-/** The console of a cluster gets a response that contains the answer of each broker. */
+/**
+ * The response of `GET /api/broker`. For a cluster that Blumfeld has started, it contains the
+ * answer of each broker.
+ */
 export type BrokerIdentityResponse =
   | BrokerIdentity
   | ExternalClusterIdentity

@@ -12,7 +12,10 @@ import type { BrokerIdentityResponse } from './identity.ts';
 
 const RETRY_DELAY_MS = 1000;
 
-/** Resolves when the signal aborts. Rejects when a broker refuses the request. */
+/**
+ * Passes the events of all brokers' streams to `onEvent`. Resolves when the signal aborts. Rejects
+ * when a broker refuses the request with a 4xx status.
+ */
 export async function streamFromAllBrokers<T>(
   path: string,
   options: RequestOptions & { readonly signal: AbortSignal },

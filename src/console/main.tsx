@@ -1,4 +1,4 @@
-/** Starts the console, which a broker serves at the address of its control interface. */
+/** Starts the console, the web page that Blumfeld serves on the port of its HTTP API. */
 import { render } from 'preact';
 import { installLinkNavigation } from './navigation.ts';
 import { installKeyboardShortcuts } from './shell/keys.ts';

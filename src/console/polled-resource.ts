@@ -1,4 +1,4 @@
-/** Polls the control interface while the page is visible. */
+/** Polls a path of Blumfeld's HTTP API while the page is visible. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { requestApi, unreachableSinceMs } from './control-client.ts';
 
@@ -15,14 +15,16 @@ export interface PolledResource<T> {
 }
 
 /**
- * The largest share of its time that the server may spend on one poller's requests. The page's
- * content and its header poll separately, and the manual promises 5 % for both together.
+ * The largest share of time that one poller's requests may take; slow responses lengthen the pause
+ * between polls. The page's content and its header poll separately, and the manual promises 5 % for
+ * both together.
  */
 const MAX_LOAD_RATIOS = { content: 0.03, header: 0.02 };
 
 interface PollOptions {
   /**
-   * How long the server may wait on purpose before it responds. This time does not count as load.
+   * How long the server may wait on purpose before it responds. This time is subtracted from the
+   * response time that lengthens the pause between polls.
    */
   readonly idleMs?: number;
   readonly shownIn?: keyof typeof MAX_LOAD_RATIOS;
@@ -46,7 +48,10 @@ interface PollResult<T> {
   readonly error?: Error | undefined;
 }
 
-/** Does nothing while `path` is undefined. */
+/**
+ * Requests `path` repeatedly, with a pause of at least `intervalMs`, and returns the latest
+ * response. Does nothing while `path` is undefined.
+ */
 export function usePolledResource<T>(
   path: string | undefined,
   intervalMs = 2000,

@@ -4,7 +4,7 @@
  */
 
 /**
- * A late row is sorted by its time only if it is at most this much older than the newest row. An
+ * `prepend` sorts a row by its time only if it is at most this much older than the top row. An
  * older one goes to the top, where the user sees it arrive.
  */
 const MAX_REORDER_WINDOW_MS = 10_000;
@@ -12,12 +12,15 @@ const MAX_REORDER_WINDOW_MS = 10_000;
 export class RowBuffer<T> {
   /** Number of rows ever added at the top. */
   prependedCount = 0;
-  /** The upper rows in reverse order, because arrays grow quickly only at their end. */
+  /**
+   * The rows that `prepend` has added, in reverse order, because arrays grow quickly only at their
+   * end.
+   */
   readonly #upperRows: T[] = [];
   readonly #lowerRows: T[] = [];
   readonly #maxRows: number;
   readonly #timeOf: ((row: T) => number) | undefined;
-  /** New rows in order of arrival. */
+  /** The rows that have arrived during the pause, in order of arrival. */
   #pendingRows: T[] = [];
   #isPaused = false;
 
@@ -90,7 +93,8 @@ export class RowBuffer<T> {
 
     const droppedLowerRows = Math.min(excessRowCount, this.#lowerRows.length);
     this.#lowerRows.length -= droppedLowerRows;
-    // Drops a tenth more than necessary, because each splice moves all remaining rows.
+    // Drop a tenth of the maximum length more than necessary, so that this splice, which moves all
+    // remaining rows, is rare.
     if (excessRowCount > droppedLowerRows) {
       this.#upperRows.splice(0, excessRowCount - droppedLowerRows + Math.floor(this.#maxRows / 10));
     }

@@ -11,6 +11,9 @@ const escapeCharacter = (character: string): string =>
 export const sanitizeText = (text: string): string =>
   text.replaceAll(INVISIBLE_CHARACTER_PATTERN, escapeCharacter);
 
-/** Like `sanitizeText`, but on one line. */
+/**
+ * Escapes invisible characters, and replaces each run of whitespace, including line breaks, with
+ * one space.
+ */
 export const sanitizeToSingleLine = (text: string): string =>
   sanitizeText(text).replaceAll(/\s+/g, ' ');

@@ -1,9 +1,12 @@
-/** What the server says in attributes of the page about the cluster that the console shows. */
+/**
+ * Reads the `data-` attributes of the page's root element, in which the server describes the
+ * cluster that the console shows.
+ */
 const attributes = document.documentElement.dataset;
 
 /**
- * True if `blumfeld console` serves the page, for any Kafka cluster. The pages then hide what only
- * Blumfeld knows.
+ * True if the command `blumfeld console` serves the page. It connects to any Kafka cluster as a
+ * client, so the pages hide the features that need a Blumfeld broker.
  */
 export const isExternalCluster = attributes['anyKafka'] !== undefined;
 

@@ -24,7 +24,9 @@ interface AccessListProps<T> {
   readonly resource: Pick<PolledResource<unknown>, 'error' | 'refresh'>;
   readonly rows: readonly T[] | undefined;
   readonly columns: readonly Column<T>[];
-  /** Identifies the selected row in the page's address. */
+  /**
+   * Returns the id that marks the row as selected in the page's URL. The filter searches this id.
+   */
   getRowId(row: T): string;
   readonly filterLabel: string;
   readonly addButtonLabel: string;

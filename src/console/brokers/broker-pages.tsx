@@ -20,8 +20,8 @@ const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = {
 };
 
 /**
- * The console's outer frame (`Shell`) polls the cluster's identity regularly. These pages need only
- * one response, so they poll rarely.
+ * These pages need the cluster's identity only once, to hide the tabs that the cluster does not
+ * support, so they poll it rarely. The console's outer frame (`Shell`) polls it regularly.
  */
 const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
 

@@ -1,4 +1,7 @@
-/** Finds the topic that gets the most records, or else the one that has got the most. */
+/**
+ * Finds the topic that is growing fastest, or, if none is growing, the one with the highest sum of
+ * end offsets.
+ */
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
 import { isExternalCluster } from '../served-as.ts';
@@ -6,8 +9,9 @@ import { usePolledResource } from '../polled-resource.ts';
 
 const POLL_INTERVAL_MS = 1000;
 /**
- * The choice is final after a few polls, so that the page does not change while the user reads it.
- * A large cluster takes seconds to list its topics.
+ * The number of topic lists after which the choice is final, so that the page does not change while
+ * the user reads it. An external cluster gets fewer polls, because a large cluster takes seconds to
+ * list its topics.
  */
 const MAX_POLLS = isExternalCluster ? 2 : 5;
 

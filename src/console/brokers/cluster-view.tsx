@@ -1,4 +1,4 @@
-/** The page of the cluster: its nodes, its problems and the write path of a topic. */
+/** The page of the cluster: its nodes, its problems and the replication of one topic. */
 import type { JSX } from 'preact';
 import type { ControllerList } from '../../control/operations/brokers.ts';
 import type { ClusterState } from '../../control/operations/cluster.ts';

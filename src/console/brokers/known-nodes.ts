@@ -8,8 +8,9 @@ import type { ClusterState } from '../../control/operations/cluster.ts';
 export type ClusterNode = ClusterState['nodes'][number];
 
 /**
- * Only an active controller names the voters. Without one, the nodes keep the roles that they had
- * in `previousNodes`.
+ * Returns the nodes sorted by id. `controllers` are the controller processes that Blumfeld has
+ * started. The cluster's state tells which nodes are controllers only while one is active;
+ * otherwise the controllers of `previousNodes` are kept.
  */
 export function mergeKnownNodes(
   { nodes, voters }: ClusterState,

@@ -1,6 +1,6 @@
 /**
- * Draws the ends of a partition's replicas as rows of boxes. The same box stands for the same
- * offsets in each replica.
+ * Computes the rows of boxes that show the newest offsets of a partition's replicas. A box at the
+ * same position stands for the same offsets in each replica.
  */
 
 export const BOXES_PER_REPLICA = 24;
@@ -12,7 +12,8 @@ export interface OffsetScale {
 }
 
 /**
- * Shows the newest offsets, and enough older ones to include the replica that is furthest behind.
+ * Chooses the range of offsets that the boxes cover. It reaches up to the highest of `offsets`, and
+ * back far enough to include the lowest.
  */
 export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
   const minOffset = Math.min(...offsets);
@@ -24,7 +25,10 @@ export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
   return { firstOffset: Math.max(0, maxOffset - BOXES_PER_REPLICA * offsetsPerBox), offsetsPerBox };
 }
 
-/** Rounds down, so that a replica that lacks a single record never looks complete. */
+/**
+ * Returns the number of boxes that lie entirely before `offset`. Rounds down, so that a replica
+ * that lacks a single record does not look complete.
+ */
 export const countBoxesBefore = (
   offset: number,
   { firstOffset, offsetsPerBox }: OffsetScale,

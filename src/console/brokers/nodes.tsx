@@ -50,8 +50,8 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
   const nodes = useRef<readonly ClusterNode[]>([]);
   nodes.current = mergeKnownNodes(cluster, nodes.current, controllers);
 
-  // Only the control interface of a whole cluster lists controllers, and only that interface can
-  // stop nodes.
+  // The list of controllers is empty unless the console is served by a cluster that Blumfeld has
+  // started, and only such a cluster can stop its nodes.
   const canStop = controllers.length > 0;
   const hasRacks = nodes.current.some(({ rack }) => rack !== null);
 

@@ -56,7 +56,10 @@ export function formatQuotaValue(name: string, value: number): string {
   return name === 'request_percentage' ? `${value} %` : `${formatNumber(value)}/s`;
 }
 
-/** `editedTexts` contains the texts of the edited fields. An empty text removes the limit. */
+/**
+ * Compares the edited fields of the form with the current limits in `values`. Returns the limits to
+ * set and to remove, and a description of each change. An empty text removes the limit.
+ */
 export function computeQuotaChanges(
   values: Quota['values'],
   editedTexts: Readonly<Record<string, string>>,

@@ -5,7 +5,10 @@
 import type { GroupDescription } from '../../control/operations/groups.ts';
 
 const HISTORY_RETENTION_MS = 10 * 60_000;
-/** Consumers commit every 5 seconds by default, so a rate over a shorter time would jump. */
+/**
+ * Rates are averages over at least this time, once the history is that long. Consumers commit every
+ * 5 seconds by default, so a rate over a shorter time would jump.
+ */
 const RATE_WINDOW_MS = 10_000;
 
 type PartitionOffsets = Pick<
@@ -22,8 +25,9 @@ export interface GroupSample {
 }
 
 /**
- * `resetAtMs` is the time of the last known reset of the group's offsets. No read rate is computed
- * across a reset, because offsets that it has moved forward would look like records that were read.
+ * Returns the history with a new sample and without expired ones. `resetAtMs` is the time of the
+ * last known reset of the group's offsets. No read rate is computed across a reset, because offsets
+ * that it has moved forward would look like records that were read.
  */
 export function appendGroupOffsetsSample(
   history: readonly GroupSample[],
@@ -69,7 +73,7 @@ export function appendGroupOffsetsSample(
   ];
 }
 
-/** A partition that is missing in a sample has null at that time. */
+/** Returns the lag of each partition in each sample, or null where a sample lacks it. */
 export function buildLagSeries(
   history: readonly GroupSample[],
 ): ReadonlyMap<string, readonly (number | null)[]> {

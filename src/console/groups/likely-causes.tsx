@@ -17,13 +17,13 @@ import { isExternalCluster, isReadOnly } from '../served-as.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
 /**
- * An external cluster is polled less often, because each explanation asks it for the progress of
- * the group several times.
+ * The explanation is requested less often for an external cluster, one that `blumfeld console`
+ * connects to, because each explanation reads the group's progress from that cluster several times.
  */
 const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
 /**
- * The broker may observe the group up to twice before it responds. The polling does not count this
- * wait as load on the broker.
+ * The time that the server may spend watching the group's progress before it responds. The polling
+ * slows down after slow responses, and leaves this wait out of that calculation.
  */
 const OBSERVATION_MS = 12_000;
 
@@ -130,7 +130,7 @@ function ExplanationAge({ explanation }: { readonly explanation: Explanation }):
 
 interface CauseLineProps {
   readonly cause: Explanation['causes'][number];
-  /** Number of further causes among the children. */
+  /** Number of further causes that appear when this line is expanded. */
   readonly otherCauseCount: number;
   readonly age?: JSX.Element;
   onSelectAction(action: Action): void;

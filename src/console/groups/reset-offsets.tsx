@@ -30,7 +30,10 @@ const RESET_TARGET_LABELS: Readonly<Record<ResetTargetKind, string>> = {
 
 const ALL_PARTITIONS_SCOPE = '';
 
-/** A scope is the JSON of `[topic]` or of `[topic, partition]`. */
+/**
+ * Lists the value and label of each option in the menu of partitions to reset. A value is
+ * ALL_PARTITIONS_SCOPE, or the JSON of `[topic]` or of `[topic, partition]`.
+ */
 function listScopeOptions({ offsets }: GroupDescription): readonly (readonly [string, string])[] {
   const topics = new Set(offsets.map(({ topic }) => topic));
   const topicOptions = [...topics].map((topic) => [JSON.stringify([topic]), topic] as const);
@@ -90,7 +93,8 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
       );
     }
 
-    // A late response must not replace the preview of a newer choice.
+    // Ignore the pending response when the inputs change, so that it cannot replace the preview of
+    // the newer inputs.
     return () => {
       isStale = true;
     };

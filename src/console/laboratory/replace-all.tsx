@@ -80,8 +80,8 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
       ...toGroupIds(currentGroups).filter((id) => !shownGroupIds.includes(id)),
     ];
 
-    // The user has agreed to lose only what the dialog lists. A topic or group that was created
-    // since the last poll would be lost unseen.
+    // Refuse to continue if a topic or group was created since the last poll, because the user has
+    // agreed to lose only what the dialog lists.
     if (newlyCreatedNames.length > 0) {
       for (const { refresh } of Object.values(resources)) refresh();
       const nameList = newlyCreatedNames.map(sanitizeToSingleLine).join(', ');

@@ -16,7 +16,10 @@ import { basePath } from '../served-as.ts';
 import { loadStoredMap } from '../stored-map.ts';
 
 export interface ChosenFormat {
-  /** Undefined if the user has chosen none, or if it cannot be used. */
+  /**
+   * Undefined if the user has chosen no format, if the format cannot be parsed, or if its schema
+   * file is missing.
+   */
   readonly format?: DataFormat;
   /** Set instead of `format` if the URL names a schema file that this browser does not have. */
   readonly formatWithMissingSchema?: DataFormat;
@@ -77,8 +80,8 @@ function resolveChosenFormat(topic: string, formatText: string | undefined): Cho
 }
 
 /**
- * Without a format, the console detects it from the bytes. Throws if the browser has no room for a
- * schema.
+ * Stores the format of the topic's keys or values in this browser and in the URL. An undefined
+ * `format` returns to detection from the bytes. Throws if the browser cannot store a schema file.
  */
 export function saveChosenFormat(
   topic: string,

@@ -24,7 +24,10 @@ interface RecordContentProps {
   readonly headerName?: string;
   /** File name for saving, without its extension. */
   readonly fileName: string;
-  /** Makes fields and header names clickable. */
+  /**
+   * Lets the user click a field or a header name to show or hide it as a column of the message
+   * list.
+   */
   readonly fieldSelection: FieldSelection;
 }
 

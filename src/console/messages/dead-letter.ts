@@ -19,7 +19,10 @@ export interface RecordFailure {
   /** The innermost exception of the latest attempt. Empty if the headers name none. */
   readonly reason: string;
   readonly stackTrace: string;
-  /** Whether the record has lost its own headers, and possibly its key and value. */
+  /**
+   * Whether the framework leaves the original record's headers, and possibly its key and value, out
+   * of the dead letter.
+   */
   readonly isPartialCopy: boolean;
 }
 
@@ -28,7 +31,10 @@ type FailedRecord = Pick<Message, 'headers' | 'timestamp'>;
 interface DeadLetterConvention {
   /** Headers that the framework has added to the record. */
   readonly addedHeaderPattern: RegExp;
-  /** Precedes `topic`, `partition` and `offset` in the names of headers. */
+  /**
+   * The prefix of the headers that tell where the record came from: `topic`, `partition` or
+   * `offset` follows it.
+   */
   readonly originPrefix: string;
   /** Whether each further failure puts its headers before the earlier ones. */
   readonly isNewestFirst?: boolean;
@@ -36,7 +42,10 @@ interface DeadLetterConvention {
   isRetry?(topic: string, record: FailedRecord, stackTrace: string): boolean;
 }
 
-/** `compat/run formats dead-letters` checks each convention against its framework. */
+/**
+ * The headers that each framework writes. The command `compat/run formats dead-letters` checks them
+ * against the real frameworks.
+ */
 const DEAD_LETTER_CONVENTIONS: readonly DeadLetterConvention[] = [
   // Share groups (KIP-1191), Kafka Streams (KIP-1034), and Kafka Connect (KIP-298).
   { originPrefix: '__dlq.errors.', addedHeaderPattern: /^__dlq\.errors\./, isPartialCopy: true },
@@ -70,7 +79,10 @@ const STACK_TRACE_HEADER_PATTERN = /stacktrace$/;
 
 const UTF8_DECODER = new TextDecoder();
 
-/** Returns undefined for a record of `topic` that is neither a dead letter nor a retry. */
+/**
+ * Reads the origin and the cause of the failure from the headers of a record of `topic`. Returns
+ * undefined if the record is neither a dead letter nor a retry.
+ */
 export function findRecordFailure(topic: string, record: FailedRecord): RecordFailure | undefined {
   for (const convention of DEAD_LETTER_CONVENTIONS) {
     const addedHeaders = record.headers.filter(({ key }) =>

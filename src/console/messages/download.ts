@@ -1,6 +1,9 @@
 /** Hands a file to the browser's downloads. */
 
-/** `type` must not be one that browsers render as a page. */
+/**
+ * Saves `content` as a file. The MIME type `type` must not be one that browsers render as a page,
+ * such as `text/html`.
+ */
 export function downloadFile(
   name: string,
   type: string,

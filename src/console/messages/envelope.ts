@@ -11,8 +11,8 @@ export const startsLikeConnectEnvelope = (text: string): boolean =>
   /^\s*\{\s*"schema"\s*:\s*\{/.test(text);
 
 /**
- * Returns undefined for other texts. The text may be truncated, and the payload is then truncated,
- * too.
+ * Returns the JSON text of the envelope's payload, or undefined if `text` is no envelope. If `text`
+ * is truncated (`isComplete` is false), the payload may be truncated, too.
  */
 export function extractConnectPayload(text: string, isComplete: boolean): string | undefined {
   if (!/^\s*\{\s*"(?:schema|payload)"/.test(text)) return undefined;

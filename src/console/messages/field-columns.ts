@@ -19,7 +19,7 @@ type ColumnRoot = RecordPart | 'headers';
 export interface FieldColumn {
   /** The path as a filter expression writes it, such as `value.total`. */
   readonly columnPath: string;
-  /** Undefined if the text is neither a header nor a field of a key or value. */
+  /** Undefined if `columnPath` is not a valid path into the key, the value or the headers. */
   readonly parsedPath: (FieldPath & { readonly root: ColumnRoot }) | undefined;
 }
 
@@ -93,7 +93,10 @@ function listPathSuffixes({ columnPath, parsedPath }: FieldColumn): readonly str
   return [...names.map((_, index) => names.slice(-1 - index).join('.')), columnPath];
 }
 
-/** If a header occurs several times, the last one counts, as in an expression. */
+/**
+ * Returns the header that the path names. If it occurs several times, the last one counts, which is
+ * also the rule of filter expressions.
+ */
 export const findHeaderByPath = <Header extends { readonly key: string }>(
   headers: readonly Header[],
   { names }: FieldPath,

@@ -23,7 +23,7 @@ const FormatDialog = createLazyComponent(
   async () => (await import('./format-dialog.tsx')).FormatDialog,
 );
 
-/** The part whose dialog is open. */
+/** Whether the format dialog is open for keys or for values; undefined while it is closed. */
 const partBeingEdited = signal<RecordPart | undefined>(undefined);
 
 const LABEL_BY_PART = { key: 'Key', value: 'Value' };
@@ -194,10 +194,13 @@ function UseFormatButton({
   return <button onClick={() => saveChosenFormat(topic, part, format)}>Use for {part}s</button>;
 }
 
-/** Number of rows that show whether a topic has binary data. */
+/** Number of rows at the top of the list that are checked for binary data. */
 const INSPECTED_ROW_COUNT = 50;
 
-/** Samples the topic once, when the list has binary data, or when filters may hide such data. */
+/**
+ * Returns guesses for the formats of keys and values. Reads the topic's newest records for that
+ * once the list has binary data, or a filter is set that may hide such data.
+ */
 function useGuesses(
   { topic, formats, key, exactKey, value, where: filterExpression }: MessageQuery,
   reader: MessageReader,

@@ -220,7 +220,10 @@ export function FormatDialog({
   );
 }
 
-/** The name comes before the package, because a narrow field cuts off the end. */
+/**
+ * Formats the full name of a Protobuf message as `Name (package)`, because a narrow field cuts off
+ * the end.
+ */
 const formatMessageName = (fullName: string): string =>
   sanitizeToSingleLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
 
@@ -262,7 +265,8 @@ async function testFormat(
       message,
       references: await resolveSchemaReferences(candidateFormat, importedFiles),
     };
-    // Only the error matters: this finds a broken schema even if the topic has no records.
+    // Build a sample record and discard it. This throws for a broken schema even if the topic has
+    // no records.
     await buildInitialRecordJson(format);
     if (samples.length === 0) return { format, messageNames, verdict: '', isError: false };
 

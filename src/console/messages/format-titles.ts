@@ -26,7 +26,10 @@ export const WRAPPER_TITLES: Readonly<Record<WrapperFormatName, string>> = {
   gzip: 'gzip',
 };
 
-/** A longer name would widen its menu beyond a phone's screen. */
+/**
+ * Longer names of files and Protobuf messages are truncated, because they would widen the menu
+ * beyond a phone's screen.
+ */
 const MAX_TITLE_CHARS = 24;
 
 export function buildFormatTitle({ wrappers, name, file = '', message }: DataFormat): string {

@@ -33,8 +33,8 @@ const EMPTY_BYTES = new Uint8Array(0);
 const CONTROL_CHARACTER_PATTERN = /(?![\t\n\r])\p{Cc}/u;
 
 /**
- * `schemaHeader`: the content of the header that names the schema of these bytes, if the message
- * has one.
+ * Decodes `base64` and classifies the bytes. `schemaHeader` is the value, in base64, of the record
+ * header that holds their schema id, if the record has one.
  */
 export function detectFormat(
   base64: string | null | undefined,

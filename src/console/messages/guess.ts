@@ -15,7 +15,10 @@ interface FormatGuess {
   readonly example?: string;
 }
 
-/** Undefined for a part that is text, or has schemas. */
+/**
+ * The guesses for keys and for values. A guess is undefined if none is needed, because each sample
+ * is text or may have a registered schema.
+ */
 export type FormatGuesses = Readonly<Record<RecordPart, FormatGuess | undefined>>;
 
 const SAMPLE_SIZE = 50;

@@ -18,8 +18,8 @@ import type { UndecodableMessage } from './undecided.ts';
 /** A live view drops its oldest messages above this number, so that it can stay open for a day. */
 const MAX_LIVE_ROWS = 10_000;
 /**
- * Number of messages that the user can scroll through. Filters, offsets and times reach the
- * messages beyond this limit.
+ * Maximum number of messages in a list that is not live. To see further messages, the user sets a
+ * filter, or starts at an offset or a time.
  */
 const MAX_PAGED_ROWS = 100_000;
 const MAX_LOADED_VALUE_CHARS = 60_000_000;
@@ -27,7 +27,10 @@ const MAX_LOADED_VALUE_CHARS = 60_000_000;
 const FIRST_PAGE_SIZE = 500;
 const MAX_PAGE_SIZE = 5000;
 
-/** A search continues until the list has this number of new rows. */
+/**
+ * `loadMore` reads pages until the list has at least this many new rows, because filters may leave
+ * few matches in a page.
+ */
 const MIN_NEW_ROWS_PER_LOAD = 100;
 
 const NO_IDS: ReadonlySet<string> = new Set();
@@ -45,7 +48,7 @@ export class MessageReader {
    */
   undecodableCount = 0;
   firstUndecodable: UndecodableMessage | undefined;
-  /** The fields of the expression that no searched message has. */
+  /** The fields that the `where` filter expression uses and that no searched message has. */
   missingFields: readonly MissingField[] | undefined;
   /** The brokers that have not responded in time, so that the list lacks their records. */
   unresponsiveBrokerIds: string | undefined;
@@ -56,7 +59,10 @@ export class MessageReader {
   hasGap = false;
   hasLoadedFirstPage = false;
   isAtEnd = false;
-  /** Whether the list ends although the topic has further records. */
+  /**
+   * Whether the list has reached its limit of rows or bytes, although the topic has further
+   * records.
+   */
   isFull = false;
   isLoading = false;
   /** True after the user has stopped a search. */
@@ -79,7 +85,7 @@ export class MessageReader {
   #pageSize = FIRST_PAGE_SIZE;
   #nextCursor: string | undefined;
   #loadedValueChars = 0;
-  /** The length of the shortest truncated value, in base64. */
+  /** The length in base64 characters of the shortest value that the broker has truncated. */
   #shortestTruncatedLength = Number.POSITIVE_INFINITY;
   /** The latest page that began at the newest message. */
   #newestPage:
@@ -97,7 +103,10 @@ export class MessageReader {
     this.#onChange = onChange;
   }
 
-  /** Applies to the pages and streams that are requested from now on. */
+  /**
+   * Sets whether the list has columns for fields of the value, which need longer values. Applies to
+   * the pages and streams that are requested from now on.
+   */
   setHasValueFieldColumns(hasValueFieldColumns: boolean): void {
     this.#query = { ...this.#query, hasValueFieldColumns };
   }
@@ -107,8 +116,9 @@ export class MessageReader {
   }
 
   /**
-   * Whether a row was truncated at a lower limit than the current one. Comparing a length in base64
-   * with a limit in bytes is safe, because the limits differ by more than base64 adds.
+   * Whether a row's value was truncated at a lower limit than the current `maxValueBytes`.
+   * Comparing a length in base64 with a limit in bytes is safe, because the possible limits differ
+   * by more than the third that base64 adds.
    */
   get hasValuesTruncatedAtOldLimit(): boolean {
     return this.#shortestTruncatedLength < this.maxValueBytes;
@@ -142,7 +152,7 @@ export class MessageReader {
     if (!this.#closeController.signal.aborted) this.#onChange();
   }
 
-  /** Stops a search. The next one continues where this one has stopped. */
+  /** Stops loading pages. `continue` resumes at the same position. */
   stop(): void {
     this.isStopped = true;
     this.#stopController.abort();
@@ -201,7 +211,10 @@ export class MessageReader {
     }
   }
 
-  /** Reads pages only after the live stream is open, so that no message is missed between them. */
+  /**
+   * Adds new messages to the list until `signal` aborts. The existing messages are read only after
+   * the live stream is open, so that none is missed in between.
+   */
   async watchLiveMessages(signal: AbortSignal): Promise<void> {
     await this.#runCatchingErrors(() =>
       streamLiveMessages(

@@ -3,7 +3,10 @@ import type { Message as AnyMessage } from '../../control/operations/messages.ts
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 
-/** With `bytes=base64`, keys, values and header values are base64 or `null`. */
+/**
+ * The console requests records with `bytes=base64`, so keys, values and header values are base64 or
+ * `null`.
+ */
 export interface Message extends Omit<AnyMessage, 'key' | 'value' | 'headers'> {
   readonly key: string | null;
   readonly value: string | null;
@@ -15,7 +18,7 @@ export interface RecordToProduce extends Pick<Message, 'key' | 'value' | 'header
   readonly partition?: number | undefined;
 }
 
-/** The header with the schema of the key or value, as `detectFormat` expects it. */
+/** Returns the value, in base64, of the header that holds the schema id of the key or value. */
 export const findSchemaHeader = (
   { headers }: Pick<Message, 'headers'>,
   part: RecordPart,

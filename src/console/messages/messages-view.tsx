@@ -278,7 +278,7 @@ interface EmptyMessageListProps {
   readonly reader: MessageReader;
   readonly topic: TopicDescription;
   readonly isLive: boolean;
-  /** Whether a partition has had no leader since the list was opened. */
+  /** Whether some partition was without a leader at any time since the list was opened. */
   readonly isPartial: boolean;
 }
 

@@ -18,7 +18,10 @@ interface PreviewProps {
   readonly encoded: EncodedContent;
   /** The decoded contents of a record in an internal topic, which the broker decodes. */
   readonly decodedByBroker?: unknown;
-  /** Whether the column is wide enough for a label before the payload of an envelope. */
+  /**
+   * Whether the column has room for the label "payload", which marks the data of a Kafka Connect
+   * envelope.
+   */
   readonly isWide?: boolean;
 }
 
@@ -60,7 +63,7 @@ export function FieldPreview({
     jsonNames: protobufJsonNames,
     problem,
   } = useDecodedContent(encoded, content);
-  // A Protobuf field may have another name in JSON, so the lookup gets the pairs of names.
+  // Pass the JSON names of Protobuf fields, so that the path `order_id` also finds `orderId`.
   const text = useMemo(() => formatFieldValue(json, path, protobufJsonNames), [json, path]);
 
   if (text !== undefined) return <Text text={text} />;

@@ -41,7 +41,8 @@ export function Produce(props: ProduceProps): JSX.Element {
     onProduced,
   } = props;
 
-  // Undefined while the JSON does not match its schema or format.
+  // The key and the value in base64. Each is undefined while the JSON that the user has typed does
+  // not match its schema or format.
   const [key, setKey] = useState<string | null | undefined>(recordToCopy?.key ?? null);
   const [value, setValue] = useState<string | null | undefined>(
     recordToCopy === undefined ? '' : recordToCopy.value,
@@ -241,8 +242,9 @@ function KeyOrValueField({
 }
 
 /**
- * The menu's value for the schema of the copied record. It cannot collide with a subject's name,
- * because no subject has an empty context.
+ * The menu's value for the schema of the copied record. The other values are names of subjects,
+ * which may begin with a registry context (`:.context:`). That context is never empty, so this
+ * value is no subject's name.
  */
 const ORIGINAL_SCHEMA_OPTION = ':.:';
 /** The menu's value for the format that the user has chosen for the topic. */
@@ -261,7 +263,10 @@ interface BytesFieldProps {
   onChange(base64: string | null): void;
 }
 
-/** Keeps binary data unchanged until the user types a text. */
+/**
+ * A text field for bytes. Binary data is shown only by its size, and stays unchanged until the user
+ * types a text.
+ */
 function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): JSX.Element {
   const { format, text, bytes } = detectFormat(base64);
   const isText = format === 'json' || format === 'text' || format === 'empty';

@@ -20,17 +20,16 @@ const areFiltersEqual = (a: Filters, b: Filters): boolean =>
   Object.keys(a).length === Object.keys(b).length &&
   Object.entries(a).every(([name, value]) => b[name] === value);
 
-/** Hidden while there is nothing to save or to apply. */
+/** The menu of saved filters. It is hidden while no filter is set and none is saved. */
 export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element | null {
   const [filtersByName, setFiltersByName] = useState(() => loadSavedFilters(topic));
   const [isNameDialogOpen, setNameDialogOpen] = useState(false);
   const [name, setName] = useState('');
 
   const { path, query } = currentLocation.value;
-  // These parts of the address are not filters. They stay as they are when saved filters are
-  // applied.
-  // `from` is where reading starts, `live` shows new messages as they arrive, and `open` names the
-  // message whose details are shown.
+  // These query parameters are not filters, so they are not saved. All but `open` stay when saved
+  // filters are applied. `from` is where reading starts, `live` shows new messages as they arrive,
+  // and `open` names the message whose details are shown.
   const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
   const activeName = [...filtersByName.keys()].find((savedName) =>
     areFiltersEqual(filtersByName.get(savedName) ?? {}, filters),

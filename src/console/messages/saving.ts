@@ -58,8 +58,8 @@ export async function saveMessages(
   onProgress: (messages: number) => void,
 ): Promise<SaveMessagesResult> {
   const isCsv = type === 'csv';
-  // Write JSON lines from the oldest record on, because the file can be produced again, in the
-  // order of its lines.
+  // Write JSON lines from the oldest record on, so that producing the file's lines again keeps the
+  // order of the records.
   const messageQuery =
     !isCsv && requestedQuery.from === 'newest'
       ? { ...requestedQuery, from: 'earliest' }
@@ -151,8 +151,9 @@ async function formatJsonLine(
     ),
   );
 
-  // The line names the format of each decoded part. Without that name, `blumfeld prove` could take
-  // the first bytes of a Long for a schema id.
+  // The line names the format that the user has chosen for the key or value. Otherwise `blumfeld
+  // prove`, which accepts such files as input, could take the first bytes of a Long for a schema
+  // id.
   const formats = RECORD_PARTS.flatMap((part, index) => {
     const format = topicWithFormats.formats?.[part];
     if (format === undefined || decodedParts[index]?.json === undefined) return [];

@@ -10,7 +10,10 @@ import { parseSchemaOutline } from '../schemas/decoding.ts';
 
 export type SchemaFile = SchemaWithReferences['references'][number];
 
-/** The files are kept in the browser, which stores only about 5 MB for a site. */
+/**
+ * Limit for the files that are chosen at once. They are kept in the browser, which stores only
+ * about 5 MB for a site.
+ */
 const MAX_TOTAL_FILE_BYTES = 1_000_000;
 
 /**
@@ -19,7 +22,7 @@ const MAX_TOTAL_FILE_BYTES = 1_000_000;
  */
 const getBaseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** The main file comes first. */
+/** Returns the schema files of a format: the main file, followed by those that it imports. */
 export function listSchemaFiles(format: DataFormat | undefined): readonly SchemaFile[] {
   const { file, schema, references = [] } = format ?? {};
   if (file === undefined || schema === undefined) return [];
@@ -149,7 +152,10 @@ export const listProtobufMessageTypes = async ({
 }: DataFormat): Promise<readonly string[]> =>
   name === 'protobuf' ? (await parseSchemaOutline(schema)).messages : [];
 
-/** Returns each file after those that it imports, under the name by which it is imported. */
+/**
+ * Returns the files that the format's schema may refer to, each after those that it depends on. A
+ * Protobuf file gets the path by which it is imported as its name.
+ */
 export async function resolveSchemaReferences(
   { name, schema }: DataFormat,
   otherFiles: readonly SchemaFile[],

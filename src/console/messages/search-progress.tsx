@@ -20,7 +20,10 @@ interface SearchProgressProps {
   readonly totalRecords: number;
 }
 
-/** The first page of a search is quick, so nothing appears until it has been read. */
+/**
+ * Shows a progress bar with a button to stop or continue. It appears only once the search has
+ * passed over records that do not match, so not during the first page, which is quick.
+ */
 export function SearchProgress({ reader, totalRecords }: SearchProgressProps): JSX.Element | null {
   const { searchedCount, rows, isLoading, isStopped } = reader;
   if (searchedCount <= rows.length || !(isLoading || isStopped)) return null;
@@ -43,8 +46,9 @@ export function SearchProgress({ reader, totalRecords }: SearchProgressProps): J
 }
 
 /**
- * The props are the reader's values, not the mutable reader itself, because a component that reads
- * a signal renders again only if its props have changed.
+ * The props are values copied from the MessageReader, not the reader itself. A component that reads
+ * a Preact signal is not rendered again with its parent unless its props have changed, and the
+ * mutable reader stays the same object.
  */
 interface UndecodableNoticeProps {
   readonly undecodableCount: number;

@@ -74,7 +74,8 @@ export function ResendDeadLettersDialog({
   const sendDeadLetters = async (): Promise<void> => {
     if (includeAlreadySent && sentCount === 0) clearResendOffsets(topicId);
 
-    // After an error, continues with the record that has failed.
+    // Skip the records that are already sent, so that submitting again after an error continues
+    // with the record that has failed.
     for (const [index, { message, failure }] of deadLetters.entries()) {
       if (index < sentCount) continue;
       if (unmountController.current.signal.aborted) return;

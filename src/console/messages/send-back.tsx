@@ -46,7 +46,7 @@ export function ResendDeadLetterButton({
   );
 }
 
-/** The dead letter has no copy of its record, and the original is deleted. */
+/** Thrown if a dead letter has no copy of its record, and the original is deleted. */
 export class LostRecord extends Error {}
 
 /**

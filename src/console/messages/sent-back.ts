@@ -1,6 +1,7 @@
 /**
- * Stores in this browser up to which offset the dead letters of a topic were sent back. The id
- * identifies the topic, because the offsets of a new topic with the same name start at 0 again.
+ * Stores in this browser up to which offset the dead letters of a topic were sent back to their
+ * original topics. The storage key contains the topic id, because the offsets of a new topic with
+ * the same name start at 0 again.
  */
 import { loadStoredMap } from '../stored-map.ts';
 import type { Message } from './message.ts';

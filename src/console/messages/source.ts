@@ -41,9 +41,12 @@ interface MessageBatch {
   readonly unsearched?: number;
 }
 
-/** Number of bytes that fill one line of the list. */
+/** By default, the broker truncates values to this size, which fills one line of the list. */
 const PREVIEW_VALUE_BYTES = 384;
-/** Limit for topics with schemas, because truncated values cannot be decoded. */
+/**
+ * The higher limit for the values of topics with schemas, because truncated values cannot be
+ * decoded. Live streams also use it in place of MAX_FORMATTED_VALUE_BYTES.
+ */
 const MAX_SCHEMA_VALUE_BYTES = 8192;
 /**
  * Limit for the values of a page if the user has chosen a format, whose values may be compressed
@@ -80,8 +83,8 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
     header,
     where: filterExpression,
     isolation: isUncommitted === true ? 'read_uncommitted' : undefined,
-    // The broker also returns the records that it cannot compare with the filters, and the console
-    // decodes and compares them.
+    // Ask the broker to also return the records that it cannot decode for the filters. The console
+    // decodes and filters those itself.
     undecided: needsDecoding ? 'include' : undefined,
     // Tells the broker which parts (key, value) are in a format that the user has chosen.
     encoded: needsDecoding && partsWithFormat.length > 0 ? partsWithFormat.join() : undefined,
@@ -129,7 +132,7 @@ function throwBrokersUnresponsive(ids: string): never {
   );
 }
 
-/** Size of a page with whole values. */
+/** Byte limit of a page whose values can be long. */
 const MAX_PAGE_BYTES = 4_000_000;
 
 export async function fetchMessagePage(
@@ -244,8 +247,8 @@ export function produceRecord(
 
 interface LiveMessageBatch extends MessageBatch, MessageFilterResult {
   /**
-   * Each stream begins with an empty batch, including a stream that is reopened after a broker
-   * restart.
+   * Whether this is the empty batch with which a stream begins. A stream that is reopened after a
+   * broker restart sends one again.
    */
   readonly isFirst: boolean;
 }
@@ -272,7 +275,7 @@ export async function streamLiveMessages(
       if (!needsLongValues(messageQuery)) detectUnreadableTruncation(messageQuery.topic, messages);
       const isFirst = messages.length === 0 && skipped === 0;
 
-      // Filtering is asynchronous. Without the chain, a batch could overtake an earlier one.
+      // Chain the batches to keep their order, because filtering is asynchronous.
       processingChain = processingChain.then(async () =>
         onBatch({ ...batch, ...(await applyClientSideFilters(messages, messageQuery)), isFirst }),
       );

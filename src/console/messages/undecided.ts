@@ -1,6 +1,6 @@
 /**
- * Compares messages with the filters where the broker cannot: keys and values with a schema, or in
- * a chosen format.
+ * Filters the messages that the broker has marked as `isUndecided`, because it cannot decode their
+ * keys or values: those with a schema, or in a format that the user has chosen.
  */
 import { displayTextToJson, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import type { MissingFieldTracker, MissingField } from '../../inspect/filter/field-paths.ts';
@@ -124,8 +124,8 @@ async function decodePart(
 }
 
 /**
- * Also accepts other spellings of the key in its format, such as `2.0` for 2, and a windowed key
- * without its window.
+ * Returns the predicate for the `exactKey` filter. If the key has a chosen format, it also accepts
+ * other spellings, such as `2.0` for 2, and a windowed key of Kafka Streams without its window.
  */
 async function createExactKeyMatcher({
   exactKey,

@@ -27,7 +27,10 @@ interface ChangeFormProps {
   /** Makes the button less prominent. */
   readonly isSecondary?: boolean;
   readonly isDisabled?: boolean;
-  /** Whether the form changes only this browser. */
+  /**
+   * Whether the form changes only this browser's storage. Such a form also works in a read-only
+   * console.
+   */
   readonly changesOnlyBrowserStorage?: boolean;
   onSubmit(form: FormData): Promise<void>;
   onClose?(): void;

@@ -6,9 +6,12 @@ export interface ColumnSize {
    * contents.
    */
   readonly growFactor?: number;
-  /** Numbers are never cut. */
+  /** Whether the column shows numbers. Such a column keeps its full width when room is short. */
   readonly isNumber?: boolean;
-  /** Hidden on narrow pages, and cut more than other columns. */
+  /**
+   * Whether the column is hidden on narrow pages. When room is short, such a column also gets a
+   * smaller share than the others.
+   */
   readonly isHiddenOnNarrowPages?: boolean;
 }
 
@@ -26,8 +29,8 @@ const sum = (numbers: readonly number[]): number =>
   numbers.reduce((total, value) => total + value, 0);
 
 /**
- * Returns CSS's grid-template-columns. If the contents need more than `availableWidth`, only the
- * widest columns are cut.
+ * Returns the value for CSS's `grid-template-columns`. If the contents need more than
+ * `availableWidth`, the widest of the text columns that have a `growFactor` are cut.
  */
 export function computeGridTemplateColumns(
   columns: readonly MeasuredColumn[],

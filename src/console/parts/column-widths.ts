@@ -1,6 +1,6 @@
 /**
- * Fits the columns of a list to the rows that it has shown. A column never shrinks while the user
- * scrolls.
+ * Fits the widths of a list's columns to the rows that it has rendered so far. Measured widths only
+ * grow, so that the columns do not jump back and forth while the user scrolls.
  */
 import type { RefObject } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
@@ -12,7 +12,10 @@ import { type ColumnSize, computeGridTemplateColumns } from './column-tracks.ts'
  */
 const MEASURE_THROTTLE_MS = 250;
 
-/** Starts again with narrow columns when `contentKey` changes. */
+/**
+ * Measures the cells, and keeps the grid's CSS property `--columns` up to date. Forgets the
+ * measured widths when `contentKey` changes.
+ */
 export function useColumnWidths(
   gridRef: RefObject<HTMLElement | null>,
   columns: readonly ColumnSize[],

@@ -1,4 +1,7 @@
-/** A form for a change that loses data. The user has to type a name if much is lost. */
+/**
+ * A form for a change that loses data. If many records are lost, the user has to type a name to
+ * confirm.
+ */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { MutationForm } from './change.tsx';
@@ -14,7 +17,7 @@ interface DestructiveChangeFormProps {
   /** The name to type, for example of the topic. */
   readonly nameToTypeToConfirm: string;
   readonly isDisabled?: boolean;
-  /** Default: true. */
+  /** Whether the submit button is styled as dangerous. Default: true. */
   readonly isDangerous?: boolean;
   /** Styles the submit button as a secondary action. */
   readonly isSecondary?: boolean;

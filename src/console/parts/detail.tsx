@@ -10,19 +10,19 @@ const WIDTH_STORAGE_KEY = 'blumfeld.detail-width';
 const ARROW_KEY_STEP_PX = 40;
 
 /**
- * The width that the user selected in pixels, for the details of all lists. The stylesheet sets the
- * limits.
+ * The width in pixels that the user has chosen for this panel, shared by all lists. The stylesheet
+ * sets its minimum and maximum.
  */
 const paneWidthPx = signal(Number(localStorage.getItem(WIDTH_STORAGE_KEY)) || undefined);
 
 interface DetailProps {
-  /** Type of the row, for screen readers. */
+  /** The panel's name for screen readers, such as `Record`. */
   readonly label: string;
   readonly title: ComponentChildren;
-  /** Buttons that change something. */
+  /** Buttons that change something. A read-only console hides them. */
   readonly actions?: ComponentChildren;
   readonly error?: Error | undefined;
-  /** Undefined while the details load. */
+  /** The content of the panel; undefined while it loads. */
   readonly children?: ComponentChildren;
 }
 

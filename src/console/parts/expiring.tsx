@@ -18,13 +18,17 @@ interface ExpiringList {
   readonly topics: readonly { readonly topic: string; readonly records: number }[];
 }
 
-/** `path` is the API path that counts the records. Undefined if the change cannot delete any. */
+/**
+ * Polls how many records a change would let retention or compaction delete. `path` is the API path
+ * that counts them, or undefined if the change cannot delete any.
+ */
 export function useExpiringRecords(path: string | undefined): ExpiringRecordsEstimate {
   const { value: expiringList, error } = usePolledResource<ExpiringList>(
     isReadOnly ? undefined : path,
   );
 
-  // An invalid value deletes no records, because the broker will refuse the change itself, too.
+  // Status 400 means that the user has entered an invalid value. Report no loss then, because the
+  // broker will refuse the change itself, too.
   const isInvalid = error instanceof ControlError && error.status === 400;
   if (path === undefined || isInvalid || isReadOnly) return { recordCount: 0, note: null };
 

@@ -143,8 +143,9 @@ interface CheckFieldProps {
   readonly children: ComponentChildren;
 }
 
-// The checkbox listens to `click`, and the select to `input`, because those are the first events of
-// a change. Before the later `change` event, a render of received data could restore the old value.
+// The checkbox listens to `click`, and the select to `input`, because the browser fires these
+// before `change`. Polled data could cause a render before `change`, which would restore the old
+// value.
 
 export function CheckboxField({
   isChecked,

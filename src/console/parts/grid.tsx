@@ -68,8 +68,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const rows = useSortedRows(props, isHovered);
 
   const [activeIndex, setRenderedActiveIndex] = useState(-1);
-  // The latest active row, because a key event can arrive before the page has rendered the effect
-  // of the previous key.
+  // The index of the active row, also in a ref, because a key event can arrive before the state
+  // from the previous key has been rendered.
   const latestActiveIndex = useRef(-1);
   const activeKey = useRef<string | undefined>(undefined);
 
@@ -108,8 +108,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   // A layout effect pauses the list before more rows can arrive.
   useLayoutEffect(() => onPauseChange?.(pauseReason), [pauseReason]);
 
-  // A changed list can have the active row at another index. If the row is gone, its neighbour
-  // becomes active.
+  // When the rows change, find the active row again by its key. If it is gone, the row at its
+  // former index becomes active.
   useLayoutEffect(() => {
     if (latestActiveIndex.current < 0) return;
 
@@ -272,7 +272,10 @@ function findPauseReason(isHovered: boolean, scrollTop: number): ListPauseReason
   return scrollTop > 0 ? 'scroll' : undefined;
 }
 
-/** Changes with the filters and the order, but not with the open row. */
+/**
+ * Returns a text that identifies the list's filters and order: the URL's query without `open`,
+ * which names the row whose details are shown.
+ */
 const getViewKey = (): string =>
   JSON.stringify({ ...currentLocation.value.query, open: undefined });
 

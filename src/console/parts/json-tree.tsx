@@ -11,7 +11,10 @@ const INITIAL_CHILD_LIMIT = 200;
 /** The names of members and the indexes of arrays that lead to a value. */
 type PathSegments = readonly (string | number)[];
 
-/** Makes the fields of a tree clickable. */
+/**
+ * Tells whether a field of the tree is shown as a column of the message list, and toggles that when
+ * the user clicks the field's name.
+ */
 export interface FieldSelection {
   isChosen(pathSegments: PathSegments): boolean;
   toggle(pathSegments: PathSegments): void;
@@ -67,8 +70,8 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
     );
   }
 
-  // A Kafka Connect envelope does not count as a level of `openDepth`, and its `schema` starts
-  // collapsed.
+  // In the envelope of Kafka Connect's JSON converter (`schema` and `payload`), open the payload as
+  // deeply as a plain value, and start with `schema` collapsed.
   const isEnvelope = pathSegments.length === 0 && isConnectEnvelope(value);
   const getChildOpenDepth = (childKey: string): number => {
     if (!isEnvelope) return openDepth - 1;
@@ -120,7 +123,10 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
   );
 }
 
-/** The name of a field or header, which shows or hides its column. */
+/**
+ * A button with the name of a field or header. A click shows or hides that field as a column of the
+ * message list.
+ */
 export function FieldButton({
   pathSegments,
   fieldSelection,

@@ -10,7 +10,8 @@ interface Tab {
 }
 
 /**
- * Returns the tabs of the page at `path`. Each key of `titles` is the last word of a tab's path.
+ * Returns the tabs of the page at `path`. Each key of `titles` is the segment that a tab appends to
+ * `path`; an empty key stands for `path` itself.
  */
 export const buildTabs = (
   path: readonly string[],
@@ -29,7 +30,7 @@ interface PageProps {
   /** The list that this page belongs to. */
   readonly parentLink?: { readonly title: string; readonly url: string };
   readonly summary?: ComponentChildren;
-  /** Buttons that change something. */
+  /** Buttons that change something. A read-only console hides them. */
   readonly actions?: ComponentChildren;
   readonly tabs?: readonly Tab[];
   readonly children: ComponentChildren;

@@ -51,8 +51,9 @@ export function sortRows<T>(
 }
 
 /**
- * The order after a click on a column's title. Numbers begin with the largest. A third click
- * restores the list's own order.
+ * Returns the `sort` parameter after a click on a column's title. The first click sorts numbers
+ * descending and texts ascending, the second reverses that, and the third restores the list's own
+ * order.
  */
 export function getNextSortParam<T>(
   column: SortableColumn<T>,
@@ -67,7 +68,10 @@ export function getNextSortParam<T>(
   return nextDirection && `${toSortKey(column)} ${nextDirection}`;
 }
 
-/** Keeps known rows at their places while the user points at the list. New rows come last. */
+/**
+ * Sorts rows by their previous positions in `indexByKey`, so that they do not move under the
+ * pointer. New rows come last.
+ */
 export const preserveRowOrder = <T>(
   rows: readonly T[],
   indexByKey: ReadonlyMap<string, number>,

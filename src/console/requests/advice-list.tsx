@@ -13,8 +13,9 @@ export function AdviceList({
 }: {
   readonly requests: readonly RequestSummary[];
 }): JSX.Element | null {
-  // Examines one Produce request, because a running client rarely changes its settings. It is the
-  // oldest one, so that new requests do not change the choice.
+  // Load the details of one Produce request to read its `acks`. One is enough, because a running
+  // client rarely changes its settings. Take the oldest in the list, so that the choice rarely
+  // changes when new requests arrive.
   const produceRequest = requests.findLast(({ api }) => api === 'Produce');
   const requestKey = produceRequest === undefined ? undefined : toRequestKey(produceRequest);
   const requestPath = useRequestDetailsApiPath(requestKey);

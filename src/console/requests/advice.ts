@@ -22,7 +22,10 @@ const hasSmallRequest = ({ requestBytes }: RequestSample): boolean =>
 const hasSmallResponse = ({ responseBytes }: RequestSample): boolean =>
   responseBytes < SMALL_PAYLOAD_BYTES;
 
-/** `requests` contains the requests of one connection, newest first. */
+/**
+ * Returns sentences of advice for a client. `requests` are those of one connection, newest first.
+ * `produceDetails` is one of its Produce requests, decoded.
+ */
 export function buildClientAdvice(
   requests: readonly RequestSample[],
   produceDetails: Pick<RequestDetails, 'request'> | undefined,

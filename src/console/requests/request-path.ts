@@ -1,4 +1,7 @@
-/** The API path of one request. In a cluster, it names the broker that served the request. */
+/**
+ * Builds the API path for the details of a recorded Kafka request. In a cluster, the path names the
+ * broker that served the request.
+ */
 import { encodeApiPath } from '../control-client.ts';
 import { useClusterIdentity } from '../identity.ts';
 

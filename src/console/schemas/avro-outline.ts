@@ -3,8 +3,8 @@ import { findUndefinedAvroTypeNames } from '../../registry/formats/avro/parse.ts
 import { isObject, parseJson } from '../../basics/json-text.ts';
 
 /**
- * `messages` are the full names of the types at the top level. `imports` are names as the schema
- * writes them.
+ * Returns the full names of the types that the schema defines at its top level as `messages`.
+ * `imports` are the type names that it uses without defining them, spelled as in the schema.
  */
 export function parseAvroOutline(schema: string): {
   messages: readonly string[];

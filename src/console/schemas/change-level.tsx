@@ -9,7 +9,7 @@ import { sanitizeToSingleLine } from '../sanitize.ts';
 import { COMPATIBILITY_LEVEL_LABELS } from './types.ts';
 
 interface CompatibilityLevelDialogProps {
-  /** Undefined for the default level. */
+  /** The subject whose level is changed; undefined to change the registry's default level. */
   readonly subject?: string;
   /** The subject's own level, or null if the default level applies. */
   readonly level: keyof typeof COMPATIBILITY_LEVEL_LABELS | null;

@@ -11,7 +11,10 @@ import type { EncodedContent } from '../messages/message.ts';
 import { decodeBytesToJson, getCodecId } from './decoding.ts';
 import { fetchSchema } from './registry.ts';
 
-/** Empty if the bytes have neither a chosen format nor a schema. */
+/**
+ * The result of decoding. All fields are undefined if there is nothing to decode with, or if the
+ * bytes are null or too truncated to decode.
+ */
 export interface DecodedContent {
   readonly json?: string;
   /**
@@ -25,8 +28,8 @@ export interface DecodedContent {
 }
 
 /**
- * Number of decoded values in the cache. Rows that scroll out of view and back are not decoded
- * again.
+ * Maximum number of decoded values in the cache, which spares decoding rows again that scroll out
+ * of view and back.
  */
 const MAX_CACHE_ENTRIES = 2000;
 const MAX_CACHE_ENTRY_LENGTH = 16_384;
@@ -36,8 +39,8 @@ const EMPTY_CONTENT: DecodedContent = {};
 const UTF8_DECODER = new TextDecoder();
 
 /**
- * Returns an empty object until the bytes are decoded. `content` is the detected format of the same
- * bytes.
+ * Decodes a key, value or header in the background, and returns an empty object until that is done.
+ * `content` is the result of `detectFormat` for the same bytes.
  */
 export function useDecodedContent(
   encoded: EncodedContent,
@@ -74,7 +77,7 @@ export function useDecodedContent(
 }
 
 interface DecodingOptions {
-  /** The detected format, if the caller already has it. */
+  /** The result of `detectFormat` for these bytes, if the caller already has it. */
   readonly content?: DetectedContent;
   /** Set to false to get the JSON that programs read. Default: true. */
   readonly isHumanReadable?: boolean;

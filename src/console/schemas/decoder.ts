@@ -1,8 +1,8 @@
 /**
- * A worker that converts records by their schema or format. One of the libraries compiles functions
- * from schemas, which the page's content security policy forbids. The worker's own policy permits
- * this, but forbids all network requests. The page terminates a worker that does not finish a
- * record.
+ * A web worker that decodes and encodes records by their schema or format. A library that it uses
+ * compiles functions from schemas, which the page's content security policy forbids. The worker's
+ * own policy permits this, but forbids network requests. The page terminates a worker that does not
+ * finish a record.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -38,7 +38,10 @@ export type DecoderRequest =
       readonly encoding: SchemaOrDataFormat;
       readonly work: CodecOperation;
     }
-  /** The text of a `.proto` or `.avsc` file. */
+  /**
+   * Asks for the names of the types and imports of a `.proto` or `.avsc` file. `outline` is the
+   * file's text.
+   */
   | { readonly outline: string; readonly isAvro: boolean };
 
 export type DecoderTask = DecoderRequest & { readonly id: number };
@@ -108,7 +111,8 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
     }
 
     const { codecId, encoding, work: operation } = task;
-    // Only a DataFormat has `wrappers`: the outer encodings around its data.
+    // Only a DataFormat has the property `wrappers`, so it tells a chosen format from a schema of
+    // the registry.
     const codecPromise = getOrAdd(codecsById, codecId, () =>
       'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
     );

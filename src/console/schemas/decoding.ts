@@ -28,7 +28,7 @@ let unsentTasks: DecoderTask[] = [];
 const codecIdByEncoding = new WeakMap<SchemaOrDataFormat, number>();
 const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
 
-/** Rejects if the bytes do not match the schema or format. */
+/** Decodes the bytes in the worker. Rejects if they do not match the schema or format. */
 export const decodeBytesToJson = (
   encoding: SchemaOrDataFormat,
   bytes: Uint8Array<ArrayBuffer>,
@@ -39,7 +39,10 @@ export const decodeBytesToJson = (
     isReadable: isHumanReadable,
   }) as Promise<DecodedRecord>;
 
-/** Rejects with an error that names the wrong field. */
+/**
+ * Encodes the JSON in the worker. If it does not match the schema, rejects with an error that names
+ * the wrong field.
+ */
 export const encodeJsonToBytes = (
   encoding: SchemaOrDataFormat,
   json: string,

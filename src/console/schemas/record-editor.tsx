@@ -25,12 +25,16 @@ interface RecordEditorProps {
   readonly label: string;
   readonly rows: number;
   /**
-   * A format, or the subject whose latest version is used unless the record already has a schema.
+   * What the text is encoded with: a format that the user has chosen, or the name of a subject. For
+   * a subject, its latest schema is used, unless `base64` already begins with a schema id.
    */
   readonly source: DataFormat | string;
   /** The bytes of the existing key or value to edit, or null to start with an example. */
   readonly base64: string | null;
-  /** Called with undefined while the JSON does not match the schema. */
+  /**
+   * Called with the encoded bytes, or with undefined while the text is not encoded yet or does not
+   * match the schema.
+   */
   onChange(base64: string | undefined): void;
   onSetNull(): void;
   /** The control that selects the schema. */
@@ -38,7 +42,7 @@ interface RecordEditorProps {
 }
 
 interface LoadedDraft extends RecordDraft {
-  /** Undefined for a format. */
+  /** The id of the registry's schema; undefined if the text is encoded with a chosen format. */
   readonly schemaId: number | undefined;
   readonly encoding: SchemaOrDataFormat;
 }
@@ -202,7 +206,10 @@ async function fetchLatestSchemaId(subject: string): Promise<number> {
   return id;
 }
 
-/** The prefix is a zero byte, followed by the id in four bytes. */
+/**
+ * Adds the prefix of the registry's wire format: a zero byte, followed by the schema id in four
+ * bytes.
+ */
 function prependSchemaId(id: number, data: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(data.length + 5);
   new DataView(bytes.buffer).setInt32(1, id);

@@ -15,7 +15,7 @@ import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { SCHEMA_TYPE_LABELS } from './types.ts';
 
 interface RegisterSchemaDialogProps {
-  /** The version to begin with. Undefined for a new subject. */
+  /** The existing version whose schema the form starts with. Undefined for a new subject. */
   readonly baseVersion?: VersionDescription;
   onClose(): void;
   onRegistered?(): void;

@@ -17,7 +17,10 @@ const RETRY_DELAY_MS = 10_000;
 const schemaCache = new Map<string, Promise<SchemaWithReferences>>();
 let registryInfo: Promise<{ readonly registry: string | null }> | undefined;
 
-/** `subject` selects the registry context in which the id is looked up. */
+/**
+ * Returns the schema with this id or GUID, from the cache if possible. `subject` selects the
+ * registry context in which an id is looked up.
+ */
 export function fetchSchema(id: number | string, subject?: string): Promise<SchemaWithReferences> {
   const cacheKey = `${id} ${subject}`;
   const cachedSchema = schemaCache.get(cacheKey);

@@ -14,8 +14,8 @@ import { sanitizeToSingleLine } from '../sanitize.ts';
 import { SAMPLED_RECORD_COUNT, type SubjectUsage, findSubjectUsesInTopic } from './topic-use.ts';
 
 /**
- * Only this many topics are searched. Topics whose names begin the subject's name come first, so
- * the limit seldom hides a match.
+ * Maximum number of topics to search. A topic whose name is a prefix of the subject's name is
+ * searched first, so the limit seldom hides a match.
  */
 const MAX_TOPICS = 200;
 const SEARCH_CONCURRENCY = 4;

@@ -25,11 +25,15 @@ export function cacheSubjectDescription(description: SubjectDescription): void {
   entry.fetchedAtMs = Date.now();
 }
 
-/** Undefined until the description is loaded. */
+/**
+ * Returns the cached description, or undefined before the first one has arrived. Starts to load it
+ * if it is missing or expired.
+ */
 export function getOrLoadSubjectDescription(subject: string): SubjectDescription | undefined {
   const entry = getCacheEntry(subject);
   if (Date.now() - entry.fetchedAtMs > CACHE_TTL_MS) {
-    // Set before the response, or each cell that renders meanwhile would send the request again.
+    // Set the time before the response arrives, so that table cells that render meanwhile do not
+    // send the request again.
     entry.fetchedAtMs = Date.now();
     requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`).then(
       cacheSubjectDescription,

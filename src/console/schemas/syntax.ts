@@ -23,7 +23,10 @@ const JSON_TOKEN_PATTERN = new RegExp(
   'g',
 );
 
-/** A keyword before `= NUMBER` is the name of a field, and is not highlighted. */
+/**
+ * Matches the tokens of a Protobuf schema. A keyword before `= NUMBER` is the name of a field, and
+ * is not highlighted.
+ */
 const PROTOBUF_TOKEN_PATTERN = new RegExp(
   [
     /(?<dim>\/\/.*|\/\*[\s\S]*?(?:\*\/|$))/.source,

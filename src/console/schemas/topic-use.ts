@@ -23,7 +23,11 @@ type MessagePage = Omit<MessageList, 'messages'> & { readonly messages: readonly
 
 const RECORD_PARTS = ['key', 'value'] as const;
 
-/** Returns an entry for keys and one for values, if they use the subject or if its name says so. */
+/**
+ * Counts the topic's newest records by the subject's version, separately for keys and values. Omits
+ * keys or values that use no version, unless the subject is named after them (`TOPIC-key` or
+ * `TOPIC-value`).
+ */
 export async function findSubjectUsesInTopic(
   topic: string,
   subject: string,

@@ -25,7 +25,8 @@ const DECIMAL_SIZE_UNITS = { units: ['bytes', 'KB', 'MB', 'GB', 'TB'], step: 100
 const UNLIMITED_SETTING_PATTERN = /^(log\.)?retention\.(ms|minutes|hours|bytes)$/;
 
 /**
- * Returns undefined if the value is not a duration or size, or if the words would only repeat it.
+ * Returns a duration or size in words. Returns undefined for other values, and if the words would
+ * only repeat the value.
  */
 export function humanizeSettingValue(name: string, value: string): string | undefined {
   if (!/^-?\d+$/.test(value)) return undefined;
@@ -57,7 +58,10 @@ const DESCRIPTION_BY_TYPE: Readonly<Record<string, string>> = {
   CLASS: 'a class name',
 };
 
-/** `validValues` is in Kafka's notation, such as `[-1,...]`. */
+/**
+ * Describes the type and range of a setting in words. `validValues` is in Kafka's notation, such as
+ * `[-1,...]`.
+ */
 export function describeAllowedValues(type: string, validValues = ''): string {
   const values = validValues
     .replace(/^\[([^,]+),\.\.\.\]$/, 'at least $1')

@@ -11,14 +11,14 @@ import { usePolledResource, type PolledResource } from '../polled-resource.ts';
 import { findClusterProblems } from './health.ts';
 
 /**
- * The state that the header has polled. The cluster's page reads it too, instead of polling itself,
- * so that both agree.
+ * The cluster's state, as `ClusterStatusBadge` in the header has polled it. Other components read
+ * it instead of polling themselves, so that they agree with the header.
  */
 export const polledClusterState = signal<PolledResource<ClusterState> | undefined>(undefined);
 
 export function ClusterStatusBadge(): JSX.Element | null {
-  // Poll less often on other pages and for an external cluster, because each request asks for the
-  // metadata of all topics.
+  // Poll most often on the Cluster page. Poll less often elsewhere and for an external cluster,
+  // because each request asks for the metadata of all topics.
   const isOnClusterPage = currentLocation.value.path.join() === 'brokers';
   const baseIntervalMs = isOnClusterPage ? 1000 : 2500;
   const intervalMs = isExternalCluster ? 2 * baseIntervalMs : baseIntervalMs;

@@ -8,7 +8,10 @@ export interface ClusterProblem {
   readonly level: 'bad' | 'warn';
 }
 
-/** Causes come before their effects, because a phone shows only the first problem. */
+/**
+ * Lists the cluster's problems. Causes come before their effects, because a phone shows only the
+ * first problem.
+ */
 export function findClusterProblems({
   nodes,
   controllerId,
@@ -45,7 +48,8 @@ function describeMissingNodes(
   );
   if (missingNodes.length === 0) return undefined;
 
-  // A node with both roles is reported once, as a broker.
+  // Do not report missing controllers if all of them are also brokers, because they are reported as
+  // brokers.
   const shouldReport = role === 'broker' || missingNodes.some(({ roles }) => roles.length === 1);
   if (!shouldReport) return undefined;
 

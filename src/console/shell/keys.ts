@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { currentLocation, navigate } from '../navigation.ts';
 import { buildPageUrl } from '../address.ts';
 
-/** The open dialog of the shell. */
+/** Which global dialog is open: the search, or the list of keyboard shortcuts. */
 export const activeShellDialog = signal<'search' | 'keys' | undefined>(undefined);
 
 export const SEARCH_PROMPT = 'Find a topic, a group, a subject or a command';

@@ -15,10 +15,13 @@ import { switchTheme } from './theme.ts';
 
 interface Section {
   readonly title: string;
-  /** First word of the section's paths. */
+  /** The first segment of the section's URL paths. */
   readonly pathSegment: string;
   readonly pageComponent: FunctionComponent;
-  /** Whether the section needs brokers of Blumfeld. */
+  /**
+   * Whether the section works only with Blumfeld's own brokers. `blumfeld console`, which shows any
+   * Kafka cluster, hides it.
+   */
   readonly requiresBlumfeld?: true;
   /** Items of the section for the search. */
   loadSearchItems?(): Promise<SearchItem[]>;

@@ -22,8 +22,8 @@ export function applyTheme(): void {
 }
 
 /**
- * Selecting the system's theme removes the stored choice, so that the page follows the system
- * again.
+ * Toggles between dark and light. Switching to the system's theme removes the stored choice, so
+ * that the page follows the system again.
  */
 export function switchTheme(): void {
   const systemTheme: Theme = PREFERS_DARK_QUERY.matches ? 'dark' : 'light';

@@ -8,7 +8,10 @@ type TopicRecordCounts = Partial<Pick<TopicSummary, 'records' | 'uncounted'>>;
 export const RECORD_COUNT_TOOLTIP =
   'The number of offsets. Transaction markers, aborted records and compacted records have offsets, too.';
 
-/** Infinite if a leader does not report the offsets of its partition. */
+/**
+ * Returns an upper limit for the number of records in the topics. It is infinite if the leader of
+ * some partition has not reported its offsets.
+ */
 export const estimateMaxRecords = (topics: readonly TopicRecordCounts[]): number =>
   topics.reduce(
     (sum, { records = 0, uncounted: uncountedPartitions }) =>

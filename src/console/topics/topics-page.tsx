@@ -36,8 +36,8 @@ const rateTracker = new TopicRateTracker();
 type TopicRow = TopicNames['topics'][number] & Partial<TopicSummary>;
 
 /**
- * Apache Kafka takes seconds to report the sizes and configs of thousands of topics, so the list
- * begins with their names.
+ * Loads only the names of the topics, which the page shows until the detailed list arrives. Apache
+ * Kafka takes seconds to report the sizes and configs of thousands of topics.
  */
 function useTopicNames(isNeeded: boolean): TopicNames | undefined {
   const [names, setNames] = useState<TopicNames>();
