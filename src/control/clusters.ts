@@ -53,8 +53,8 @@ export function createConsoleHandler(
 }
 
 /**
- * `defaultClusterName` is the first cluster. Its pages open if the address names no cluster, or one
- * that does not exist.
+ * Routes each request to the handler of the cluster that its path names. A page's URL that names no
+ * cluster, or an unknown one, is redirected to the default cluster.
  */
 function createMultiClusterHandler(
   defaultClusterName: string,

@@ -1,4 +1,6 @@
-/** The part of the control interface that `blumfeld console` serves for any Kafka cluster. */
+/**
+ * The operations of the HTTP API that `blumfeld console` serves. They work with any Kafka cluster.
+ */
 import { type Static, Type } from 'typebox';
 import type { Kafka } from '../client/kafka.ts';
 import { createLowImpactClient } from '../inspect/low-impact-client.ts';
@@ -34,7 +36,10 @@ const OPTIONAL_FEATURES = Object.keys(
 
 const METADATA_REQUEST = { topics: [], allowAutoTopicCreation: false };
 
-/** A page should say within seconds that its cluster is silent, not after request.timeout.ms. */
+/**
+ * How long `GET broker` waits for the cluster's metadata. It is shorter than request.timeout.ms, so
+ * that a page says within seconds that its cluster does not respond.
+ */
 const RESPONSE_TIMEOUT_MS = 5000;
 
 function withResponseTimeout<T>(response: Promise<T>, { clock }: Kafka): Promise<T> {
@@ -123,8 +128,9 @@ const isOverridden = ({ method, path }: Operation): boolean =>
   );
 
 /**
- * Returns the operations that work with any Kafka cluster. With `isFixture`, which a test fixture
- * on another Kafka sets, it also returns those that need a Blumfeld broker.
+ * Returns the operations that work with any Kafka cluster. A test fixture that runs against another
+ * Kafka sets `isFixture`, and also gets those that need a Blumfeld broker, so that it can replace
+ * them or say why they are unavailable.
  */
 export const listExternalKafkaOperations = ({
   clusters = [],
@@ -146,10 +152,13 @@ export const listExternalKafkaOperations = ({
   }),
 ];
 
-/** How often a live view requests the end offsets. */
+/** How often the console's live view of messages requests the end offsets. */
 const POLL_INTERVAL_MS = 1000;
 
-/** `byteRate` limits the reading of messages, in bytes per second. */
+/**
+ * Makes an external Kafka cluster look like one ControlledBroker, which runs operations through the
+ * client `kafka`. `byteRate` limits the reading of messages, in bytes per second.
+ */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
   const rateLimiter = new ByteRateLimiter(byteRate, kafka.clock);
   // This client limits reads, caches configs, and avoids creating `__consumer_offsets`.

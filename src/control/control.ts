@@ -1,4 +1,7 @@
-/** The control interface: an HTTP handler for the operations in the table. */
+/**
+ * The control interface, Blumfeld's HTTP API: checks access, routes each request to its operation,
+ * and runs that on the broker or cluster.
+ */
 import { isUtf8 } from 'node:buffer';
 import { detectUtf16Encoding, decodeTextFile } from '../basics/file-text.ts';
 import { needsChunkedStringify, stringifyInChunks } from '../basics/json-pieces.ts';
@@ -49,10 +52,10 @@ import { streamFromAllBrokers } from './streaming.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { CONTROL_OPERATIONS } from './table.ts';
 
-/** Options that all clusters at one address share. */
+/** The options that are the same for all clusters, if one HTTP server shows several. */
 export interface SharedControlOptions {
   readonly access: AccessPolicy;
-  /** The release of Blumfeld. */
+  /** The version of Blumfeld. */
   readonly version: string;
   /** The files of the console. */
   readonly readPageFile: ConsoleFileReader;
@@ -80,7 +83,10 @@ export interface ControlOptions extends SharedControlOptions {
    * selects one.
    */
   readonly isCluster: boolean;
-  /** For `blumfeld console`, which shows any Kafka cluster. */
+  /**
+   * Set only by `blumfeld console` and by test fixtures that use another Kafka: the interface then
+   * controls that Kafka instead of Blumfeld's brokers.
+   */
   readonly externalKafka?: ExternalKafkaConsoleOptions | undefined;
   readonly cluster?: ControlledCluster | undefined;
   readonly registry?: SchemaRegistry | undefined;
@@ -333,7 +339,10 @@ function settleBeforeOperation(
   );
 }
 
-/** `requestedBrokerId`: the only broker that performs the operation. */
+/**
+ * Runs the operation on the schema registry, one broker or the whole cluster, and builds the HTTP
+ * response. `requestedBrokerId` is the value of `?broker=`, which limits it to that broker.
+ */
 async function dispatchOperation(
   operation: Operation,
   input: ValidatedInput,
@@ -385,8 +394,8 @@ async function dispatchOperation(
       ? await firstBroker.runOperation(operation, input)
       : await runOnCluster(brokers, operation, input, options);
 
-  // Without this wait, a client that acts on the response could reach a broker that does not know
-  // of the change yet.
+  // After a change of metadata, wait until all running brokers have it. Otherwise a client that
+  // acts on the response could reach a broker that does not know of the change yet.
   const needsCatchUp = operation.changesMetadata === true && options.externalKafka === undefined;
   const laggingBrokerIds = needsCatchUp ? await waitForMetadataCatchUp(allBrokers) : [];
   for (const id of laggingBrokerIds) {
@@ -446,7 +455,10 @@ function buildTextResponse({ contentType, chunks }: TextResponse): HttpResponse 
   return { status: 200, headers: { 'content-type': contentType }, body: toAsyncChunks(chunks) };
 }
 
-/** Sends a response in pieces, so that the broker can process other requests between two pieces. */
+/**
+ * Makes the chunks an async stream, so that the HTTP server sends them one by one, and the broker
+ * can process other requests in between.
+ */
 async function* toAsyncChunks(chunks: Iterable<string>): AsyncGenerator<string> {
   yield* chunks;
 }

@@ -27,19 +27,28 @@ export interface ControlledBroker {
   readonly id: number;
   /** Whether the broker runs in another process. */
   readonly isRemote: boolean;
-  /** Rejects with a Failure. Its code is `unavailable` if the broker is not running. */
+  /**
+   * Resolves with the operation's response. If the broker is not running, rejects with the code
+   * `unavailable`, unless the operation has `respondWhileDown`.
+   */
   runOperation(operation: Operation, input: ValidatedInput): Promise<unknown>;
 }
 
 export interface BrokerResult {
   /** The id of the broker. */
   readonly broker: number;
-  /** The broker's response, if the operation succeeded. The HTTP API publishes this name. */
+  /**
+   * The broker's response, if the operation succeeded. The name `answer` appears in responses of
+   * the HTTP API, and so must not change.
+   */
   readonly answer?: unknown;
   readonly error?: ErrorFields & { readonly code: FailureCode; readonly message: string };
 }
 
-/** A broker in this process. `getLaboratory` returns undefined while the broker is not running. */
+/**
+ * Wraps a broker in this process. `getLaboratory` returns the object through which operations act
+ * on the broker, or undefined while the broker is not running.
+ */
 export function createLocalControlledBroker(
   id: number,
   getLaboratory: () => Promise<Laboratory> | undefined,
@@ -137,8 +146,9 @@ export function selectBrokers(
 }
 
 /**
- * Skips brokers that are not running, but fails if no broker is running. If one broker fails, the
- * operation fails, and the error lists the result of each broker.
+ * Runs the operation on each broker, or on the first available one if it has `runsOnOneBroker`.
+ * Skips brokers that are not running, but fails if none is. If another broker fails, the operation
+ * fails; if some have succeeded, the error lists the result of each.
  */
 export async function runOnAllBrokers(
   brokers: readonly ControlledBroker[],
@@ -181,8 +191,8 @@ export async function runOnAllBrokers(
 }
 
 /**
- * Waits until the running brokers have all committed metadata, and returns the ids of those that
- * have not caught up. The timeout is for a broker whose process is suspended.
+ * Waits until the running brokers have applied all committed metadata, and returns the ids of those
+ * that have not caught up. The wait has a timeout, because a broker's process may be suspended.
  */
 export async function waitForMetadataCatchUp(
   brokers: readonly ControlledBroker[],
@@ -205,8 +215,9 @@ export async function waitForMetadataCatchUp(
 }
 
 /**
- * Waits for the brokers' pending work, and resolves with a warning if some is unfinished.
- * `isWholeCluster`: `brokers` are all brokers of a cluster.
+ * Waits until the brokers have finished the background work for changes that they have already
+ * acknowledged. Resolves with a warning if some is unfinished. `isWholeCluster` says that `brokers`
+ * are all brokers of a cluster.
  */
 export async function waitForBrokersPendingWork(
   brokers: readonly ControlledBroker[],
@@ -294,9 +305,9 @@ async function runOnFirstAvailableBroker(
 }
 
 /**
- * Explains why no broker could run the operation. If a broker has referred to the leader or
- * coordinator without knowing that it is down, the message joins that node's error and the reason
- * for the referral.
+ * Builds the message for an operation that no broker could run. One broker may have answered that
+ * another one, the leader or coordinator, must run it. If that one has failed too, the message
+ * gives its error and why it was needed.
  */
 function explainUnavailability(results: readonly BrokerResult[]): string {
   for (const { error } of results) {

@@ -58,7 +58,8 @@ export function toFailure(error: unknown): Failure {
   if (error instanceof Refusal) return new Failure(error.kind, error.message, error.fields);
   if (error instanceof SettingsError) return new Failure('invalid', error.message);
 
-  // For example, a full disk.
+  // Pass on the message of a storage error, such as a full disk. Other internal errors get a
+  // general message.
   if (isError(error) && error.name === 'StorageFailure') {
     return new Failure('failed', error.message);
   }

@@ -18,8 +18,9 @@ export interface AccessPolicy {
   /** Whether reading needs the token, too. That may depend on the address of the connection. */
   readonly isSecured: boolean | ((localAddress: string) => boolean);
   /**
-   * Where to find the token, as a phrase for error messages. Default: the broker's ready line.
-   * `blumfeld console` sets it, because it runs without a broker of its own.
+   * Where to find the token, as a phrase for error messages. Default: the ready line, which a
+   * broker prints when it has started. `blumfeld console` sets it, because it runs without a broker
+   * of its own.
    */
   readonly tokenSource?: string;
 }
@@ -29,7 +30,7 @@ const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
 /** A Host header: an IPv6 address in brackets or another name, with an optional port. */
 const HOST_HEADER_PATTERN = /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i;
 
-/** Prevents DNS rebinding. */
+/** Throws unless the Host header has an accepted name. This prevents DNS rebinding. */
 export function rejectUnknownHost(
   { headers, localHost }: HttpRequest,
   { allowedHostNames }: AccessPolicy,
@@ -47,7 +48,10 @@ export function rejectUnknownHost(
   }
 }
 
-/** Prevents cross-site requests. */
+/**
+ * Throws if the headers Origin or Sec-Fetch-Site show that a page of another origin sent the
+ * request.
+ */
 export function rejectCrossSiteRequest({ headers }: HttpRequest): void {
   const host = headers['host'] ?? '';
   const { origin } = headers;
@@ -104,8 +108,8 @@ export function handleTokenSignIn(
 
   query.delete('token');
   const remainingQuery = query.size > 0 ? `?${query.toString()}` : '';
-  // Browsers would treat a location with two leading slashes as another host, and a backslash
-  // as a slash.
+  // Reduce leading slashes and backslashes to one slash, so that the redirect stays on this host.
+  // Browsers treat a location with two leading slashes as another host, and a backslash as a slash.
   const localPath = path.replace(/^[\\/]+/, '/');
 
   return {

@@ -41,14 +41,14 @@ interface BaseOperationDefinition<TParameters extends TProperties, TBody extends
    */
   readonly isMutating: boolean;
   /**
-   * True if the controller stores the change. The response then waits until the brokers have
-   * received it.
+   * True if the operation changes the cluster's metadata, which the controller stores. The response
+   * then waits until the brokers have received the change.
    */
   readonly changesMetadata?: boolean;
   /**
    * Whether the operation first waits until every change that was acknowledged to a client is
-   * visible on the brokers (`lab/settling.ts`). Default: true for the operations that work with any
-   * Kafka cluster, since they read its state.
+   * visible on the brokers. Default: true for the operations for which `worksWithAnyKafka` holds,
+   * since they read the cluster's state.
    */
   readonly waitsForAckedChanges?: boolean | ((parameters: object) => boolean);
   /**
@@ -74,11 +74,11 @@ interface BaseOperationDefinition<TParameters extends TProperties, TBody extends
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
   readonly parameters?: TParameters;
   /**
-   * Without a schema, the body must be empty. Objects reject properties that are not in their
-   * schema.
+   * The schema of the JSON body. Without it, the body must be empty. Properties that the schema
+   * does not list are rejected.
    */
   readonly body?: TBody;
-  /** Default: 1 MiB. */
+  /** The largest body that is accepted. Default: 1 MiB. */
   readonly maxBodyBytes?: number;
   /**
    * An example for the OpenAPI document, which a test also sends. The test's broker has a topic
@@ -102,7 +102,8 @@ export interface ValidatedInput {
   /** The Accept header of the request. */
   readonly accept: string | undefined;
   /**
-   * How long to wait for a node that does not respond. Set only for operations that change nothing.
+   * How long to wait for a node that does not respond. Undefined if the request has no such limit;
+   * only reads can have one.
    */
   readonly timeout?: UnresponsiveNodeTimeout | undefined;
 }
@@ -139,7 +140,10 @@ export type BrokerOperationRunner<TParameters = object> = (
   signal: AbortSignal,
 ) => Promise<unknown>;
 
-/** Returns all brokers of a cluster as one source, for one request. */
+/**
+ * Creates an InspectionSource that reads the partitions and groups of all brokers of a cluster, for
+ * one request.
+ */
 export type ClusterInspectionSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
 
 interface JsonOperationDefinition<
@@ -157,8 +161,8 @@ interface JsonOperationDefinition<
     brokers: readonly number[],
   ): ResponseValue<Static<TResponse>>;
   /**
-   * Coordinates the brokers of a cluster, for operations that need more than one response from each
-   * broker.
+   * Replaces the default for a whole cluster, which runs the operation once on each broker. It gets
+   * a function for each broker, and decides itself which of them to call.
    */
   runAcrossBrokers?(
     brokers: readonly BrokerOperationRunner<Static<TObject<TParameters>>>[],
@@ -217,7 +221,7 @@ interface StreamOperationDefinition<
 > extends BaseOperationDefinition<TParameters, TBody> {
   /** The schema of one line. */
   readonly responseSchema: TResponse;
-  /** Ends when the signal is aborted. */
+  /** Yields the values to send, until `input.signal` is aborted. */
   run(
     target: T,
     input: OperationInput<TParameters, TBody>,
@@ -242,12 +246,15 @@ type OperationRunner =
       run(laboratory: Laboratory, input: ValidatedInput): unknown;
       runOnExternalKafka(kafka: Kafka, input: ValidatedInput): unknown;
     }
-  /** The partitions and groups of a broker, a whole cluster or any Kafka. */
+  /**
+   * An InspectionSource, which reads the partitions and groups of a broker, of a whole cluster, or
+   * of any Kafka.
+   */
   | {
       readonly runsOn: 'inspectionSource';
       run(source: InspectionSource, input: ValidatedInput): unknown;
     }
-  /** A single broker or a whole cluster, but not one broker of a cluster. */
+  /** A standalone broker or a whole cluster. The request cannot select one broker of a cluster. */
   | {
       readonly runsOn: 'wholeCluster';
       run(target: RestorableKafka, input: ValidatedInput): unknown;
@@ -304,7 +311,10 @@ export function defineKafkaProtocolOperation<
   return { ...definition, ...JSON_FORMAT, runsOn: 'kafka' };
 }
 
-/** An operation that applies to a single broker or to a whole cluster, such as a reset. */
+/**
+ * An operation, such as a reset, that applies to a standalone broker or to a whole cluster, but not
+ * to one broker of a cluster.
+ */
 export function defineClusterWideOperation<
   TResponse extends TSchema,
   TParameters extends TProperties = TProperties,

@@ -14,8 +14,8 @@ import { Failure } from './failure.ts';
 import { type ValidatedInput, type Operation, worksWithAnyKafka } from './operation.ts';
 
 /**
- * The library for Java gives this prefix to its snapshots of the data with which each test of a
- * class begins.
+ * Blumfeld's test libraries for Java and Python save the data with which each test begins as a
+ * snapshot with this prefix. These are the only snapshots that work with another Kafka.
  */
 const SEED_SNAPSHOT_PREFIX = 'before-each';
 

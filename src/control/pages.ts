@@ -24,14 +24,17 @@ const CONTENT_SECURITY_POLICY = [
 ].join('; ');
 
 /**
- * The worker that decodes records. Its libraries compile functions from schemas, which needs
- * `unsafe-eval`. Its policy allows no network requests, so that the worker can only communicate
- * with the page.
+ * Matches the script of the web worker that decodes records. It gets DECODER_POLICY, which allows
+ * `unsafe-eval`, because its libraries compile functions from schemas. The policy allows no network
+ * requests, so that the worker can only communicate with the page.
  */
 const DECODER_PATH_PATTERN = /^\/assets\/decoder-\w+\.js$/;
 const DECODER_POLICY = "default-src 'none'; script-src 'self' 'unsafe-eval'";
 
-/** What `blumfeld console` shows, and whether it may change it. */
+/**
+ * Options for an interface that controls any Kafka cluster instead of Blumfeld's brokers, as
+ * `blumfeld console` does.
+ */
 export interface ExternalKafkaConsoleOptions {
   readonly allowsChanges: boolean;
   /** All clusters of the console, if it shows several. */
@@ -63,8 +66,9 @@ export const isConsolePath = (path: string): boolean => !API_PATH_PATTERN.test(p
 const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
 
 /**
- * `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that
- * changes something.
+ * Returns the asset at `path`, or `index.html` for any other path. With `externalKafka`, the page
+ * gets attributes that make it hide Blumfeld's own features and, unless changes are allowed, the
+ * controls that change something.
  */
 export function serveConsoleFile(
   path: string,
@@ -85,7 +89,8 @@ export function serveConsoleFile(
     ? 'text/html; charset=utf-8'
     : (CONTENT_TYPE_BY_EXTENSION[extension] ?? '');
   const securityPolicy = DECODER_PATH_PATTERN.test(path) ? DECODER_POLICY : CONTENT_SECURITY_POLICY;
-  // The names of scripts and styles contain a hash of their contents.
+  // Let browsers cache scripts and styles for a year, because their names contain a hash of their
+  // contents.
   const isImmutable = /-\w{8}\.(?:css|js)$/.test(path);
 
   return {

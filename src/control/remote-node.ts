@@ -14,7 +14,10 @@ import { createOperationRouter } from './routing.ts';
 
 const findRoute = createOperationRouter(NODE_OPERATIONS);
 
-/** The functions of the returned node reject with a Failure. */
+/**
+ * Returns a SnapshotNode whose functions call the `/api/node/` operations of `broker`. They reject
+ * with a Failure.
+ */
 export function createRemoteSnapshotNode(
   broker: ControlledBroker,
   signal?: AbortSignal,

@@ -27,7 +27,7 @@ import {
 const POLL_INTERVAL_MS = 50;
 
 interface KafkaResponseBody {
-  /** In base64. */
+  /** The Kafka response, in base64. */
   readonly response: string;
   /** The time of the broker's clock. */
   readonly nowMs: number;
@@ -87,7 +87,8 @@ export function createControlApiInspectionSource(
     const topic = await source.getTopic(name, indexes);
     const resetAfter = await fetchResetState(name, controlledBrokers, input);
 
-    // If a reset overlapped the read, the topic may mix the states before and after it.
+    // Mark the topic as being replaced if a reset of the brokers overlapped the read, because the
+    // result may mix the states before and after it.
     const isBeingReplaced =
       resetBefore.isBeingReplaced ||
       resetAfter.isBeingReplaced ||
@@ -106,7 +107,7 @@ export function createControlApiInspectionSource(
   };
 }
 
-/** Leaves out the brokers that do not respond. */
+/** Runs the operation on all brokers, and returns the responses of those on which it succeeds. */
 async function collectResponses<T>(
   controlledBrokers: readonly ControlledBroker[],
   operation: Operation,

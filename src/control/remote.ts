@@ -12,7 +12,10 @@ export interface ControlEndpoint {
 
 type RemoteResponse = Awaited<ReturnType<HttpClient>>;
 
-/** `findEndpoint` returns undefined while the broker is not running. */
+/**
+ * Returns a ControlledBroker that sends each operation over HTTP. `findEndpoint` returns undefined
+ * while the broker is not running.
+ */
 export function createRemoteControlledBroker(
   id: number,
   findEndpoint: () => ControlEndpoint | undefined,
@@ -35,7 +38,10 @@ export function createRemoteControlledBroker(
   });
 }
 
-/** Returns undefined if the process has ended. */
+/**
+ * Sends the operation as an HTTP request. Returns undefined if that fails without a response, which
+ * is taken to mean that the process has ended.
+ */
 async function sendOperation(
   { url, token }: ControlEndpoint,
   operation: Operation,

@@ -10,13 +10,16 @@ import { withTimeoutFallback } from '../world/pause.ts';
 /** The time limit of one request, and the brokers that have exceeded it. */
 export interface UnresponsiveNodeTimeout {
   readonly waitMs: number;
-  /** Gets the ids of the brokers that the request has given up on. */
+  /** Collects the ids of the brokers that the request has given up on. */
   readonly unresponsiveBrokerIds: Set<number>;
 }
 
 const PREFER_WAIT_PATTERN = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$)/i;
 
-/** As RFC 7240 demands, a preference that is not understood is ignored. */
+/**
+ * Reads `wait=SECONDS` from the Prefer header, or uses `defaultSeconds`. As RFC 7240 demands, a
+ * preference that is not understood is ignored.
+ */
 export function parseUnresponsiveNodeTimeout(
   preferHeader: string | undefined,
   defaultSeconds?: number,
@@ -32,7 +35,10 @@ export function parseUnresponsiveNodeTimeout(
  * `slowRequestThreshold` and `probeResponse`, so their sum is below 1.
  */
 const TIMEOUT_FRACTIONS = {
-  /** For the brokers' pending work, before the operation begins. */
+  /**
+   * The wait before the operation begins, until the brokers have finished the changes that they
+   * have already acknowledged.
+   */
   pendingWork: 0.2,
   /** Until a request counts as slow, and its node is probed. */
   slowRequestThreshold: 0.1,
@@ -66,14 +72,17 @@ export const waitForFractionOfTimeout = <T>(
 ): Promise<T> => withTimeoutFallback(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
 
 /**
- * The pending probes of nodes. Requests share them, so that only the first one waits for a
- * silent node.
+ * The pending probes, which are trivial requests that show whether a node responds. HTTP requests
+ * share them, so that only the first one has to wait to find out that a node is silent.
  */
 export class SharedProbes<T> {
   readonly #pendingByKey = new Map<string, Promise<T | undefined>>();
   readonly #overdueKeys = new Set<string>();
 
-  /** Resolves with undefined if the response is overdue. */
+  /**
+   * Calls `send`, unless a probe of this node is already pending. Resolves with the response, or
+   * with undefined if it does not arrive in time.
+   */
   probe(
     nodeId: number,
     timeout: UnresponsiveNodeTimeout,
@@ -109,8 +118,8 @@ const toProbeKey = (nodeId: number, { waitMs }: UnresponsiveNodeTimeout): string
   `${nodeId} ${waitMs}`;
 
 /**
- * Asks `isSilent` while `work` is slow. Resolves with false when the work has ended, and with true
- * if its node is silent.
+ * Calls `isSilent` repeatedly while `work` is slow. Resolves with false when the work has ended,
+ * and with true as soon as `isSilent` says that its node does not respond.
  */
 export async function detectUnresponsiveNode(
   work: Promise<unknown>,

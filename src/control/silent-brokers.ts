@@ -14,7 +14,7 @@ import {
 
 /** What the requests to one cluster share. */
 interface ClusterProbeState {
-  /** A probe resolves with false if the connection has failed. */
+  /** The pending pings of brokers. A ping resolves with false if the connection has failed. */
   readonly livenessProbes: SharedProbes<boolean>;
   readonly quorumProbes: SharedProbes<ApiResponse<'describeQuorum'>>;
   /** The broker that received the last DescribeQuorum request. */
@@ -38,7 +38,10 @@ const createNoResponseError = (subject: string, verb = 'does'): Refusal =>
     errorCode: ErrorCode.REQUEST_TIMED_OUT,
   });
 
-/** `owner`: any object that is the same for all requests to this cluster. */
+/**
+ * Wraps `kafka` so that requests give up on nodes that do not respond within `timeout`. Calls with
+ * the same `owner`, which is any object that stands for the cluster, share their probes.
+ */
 export function withUnresponsiveBrokerTimeout(
   kafka: Kafka,
   owner: object,

@@ -149,7 +149,10 @@ function describeValidProperties({ properties, anyOf = [] }: SchemaNode): string
   return validNames === '' ? 'it takes none' : `valid ones: ${validNames}`;
 }
 
-/** Schemas mark secrets as `writeOnly`. Error messages never repeat them. */
+/**
+ * Whether the schema marks the value at `path` as `writeOnly`, which means a secret. Error messages
+ * give only the type of such a value.
+ */
 function isSecret(schema: TSchema, path: readonly string[]): boolean {
   let currentSchema: SchemaNode = schema;
   for (const name of path) {

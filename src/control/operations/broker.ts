@@ -31,7 +31,7 @@ export const BROKER_IDENTITY_OPERATIONS = [
     run: async (laboratory) => ({
       ...(await laboratory.identity()),
       like: laboratory.services.olderRelease?.name,
-      // True or undefined, so that the JSON leaves out a flag that is not set.
+      // Send true or undefined instead of the objects themselves. The JSON leaves out undefined.
       hasProfile: laboratory.running.profile && true,
       worstCase: laboratory.running.worstCase && true,
     }),

@@ -141,8 +141,8 @@ export const BROKERS_OPERATIONS = [
     path: 'brokers',
     summary: 'List all brokers with the number and size of their replicas',
     isMutating: false,
-    // The test libraries use this list to ask whether a broker runs, so it must not wait for an
-    // election.
+    // Blumfeld's client libraries for tests request this list to find out whether a broker runs. So
+    // do not wait for pending changes, which may have to wait for an election.
     waitsForAckedChanges: false,
     responseSchema: BrokerList,
     run: (kafka) => summarizeCluster(kafka),

@@ -1,4 +1,4 @@
-/** Reports the state of the cluster's nodes, and how far the replicas of a topic are. */
+/** Reports the state of the cluster's nodes, and the end offsets of a topic's replicas. */
 import { type Static, Type } from 'typebox';
 import {
   fetchClusterState,
@@ -89,7 +89,7 @@ const TopicReplicas = Type.Object({
   ),
 });
 
-/** The cluster's state as reported for a broker that is not running. */
+/** The response of a broker that is not running. */
 const EMPTY_CLUSTER_STATE: ClusterState = {
   clusterId: '',
   controllerId: null,

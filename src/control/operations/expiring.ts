@@ -85,7 +85,7 @@ export const EXPIRING_RECORDS_OPERATIONS = [
       const change = toConfigChange(parameters);
       return { topics: await countExpiringRecordsInCluster({ atMs, change }, kafka) };
     },
-    // Each broker has counted the partitions that it leads.
+    // Add up the counts, because each broker has counted only the partitions that it leads.
     merge: (responses) => {
       const recordCountByTopic = new Map<string, number>();
       for (const { topic, records } of responses.flatMap(({ topics }) => topics)) {

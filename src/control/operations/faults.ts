@@ -121,8 +121,9 @@ const mergeRemovedCounts = (responses: readonly Static<typeof RemoveFaultsRespon
 });
 
 /**
- * The id of the latest shared counter. In a cluster, each broker has its own copy of a fault, and
- * all copies count their requests in one counter.
+ * The id of the latest shared counter. In a cluster, each broker has its own copy of a fault. The
+ * copies get the same id, and count their requests together under it, so that `times: 1` hits one
+ * request in the whole cluster.
  */
 let lastSharedCounterId = 0;
 

@@ -169,18 +169,28 @@ interface MessageFormatOptions {
 }
 
 const DEFAULT_PAGE_LIMIT = 500;
-/** Limits for live messages. People cannot read more than this, and programs can use a consumer. */
+/**
+ * The live stream sends at most this many JSON lines per second and broker, each with at most
+ * MAX_MESSAGES_PER_LINE messages. People cannot read more than this, and programs can use a
+ * consumer.
+ */
 const LINES_PER_SECOND = 4;
 const MAX_MESSAGES_PER_LINE = 100;
-/** Number of live messages that a filter examines at once. */
+/**
+ * The live stream compares at most this many new records with the filters for one line, and skips
+ * the others.
+ */
 const MAX_FILTERED_MESSAGES = 5000;
 /**
- * The share of the broker's time that may be spent on reading live messages. Sending the messages
- * takes about the same time again.
+ * The live stream pauses so that reading takes about this share of the time at most, but for no
+ * longer than MAX_PAUSE_MS. Sending the messages takes about the same time again.
  */
 const MAX_READ_TIME_FRACTION = 0.02;
 const MAX_PAUSE_MS = 2000;
-/** After this time, the live messages of a cluster continue without a suspended broker. */
+/**
+ * The live stream of a cluster waits this long for a broker that does not respond, and then
+ * continues without it.
+ */
 const SILENCE_TIMEOUT_SECONDS = 3;
 
 export const MESSAGE_OPERATIONS = [
@@ -259,8 +269,8 @@ export const MESSAGE_OPERATIONS = [
 ];
 
 /**
- * If the source is a broker, large records are filtered in its worker thread, so that the filter
- * delays no clients. Other sources have no clients to delay.
+ * Creates the record filter. If the source is a broker, large records are filtered in its worker
+ * thread, so that the filter delays no clients. Other sources have no clients to delay.
  */
 const createFilterForSource = (source: InspectionSource, filterOptions: RecordFilterOptions) =>
   createRecordFilter(
@@ -300,8 +310,8 @@ async function listMessages(
 }
 
 /**
- * `brokerIds` is set if the source is a whole cluster. Each line then names the leader of its
- * records in `broker`.
+ * Yields the lines of the live stream, each with the newest matching messages. `brokerIds` is set
+ * if the source is a whole cluster. Each line then names the leader of its records in `broker`.
  */
 async function* streamLiveMessages(
   source: InspectionSource,
@@ -320,7 +330,7 @@ async function* streamLiveMessages(
   const hasFilter = createFilterForSource(source, parameters) !== undefined;
   const maxRecordsPerPart = hasFilter ? MAX_FILTERED_MESSAGES : MAX_MESSAGES_PER_LINE;
   const shouldGroupByLeader = brokerIds !== undefined;
-  // Whether each broker of the cluster streams the partitions that it leads.
+  // True if the source is one broker of a cluster, which streams only the partitions that it leads.
   const isTailedPerBroker =
     !shouldGroupByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
 
@@ -447,14 +457,15 @@ function toMessageJson(
   schemaDecodedRecord: DecodedRecord | undefined,
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
-  // Decodes only the records of internal topics.
+  // Records of internal topics, such as `__consumer_offsets`, are decoded here. For other topics
+  // the result is undefined.
   const internalRecord = decodeInternalOrControlRecord(topic, { isControl: false }, record);
   const decodedRecord =
     internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
 
   const { offset, timestamp, key, value, headers } = record;
   const isUndecided = needsClientSideFiltering(record, parameters);
-  // A client that must apply the filter itself cannot decode a truncated value.
+  // Truncate a long value, unless the client must decode it to apply the filter itself.
   const isTruncated =
     value !== null &&
     value.length > maxValueBytes &&

@@ -70,8 +70,9 @@ const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('oth
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
 /**
- * With `--like` and a profile: the names of the unused partitions, which a reset may keep instead
- * of recreating them.
+ * The names of the partitions that have neither had a record nor have a waiting consumer. A reset
+ * may keep them instead of recreating them. Only a broker that imitates a cluster's saved profile
+ * (`--like FILE`) reports any.
  */
 const UnusedPartitionNames = Type.Optional(Type.Array(Type.String()));
 
@@ -85,7 +86,9 @@ const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
   }),
 );
 
-/** A body may contain all schemas of the registry, or all ACLs. */
+/**
+ * The body limit of the large requests, which may contain all schemas of the registry, or all ACLs.
+ */
 const MAX_STATE_BYTES = 256 * 1024 * 1024;
 
 const PartitionEndOffsets = Type.Object({

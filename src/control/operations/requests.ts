@@ -8,10 +8,13 @@ import { RequestSampler } from '../../lab/requests/request-watch.ts';
 import { defineOperation, type ResponseValue, defineStreamOperation } from '../operation.ts';
 
 const DEFAULT_LIMIT = 1000;
-/** Limits of `requests/live`. */
+/**
+ * `requests/live` sends at most this many lines per second, each with at most MAX_REQUESTS_PER_LINE
+ * requests.
+ */
 const LINES_PER_SECOND = 10;
 const MAX_REQUESTS_PER_LINE = 1000;
-/** Limit of `requests/watch`. */
+/** `requests/watch` sends at most this many lines per second. */
 const SAMPLES_PER_SECOND = 2;
 
 const REQUEST_SUMMARY_PROPERTIES = {
@@ -133,7 +136,7 @@ export const REQUEST_OPERATIONS = [
           requests: requests.slice(-MAX_REQUESTS_PER_LINE).map(toRequestSummary),
           skipped: skippedCount + Math.max(0, requests.length - MAX_REQUESTS_PER_LINE),
         };
-        // Only this stream sleeps; the broker goes on.
+        // Limit the rate of lines. This pauses only the stream, not the broker.
         await laboratory.pause(1000 / LINES_PER_SECOND);
       }
     },

@@ -192,8 +192,8 @@ export const TOPIC_OPERATIONS = [
         (profile?.topics.size ?? 0) > 0 || profile?.topicPattern !== undefined;
       const topic = profile?.topics.get(parameters.topic);
       const configs = Array.from(topic?.configs ?? [], ([name, value]) => ({ name, value }));
-      // Translate the configs of an imitated older release, because `POST topics` sends the
-      // requests of the newest release.
+      // With `--like`, the profile's configs may be those of an older Kafka version. Translate
+      // them, because `POST topics` takes those of the newest version.
       const currentConfigs = configs.flatMap((config) =>
         olderRelease ? toCurrentReleaseConfigs(config, configs, olderRelease.topicConfigs) : config,
       );
@@ -352,7 +352,7 @@ function mergeTopicSummaries(summaries: readonly TopicSummary[]): TopicSummary[]
   return [...summaryByName.values()];
 }
 
-/** Only the leader of a partition reports offsets and size. */
+/** Returns the state that has offsets, because only the partition's leader reports them. */
 const preferLeaderState = (
   currentState: PartitionState,
   otherState: PartitionState | undefined,

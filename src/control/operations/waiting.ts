@@ -127,7 +127,9 @@ const WAIT_PARAMETERS = {
 
 type WaitParameters = OperationInput<typeof WAIT_PARAMETERS, never>['parameters'];
 
-/** Returns undefined if the parameters name no fault. */
+/**
+ * Builds the condition for the parameters `fault` and `hits`. Returns undefined without `fault`.
+ */
 function toFaultCondition(
   { fault: id, hits }: WaitParameters,
   faults: readonly Fault[],
@@ -181,7 +183,8 @@ export const WAIT_FOR_CONDITION_OPERATIONS = [
         return waitOnAnyBroker(brokers, parameters, signal);
       }
 
-      // A suspended broker must not hold up the wait for a group. It can only make the lag unknown.
+      // When waiting for a group, give up on a broker that does not respond. The lag of its
+      // partitions is then unknown, but the wait goes on.
       const groupTimeout =
         parameters.group === undefined
           ? undefined
