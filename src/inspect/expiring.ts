@@ -32,10 +32,12 @@ export interface RetentionRules {
   readonly retentionBytes: number;
 }
 
-/** The partitions of a topic that one broker leads. */
+/** Counts the expiring records of a topic, in the partitions that one broker leads. */
 export interface TopicExpiryCounter {
   readonly topic: string;
-  /** The rules of this broker for the topic. */
+  /**
+   * Returns the rules that this broker would apply to the topic if the cluster had these configs.
+   */
   resolveRetentionRules(configs: ConfigsByResource): RetentionRules;
   /**
    * Returns the number of records that retention deletes with these rules, or with `all` the number

@@ -1,4 +1,7 @@
-/** Looks at a cluster without changing it, and with few expensive requests. */
+/**
+ * A Kafka client for inspecting a cluster, which avoids side effects and repeats few expensive
+ * requests.
+ */
 import { hasGroups, createMissingGroupError } from '../admin/groups.ts';
 import type {
   ApiResponse,
@@ -30,8 +33,9 @@ async function hasOffsetsTopic(kafka: Kafka): Promise<boolean> {
 }
 
 /**
- * Requests no coordinator while there are no groups, because Kafka would create the topic
- * __consumer_offsets. Remembers the configs of several resources for a while, until `clearCache` is
+ * Wraps `kafka`. While the cluster has neither groups nor `__consumer_offsets`, a request to a
+ * coordinator fails at once, because looking for one would create that topic. DescribeConfigs
+ * responses for more than one resource are cached for CONFIGS_MAX_AGE_MS, or until `clearCache` is
  * called.
  */
 export function createLowImpactClient(

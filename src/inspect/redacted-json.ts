@@ -16,7 +16,11 @@ export type Shown =
 
 const HIDDEN_PLACEHOLDER = '(hidden)';
 
-/** Secret fields by API. Messages of these APIs are converted before they are kept. */
+/**
+ * The secret fields of each API that can carry secrets. An API with an empty list carries configs,
+ * whose values `isSecretConfig` checks. `hasSecrets` tells callers to redact the messages of these
+ * APIs before they store them.
+ */
 const SECRET_FIELDS_BY_API: { readonly [N in ApiName]?: readonly string[] } = {
   saslAuthenticate: ['authBytes'],
   alterUserScramCredentials: ['salt', 'saltedPassword'],

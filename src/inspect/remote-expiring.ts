@@ -126,7 +126,10 @@ function throwNotReported(partition: PartitionWithLeader, missingValue: string):
   );
 }
 
-/** Sends each request once, for all partitions. */
+/**
+ * Returns functions that fetch offsets and replica sizes. They request these for all partitions at
+ * once, and reuse the responses.
+ */
 function createReplicaLookup(
   partitionsWithLeader: readonly PartitionWithLeader[],
   topics: readonly Topic[],

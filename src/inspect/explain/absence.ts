@@ -22,8 +22,9 @@ function findMemberlessSinceMs({ history }: GroupObservation, fromMs: number): n
 }
 
 /**
- * Whether a consumer with assign() commits without being a member. A single commit may also be a
- * reset of the offsets.
+ * Whether a consumer with assign() commits without being a member: an offset has advanced during
+ * the observation, or there are three commits that go on until now. A single earlier commit does
+ * not count, because it may be a reset of the offsets.
  */
 export function isManuallyAssigned(observation: GroupObservation, fromMs: number): boolean {
   const { group, progress, history, nowMs, hadMembers } = observation;

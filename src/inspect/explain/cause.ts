@@ -1,4 +1,4 @@
-/** The parts of an explanation, and its text. */
+/** The types of an explanation and its causes, and the functions that format them as text. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { endsWithCommand } from './tool-command.ts';
@@ -17,7 +17,9 @@ export interface Action {
   readonly lostRecords?: number;
 }
 
-/** One cause. Each part is a sentence without a full stop. */
+/**
+ * One cause of a problem. `cause`, `evidence` and `remedy` are sentences without a final full stop.
+ */
 export interface Cause {
   /**
    * `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the
@@ -40,8 +42,9 @@ export interface Cause {
  */
 export interface CandidateCause extends Cause {
   /**
-   * Whether the cause is that a consumer did not continue at its previous offset. A reset of the
-   * broker can have the same effect.
+   * Whether the cause is that a consumer did not continue at its previous offset. If a test has
+   * reset the broker while members of the group were connected, the diagnosis blames that reset
+   * instead.
    */
   readonly isConsumerPositionLost?: boolean;
 }
@@ -49,13 +52,15 @@ export interface CandidateCause extends Cause {
 /** The progress of a group, or the state of something healthy. A sentence without a full stop. */
 export interface Summary {
   readonly text: string;
-  /** The same without the lag and the rates, for a page that shows newer ones. */
+  /**
+   * `text` without the lag and the rates, for the console, which shows newer figures next to it.
+   */
   readonly withoutFigures: string;
 }
 
 /**
- * Joins the parts of a sentence, in both forms of a Summary. A plain string is the same in both
- * forms.
+ * Concatenates the parts, once for `text` and once for `withoutFigures`. A plain string goes into
+ * both.
  */
 export function buildSummary(...parts: readonly (Summary | string)[]): Summary {
   const join = (form: keyof Summary): string =>
@@ -81,8 +86,9 @@ export interface Explanation {
 }
 
 /**
- * The texts of the causes that a reset of the broker can also bring about. Other code recognizes
- * such a cause by comparing its whole sentence.
+ * The texts of the causes that a test's reset of the broker can also bring about.
+ * `lab/explain/reset.ts` recognizes such a cause by comparing its whole sentence, so both sides
+ * build it here.
  */
 export const SYMPTOM_MESSAGES = {
   missingTopic: (topic: string): string => `There is no topic ${topic}`,
@@ -92,7 +98,7 @@ export const SYMPTOM_MESSAGES = {
     `The group ${groupId} is rebalancing, and its members wait for partitions`,
 };
 
-/** The bases of causes, the most certain one first. */
+/** The values of `Cause.basis`, the most certain one first. */
 export const EVIDENCE_LEVELS: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
 
 const MAX_CAUSES = 3;
@@ -185,7 +191,7 @@ export const hasNoCauseBeyondSummary = ({ summary, causes }: Explanation): boole
   summary !== undefined && causes.every(({ cause }) => cause === summary.text);
 
 /**
- * Extracts the summary from the text, because the control interface of releases up to 1.1 sends no
+ * Extracts the summary from the text, because the HTTP API of Blumfeld 1.1 and earlier sends no
  * `summary` field.
  */
 function recoverLegacySummary({ text, causes, ...caveats }: Explanation): Summary | undefined {
@@ -206,7 +212,7 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
       `${cause}.`,
-      // Fall back to "Evidence", because the control interface of an earlier release sends no
+      // Fall back to "Evidence", because the HTTP API of an older Blumfeld version sends no
       // `basis`.
       `  ${LABEL_BY_BASIS[basis] ?? 'Evidence'}: ${evidence}.`,
       ...possibilities.map((possibility) => `  A guess: ${possibility}.`),

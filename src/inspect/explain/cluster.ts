@@ -16,7 +16,7 @@ import { type Cause, formatNameList } from './cause.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
 import { adviseOnMissingLeaders, adviseOnMissingReplicas } from './replica-advice.ts';
 
-/** Empty if the configs cannot be read. */
+/** Config values by name. The map is empty if the configs cannot be read. */
 export type ConfigValues = ReadonlyMap<string, string>;
 
 async function fetchConfigs(
@@ -135,7 +135,10 @@ const COORDINATORS = {
 interface CoordinatorStatus {
   /** False if no group or transaction can exist, because the internal topic does not. */
   readonly exists: boolean;
-  /** The partition of the internal topic. Undefined if this user may not see it. */
+  /**
+   * The partition of the internal topic that stores this group or transactional id. Undefined if
+   * the topic does not exist, or this user may not see it.
+   */
   readonly partition?: number;
   readonly causes: readonly Cause[];
 }

@@ -35,7 +35,10 @@ interface ArchivedRange {
   readonly timeMs: number;
 }
 
-/** Returns undefined if this user cannot see whether records are dropped. */
+/**
+ * Reports the records that a share group has recently dropped at its delivery limit. Returns
+ * undefined if this user cannot see whether it has.
+ */
 export async function explainDeliveryLimitDrops(
   { groupId, type }: GroupDescription,
   progress: readonly Progress[],
@@ -178,9 +181,9 @@ async function readArchivedRanges(
   }
 
   const fromMs = getRecentWindowStartMs(context);
-  // For topics that `clear` has emptied between tests, also drop ranges before the log start
-  // offset. Their times are no proof of being recent: `clear` sets an advanced clock back, so an
-  // earlier test's records may have later times.
+  // If a test's `clear()` has deleted a topic's records, also drop the ranges before its log start
+  // offset. Their times do not prove that they are recent: `clear()` sets an advanced clock back,
+  // so an earlier test's records may have later times.
   const clearedPartitions = progress.filter(
     ({ topic }) => context.resetHistory.getClearedOffsetSum(topic) > 0,
   );

@@ -31,34 +31,43 @@ export interface MemberActivity {
   /** The ids of the members whose connection is open. */
   readonly connectedMemberIds?: ReadonlySet<string>;
   /**
-   * Partitions that have records for a Fetch request, although that request has waited during the
-   * whole observation.
+   * The partitions that have records although their Fetch request has waited during the whole
+   * observation, as it does for a high fetch.min.bytes.
    */
   readonly partitionsAwaitingMoreBytes?: ReadonlySet<string>;
-  /** The clients of which one Fetch request has waited during the whole observation. */
+  /** The ids of the clients that have had a Fetch request waiting during the whole observation. */
   readonly waitingClientIds?: ReadonlySet<string>;
 }
 
 /** Observations of a Blumfeld broker that Kafka's protocol does not provide. */
 export interface BrokerDiagnostics {
-  /** Observes the members for at least this time, during which they continue to read. */
+  /**
+   * Watches the requests of the group's members for at least `minDurationMs`, without disturbing
+   * them.
+   */
   observeMembers(group: GroupDescription, minDurationMs: number): Promise<MemberActivity>;
   /** Says which members have missed a deadline in the last minutes. */
   explainEvictions(groupId: string): readonly Cause[];
   /** Finds out why consumers skipped the records of a topic. */
   explainSkippedRecords(topic: string): Promise<readonly Cause[]>;
-  /** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
+  /**
+   * The sum, over the topic's partitions, of the offsets up to which a test's latest `clear()` has
+   * deleted the records.
+   */
   getClearedOffsetSum(topic: string): number;
-  /** Whether the topic existed before the latest reset. Its name is then not misspelt. */
+  /**
+   * Whether the topic existed before a test last reset the broker. Such a topic is not suspected of
+   * being a misspelling.
+   */
   existedBeforeReset(topic: string): boolean;
-  /** Explains a missing topic that a reset has deleted. */
+  /** Returns a cause if a test's reset of the broker has deleted this topic. */
   explainDeletedTopic(topic: string): Cause | undefined;
   /**
-   * If the broker imitates a profile: the profile's number of brokers, which is the highest
-   * replication factor that the broker accepts.
+   * If the broker imitates another cluster (`--like FILE`): that cluster's number of brokers. The
+   * broker accepts replication factors up to this number.
    */
   readonly imitatedBrokerCount?: number | undefined;
-  /** The time of the latest reset or clear. Earlier events belong to other tests. */
+  /** When a test last reset or cleared the broker. Earlier events belong to other tests. */
   readonly sinceMs: number;
 }
 
@@ -113,7 +122,8 @@ export class DiagnosisContext {
   }
 
   /**
-   * Returns undefined if the cluster is too old for the check, or does not allow it to this user.
+   * Runs `read`, and adds `description` to the completed checks. If the cluster refuses the read or
+   * sends an undecodable response, adds it to the skipped checks instead, and returns undefined.
    */
   async readIfAvailable<T>(description: string, read: () => Promise<T>): Promise<T | undefined> {
     try {

@@ -1,6 +1,6 @@
 /**
- * What each error code means to the user of a client, and what to do. `explain` and the console's
- * requests show these texts.
+ * What each error code means to the user of a client, and what to do. `blumfeld explain` and the
+ * console's Requests page show these texts.
  */
 import type { ErrorName } from '../../wire/generated/errors.ts';
 

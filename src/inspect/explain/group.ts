@@ -256,8 +256,9 @@ async function observeGroup(
 }
 
 /**
- * Whether the group needs a second observation. Even a commit in the first one does not prove
- * progress: it may be the last commit before a record at which the consumer fails.
+ * Whether the group needs a second observation, because it rebalances or has a lag that nothing
+ * explains yet. Even a commit in the first one does not prove progress: it may be the last commit
+ * before a record at which the consumer fails.
  */
 function isInconclusive({ group, memberActivity, progress }: ObservationWithTransactions): boolean {
   if (group.members.length === 0 || memberActivity.causes.length > 0) return false;
@@ -269,7 +270,10 @@ function isInconclusive({ group, memberActivity, progress }: ObservationWithTran
   });
 }
 
-/** What can go wrong whether or not the group makes progress. */
+/**
+ * Finds the problems that a group can have whether or not it makes progress: members that time out
+ * or keep rejoining, and offsets that are out of range, move back or were deleted.
+ */
 function findGeneralProblems(
   observation: ObservationWithTransactions,
   isStalled: boolean,
@@ -296,7 +300,10 @@ function findGeneralProblems(
   return { causes: [...evictions, ...offsetCauses], timeoutGuesses, churnCause };
 }
 
-/** Returns certain causes and guesses. */
+/**
+ * Reads the records at which the group stands still. Reports undecodable ones as certain causes,
+ * and unusual ones as guesses.
+ */
 async function explainStalledRecords(
   { groupId }: GroupDescription,
   stalledPartitions: readonly ObservedPartition[],

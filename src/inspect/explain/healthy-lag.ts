@@ -83,7 +83,10 @@ export function buildChangelogClause(topics: readonly string[]): string {
   return `; it has never committed the compacted ${pluralize(topics.length, 'topic')} ${formatNameList(topics)}, as is usual for a changelog`;
 }
 
-/** The time of the latest commit or rebalance. It is 0 if the history has neither. */
+/**
+ * Returns when the consumer's commit timer last started: at the partition's latest commit, or when
+ * a member last joined or left. It is 0 if the history has none of these.
+ */
 function findCommitTimerStartMs(
   partition: ObservedPartition,
   { history }: GroupObservation,
@@ -164,9 +167,9 @@ export async function findPartitionsAwaitingCommit(
 }
 
 /**
- * Whether records that were unread in the observation have since been committed and deleted. Kafka
- * Streams does that to a repartition topic. If it happens between two requests of a diagnosis, the
- * records look lost, skipped or overdue.
+ * Whether records that were unread in the observation have since been committed and deleted, as
+ * Kafka Streams does in a repartition topic. The group must then be observed again, because such
+ * records would look lost, skipped or overdue.
  */
 export async function hasCommittedAndPurgedSince(
   { group, progress }: GroupObservation,
@@ -204,8 +207,8 @@ export function describeAwaitedCommit(
   const timerStartMs = Math.max(
     ...partitions.map((partition) => findCommitTimerStartMs(partition, observation)),
   );
-  // If the last commit or rebalance is older, the group was idle since then. The records are then
-  // only known to have waited during the observation.
+  // If the last commit or rebalance is older than MAX_COMMIT_WAIT_MS, the group was idle in
+  // between. The records are then only known to have waited during the observation.
   const waitedMs = nowMs - timerStartMs < MAX_COMMIT_WAIT_MS ? nowMs - timerStartMs : observedMs;
 
   return buildSummary(

@@ -13,7 +13,10 @@ import type { DiagnosisContext } from './diagnosis-context.ts';
 import { openReadablePartitions, readRecordRange } from './samples.ts';
 
 export const MAX_HISTORY_OFFSETS_TO_READ = 5000;
-/** The first member raises the epoch of a consumer group to 1 or 2, depending on the release. */
+/**
+ * An epoch up to this one shows that a consumer group is new. Its first member raises the epoch to
+ * 1 or 2, depending on the Kafka version.
+ */
 const MAX_INITIAL_GROUP_EPOCH = 2;
 
 /** The time during which a member was in its group. */
@@ -37,10 +40,16 @@ export interface OffsetCommitEvent {
   readonly timeMs: number;
 }
 
-/** The lists begin with the oldest entry. */
+/**
+ * A group's recent members and commits, as the coordinator's log records them. The lists begin with
+ * the oldest entry.
+ */
 export interface GroupHistory {
   readonly memberships: readonly MembershipPeriod[];
-  /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
+  /**
+   * The commits of each partition, keyed by `toPartitionKey`. Omits commits that repeat the
+   * previous offset.
+   */
   readonly commits: ReadonlyMap<string, readonly OffsetCommitEvent[]>;
   /** The time of the latest commit, even if it repeats an offset. It is 0 if there is none. */
   readonly lastCommitMs: number;
@@ -224,7 +233,9 @@ export interface TransactionChange {
   readonly timeoutMs: number;
 }
 
-/** The oldest change comes first. */
+/**
+ * Reads the recent state changes of a transactional id from the coordinator's log, oldest first.
+ */
 export async function readTransactionChanges(
   transactionalId: string,
   partition: number | undefined,

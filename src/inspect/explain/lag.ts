@@ -1,4 +1,4 @@
-/** Says what the offsets and fetches of a group show about records that it does not read. */
+/** Uses the offsets and fetches of a group to find out why it does not read some records. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Progress } from '../../admin/groups.ts';
@@ -53,7 +53,10 @@ export function explainOutOfRangeOffsets({
   ];
 }
 
-/** `consumedPartitions`: the partitions that the group still reads, if it exists. */
+/**
+ * Reports committed offsets that expired or were deleted after `fromMs`. If `consumedPartitions` is
+ * given, only those partitions count.
+ */
 export function explainDeletedOffsets(
   { offsetDeletionMsByPartition }: GroupHistory,
   fromMs: number,
@@ -152,7 +155,10 @@ const hasOnlyPreJoinRecords = ({
 }: ObservedPartition): boolean =>
   preJoinRecordCount > 0 && preJoinRecordCount === (endOffset ?? 0) - (startOffset ?? 0);
 
-/** Whether the member asked for the end of the partition, and has waited there since it joined. */
+/**
+ * Whether the member asked for the latest offset and still waits at the end of the partition, whose
+ * records are all older than its membership.
+ */
 export const hasWaitedAtLogEndSinceJoin = (
   partition: ObservedPartition,
   { memberActivity }: Pick<GroupObservation, 'memberActivity'>,
@@ -203,8 +209,9 @@ export function explainConsumerStartAtLogEnd(
 }
 
 /**
- * Says how the group stands still in `partition`, the first of the `stalledPartitions`, as far as
- * its fetches show.
+ * Describes a stall in `partition`, the first of the `stalledPartitions`. If the fetches are known,
+ * says whether the consumer fetches the same records again, waits for more bytes, or does not
+ * fetch.
  */
 export function explainStalledPartitions(
   partition: ObservedPartition,

@@ -201,7 +201,10 @@ const EARLY_TOLERANCE_MS = 1000;
  * membership only when the remaining members have joined again.
  */
 const LATE_TOLERANCE_MS = 5000;
-/** A later join does not count as a rejoin, because it may be the next run of a scheduled job. */
+/**
+ * Unless the group is stalled, a join counts as a rejoin only within this time after a member has
+ * left. A later one may be the next run of a scheduled job.
+ */
 const MAX_REJOIN_DELAY_MS = 20_000;
 
 type EndedMembership = MembershipPeriod & { readonly endMs: number };

@@ -1,4 +1,7 @@
-/** The command and the request that let a group read a topic again. */
+/**
+ * Builds the shell command and the HTTP request that reset a group's offsets to the beginning of a
+ * topic.
+ */
 import type { GroupDescription, GroupType } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';

@@ -13,7 +13,10 @@ export interface PartitionAtTime extends TopicPartition {
   readonly timeMs: number;
 }
 
-/** Like `listOffsetsAtTimestamp` for each time, but fetches the topics' metadata only once. */
+/**
+ * Returns the first offset at or after each partition's `timeMs`, keyed by `toPartitionKey`.
+ * Fetches the topics' metadata only once for all times.
+ */
 export async function listOffsetsAtTimes(
   partitions: readonly PartitionAtTime[],
   kafka: Kafka,

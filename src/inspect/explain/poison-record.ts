@@ -1,7 +1,7 @@
 /**
  * Guesses at which record a consumer fails: at the first unread one whose format or codec differs
- * from those before it. Blumfeld can read the record, so a consumer can, too. The remedy is
- * therefore never to skip it.
+ * from those before it. The remedies do not suggest skipping the record, because it is intact: this
+ * diagnosis has just read it.
  */
 import { isUtf8 } from 'node:buffer';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
@@ -19,7 +19,9 @@ import type { ConnectionFlags } from './tool-command.ts';
  * this number of records by default.
  */
 const DEFAULT_MAX_POLL_RECORDS = 500;
-/** The default of max.partition.fetch.bytes. */
+/**
+ * A larger value counts as a format of its own. This is the default of max.partition.fetch.bytes.
+ */
 const LARGE_VALUE_BYTES = 1024 * 1024;
 const BINARY_NUMBER_SIZES = [4, 8];
 
@@ -33,7 +35,7 @@ export function formatRecordReference(
   return `the record at offset ${offset} (${command})`;
 }
 
-/** Completes the sentence "its value is". */
+/** Classifies the record's value, in words that can follow "The value of this record is". */
 function describeValueFormat({ record }: RecordEntry): string {
   const { value } = record;
   if (value === null) return 'null (a tombstone)';

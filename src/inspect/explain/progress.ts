@@ -1,7 +1,4 @@
-/**
- * Judges whether a group makes progress, and how fast. Only a group that does not is examined for
- * the reason.
- */
+/** Judges from its offsets and commits whether a group makes progress, and how fast. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -21,8 +18,8 @@ export interface ObservedPartition extends ProgressWithDeliverableLag {
   /** The state of the same partition at the start of the observation. */
   readonly initialProgress: Progress;
   /**
-   * The number of records that are older than the member, if it began here without an offset and
-   * may have skipped them.
+   * The number of records that the partition had before its consumer joined, if that consumer had
+   * no committed offset and may have skipped them. Otherwise 0.
    */
   readonly preJoinRecordCount: number;
 }
@@ -36,12 +33,18 @@ export interface GroupObservation {
   readonly nowMs: number;
   readonly history: GroupHistory;
   readonly memberActivity: MemberActivity;
-  /** By member id, for the members whose next commit is not overdue. */
+  /**
+   * The pace of each member's latest commit, by member id. Omits members without a lag, and those
+   * that were idle or whose next commit is overdue.
+   */
   readonly commitRateByMember: ReadonlyMap<string | null, CommitRate>;
   readonly connectionFlags: ConnectionFlags;
 }
 
-/** How long a member has worked for its latest commit, and on how many offsets. */
+/**
+ * The time between a member's last two commits, and the number of offsets by which the last one
+ * advanced.
+ */
 interface CommitRate {
   readonly commitIntervalMs: number;
   readonly offsetCount: number;
@@ -89,7 +92,10 @@ export const measureCommittedOffsetIncrease = ({
  * request of its own.
  */
 const SAME_COMMIT_WINDOW_MS = 1000;
-/** A commit is overdue after this multiple of the time that the previous one took. */
+/**
+ * A member's next commit is overdue after this multiple of the interval between its last two
+ * commits.
+ */
 const OVERDUE_FACTOR = 2;
 
 /** The time between the last two commits of a member. */
@@ -123,7 +129,10 @@ export async function measureCommitRates(
   return new Map(busyIntervals.map(({ memberId, rate }) => [memberId, rate]));
 }
 
-/** Omits members without a lag, and those whose next commit is overdue. */
+/**
+ * Returns the interval between the last two commits of each member; its join stands in for a
+ * missing earlier commit. Omits members without a lag, and those whose next commit is overdue.
+ */
 function listCommitIntervals(
   progress: readonly Progress[],
   history: GroupHistory,
@@ -233,7 +242,7 @@ const buildRateClause = (opening: string, perSecond: number): Summary => ({
   withoutFigures: '',
 });
 
-/** The first sentence of each explanation of a group with members. */
+/** Summarizes in one sentence whether the group stalls, lags or keeps up, and at which rates. */
 export function describeProgress(
   observation: GroupObservation,
   stalledPartitions: readonly ObservedPartition[],

@@ -1,6 +1,6 @@
 /**
- * Answers a question: with the errors that clients received, with what Kafka's protocol shows, and
- * with at most one guess.
+ * Builds the explanation for a group, a transactional id or a topic: from the errors that clients
+ * received, from what Kafka's protocol shows, and with at most one guess.
  */
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, buildExplanation, buildSummary, type Explanation } from './cause.ts';
@@ -16,14 +16,20 @@ export interface Question {
   readonly topic?: string | undefined;
 }
 
-/** What a Blumfeld broker remembers. */
+/**
+ * The errors that a Blumfeld broker remembers having sent to clients. Other Kafka clusters do not
+ * provide this.
+ */
 interface ClientErrorHistory {
   /**
-   * The errors that clients received, the most important first. Those of unknown clients are
-   * guesses.
+   * The errors that clients received, the most important first. An error has the basis `guess` if
+   * its client may be unrelated to the question, or if it may no longer occur.
    */
   listClientErrors(): Promise<readonly Cause[]>;
-  /** Corrects the causes that were found, before the most likely ones are selected. */
+  /**
+   * Replaces causes for which the broker knows a better one, such as a test's reset of the broker.
+   * It is called before the most likely causes are selected.
+   */
   reviseCauses(causes: readonly Cause[]): Promise<readonly Cause[]>;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Guesses denied rights from the ACLs. Kafka's protocol does not name the users of clients, but
- * whoever may read a group also has to read its topics. A Blumfeld broker remembers whom it has
- * refused, and needs no guess.
+ * Guesses from the ACLs that a client lacks a right. Kafka's protocol does not tell as which user a
+ * client has logged in, so this assumes that the users who may read a group are its consumers. A
+ * Blumfeld broker remembers whom it has refused, and needs no guess.
  */
 import { listMatchingAcls } from '../../admin/acls.ts';
 import {
@@ -73,7 +73,9 @@ export function buildAllowAclCommand(
   return formatToolCommand('kafka-acls', connectionFlags, '--add', ...args);
 }
 
-/** kafka-acls spells DESCRIBE_CONFIGS as DescribeConfigs. */
+/**
+ * Converts an operation to the spelling of kafka-acls: DESCRIBE_CONFIGS becomes DescribeConfigs.
+ */
 export const formatToolOperation = (operation: string): string =>
   operation
     .split('_')
@@ -92,8 +94,9 @@ const introducePlaceholder = (command: string): string =>
 const WILDCARD_PRINCIPAL = 'User:*';
 
 /**
- * Returns undefined if the cluster has no authorizer or does not show its ACLs to this user, and
- * for a Blumfeld broker, which knows whom it has refused.
+ * Returns the ACLs that apply to the resource, or without `resourceName` all of this type. Returns
+ * undefined if the cluster has no authorizer or does not show its ACLs to this user, and for a
+ * Blumfeld broker, which knows whom it has refused.
  */
 async function fetchAcls(
   resourceType: number,

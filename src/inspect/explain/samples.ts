@@ -12,7 +12,10 @@ export const MAX_SAMPLED_PARTITIONS = 10;
 const MAX_RECORDS = 10_000;
 const MAX_BYTES = 1024 * 1024;
 
-/** Omits partitions whose leader does not respond. */
+/**
+ * Opens partitions for reading, or all of the topic if `partitionIndexes` is undefined. Omits
+ * partitions whose leader does not respond.
+ */
 export async function openReadablePartitions(
   topic: string,
   partitionIndexes: readonly number[] | undefined,
@@ -23,7 +26,10 @@ export async function openReadablePartitions(
   return partitions;
 }
 
-/** Includes the records of open and aborted transactions. */
+/**
+ * Reads the records from `fromOffset` up to `toOffset`, including those of open and aborted
+ * transactions.
+ */
 export const readRecordRange = (
   partition: ReadablePartition,
   fromOffset: number,
@@ -53,7 +59,10 @@ async function readSample(
   return sample;
 }
 
-/** Earlier records show what the records of a topic usually look like. */
+/**
+ * How many offsets are read before a group's position, or before the end of a partition. They show
+ * what the topic's records usually look like.
+ */
 const LOOKBACK_OFFSETS = 100;
 
 /** The records before and after the offset at which a group continues. */

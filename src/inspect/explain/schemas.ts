@@ -69,8 +69,9 @@ interface UndecodableRecord {
 }
 
 /**
- * Returns the first record from `nextOffset` on that consumers cannot decode, if other records show
- * that they use schemas.
+ * Returns the first record from `nextOffset` on whose key or value has no registered schema. It
+ * counts as undecodable only if other records have a registered schema, or if it begins with an
+ * unknown schema id and cannot be a binary number.
  */
 function findUndecodableRecord(
   records: readonly KafkaRecord[],

@@ -12,8 +12,9 @@ import { listSubscribedTopics } from './membership.ts';
 import { explainMissingTopic } from './topic.ts';
 
 /**
- * Of the `formerMembers` only the last one counts, because a user may have corrected the
- * subscription of the others.
+ * Returns the topics that the current members subscribe to. Without members, returns those of the
+ * last of the `formerMembers`, because a user may have corrected the subscription of the earlier
+ * ones.
  */
 export async function findSubscribedTopics(
   group: GroupDescription | undefined,

@@ -1,4 +1,6 @@
-/** The commands in remedies, which work as they are printed. */
+/**
+ * Builds the shell commands that remedies suggest, with the flags that connect them to the cluster.
+ */
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Kafka } from '../../client/kafka.ts';
 
@@ -14,7 +16,10 @@ export const buildConnectionFlags = (
   ...(commandConfigFile === undefined ? [] : ['--command-config', commandConfigFile]),
 ];
 
-/** The command has to be the last part of its remedy, because `endsWithCommand` assumes so. */
+/**
+ * Builds the command line of one of Kafka's tools. It has to be the last part of its remedy,
+ * because `endsWithCommand` assumes so.
+ */
 export const formatToolCommand = (
   tool: string,
   connectionFlags: ConnectionFlags,
@@ -22,8 +27,9 @@ export const formatToolCommand = (
 ): string => formatShellCommand(tool, ...connectionFlags, ...args);
 
 /**
- * Callers add no full stop after such a remedy, because it would become a part of the command's
- * last argument, such as the name of a topic.
+ * Whether the remedy contains a command of Kafka's tools, which is then its last part. Callers add
+ * no full stop after it, because that would become a part of the command's last argument, such as
+ * the name of a topic.
  */
 export const endsWithCommand = (remedy: string): boolean =>
   /\bkafka-[a-z-]+ --bootstrap-server /.test(remedy);

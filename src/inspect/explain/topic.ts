@@ -28,7 +28,7 @@ import { explainOpenTransactions } from './transaction.ts';
 
 type TopicListing = Pick<Topic, 'name' | 'isInternal'>;
 
-/** The topics of a group are examined up to this number. */
+/** The latest records are read in at most this many of a group's topics. */
 const MAX_TOPICS = 10;
 
 /** The configs because of which a topic refuses or deletes records. */
@@ -87,7 +87,7 @@ async function explainUncreatedTopic(
   const cause = explainMissingTopic(name, topics);
   const nameError = findTopicNameError(name);
   if (nameError !== null) {
-    // The error has Apache Kafka's wording, which may end with a full stop.
+    // Remove a final full stop, which Apache Kafka's wording of the error may have.
     const evidence = `Its name is not valid: ${nameError.replace(/\.$/, '')}`;
     return {
       basis: 'seen',
@@ -117,7 +117,8 @@ async function explainUncreatedTopic(
     };
   }
 
-  // A broker that imitates a larger cluster accepts the replication factors of that cluster.
+  // With `--like FILE`, a Blumfeld broker imitates a larger cluster, and accepts the replication
+  // factors of that cluster.
   const maxReplicas = Math.max(
     response.brokers.length,
     context.brokerDiagnostics?.imitatedBrokerCount ?? 0,
@@ -264,7 +265,10 @@ function explainDeletedRecords(name: string, offsetCount: number, configs: Confi
   };
 }
 
-/** Finds nothing if the topic has records, or if no leader responds. */
+/**
+ * Explains a topic without records: they were deleted, or none was written. Returns undefined if
+ * the topic has records, or if no leader responds.
+ */
 function explainEmptyTopic(
   name: string,
   partitions: readonly ReadablePartition[],

@@ -90,8 +90,9 @@ const listTransactionPartitions = ({
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
 /**
- * `blockedPartitions` has all partitions of the transaction. Their blocked offsets are only an
- * upper limit of the loss, because other producers may have written some of those records.
+ * Builds the request that aborts the transaction. `blockedPartitions` has all partitions of the
+ * transaction. Their blocked offsets are only an upper limit of the loss, because other producers
+ * may have written some of those records.
  */
 const buildAbortAction = (
   transactionalId: string,

@@ -20,7 +20,7 @@ import {
   ArrayItemValues,
 } from './field-paths.ts';
 
-/** The message describes the error and its position, for people to read. */
+/** An error in an expression. Its message is written for the user who typed the expression. */
 export class InvalidExpression extends Error {}
 
 type Evaluator = (fields: MessageFields) => unknown;

@@ -7,7 +7,10 @@ import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 
 export const FIELD_ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 
-/** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
+/**
+ * For the key and the value, each Protobuf field's name in the schema and in JSON. With them,
+ * `value.order_id` finds the member `orderId`.
+ */
 export type JsonNamesByRecordPart = {
   readonly [Part in 'key' | 'value']?: FieldAndJsonNamePairs | undefined;
 };
@@ -34,7 +37,10 @@ export class ArrayItemValues {
   }
 }
 
-/** These names belong to an array itself. All others are looked up in its items. */
+/**
+ * In a path, an index or `length` applies to the array itself. Any other name is looked up in each
+ * of its items.
+ */
 export const ARRAY_INDEX_OR_LENGTH_PATTERN = /^(?:\d+|length)$/;
 
 /**
@@ -82,7 +88,10 @@ export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
   return items;
 }
 
-/** Only own properties, so that `value.constructor` is a field like any other. */
+/**
+ * Returns the member `name`, or else the one with that Protobuf field's JSON name. Ignores
+ * inherited properties, so that `value.constructor` is a field like any other.
+ */
 function getOwnMember(
   value: unknown,
   name: string,
@@ -155,13 +164,16 @@ const MAX_DEPTH = 12;
 const MAX_NAME_LENGTH = 200;
 
 /**
- * Tracks which of the given paths no observed message has. Costs nothing once all of them have been
- * seen.
+ * Tracks which of the given paths no observed message has, to warn about misspelt fields in a
+ * filter expression. Stops examining messages once all paths have been seen.
  */
 export class MissingFieldTracker {
   #unseenPaths: readonly FieldPath[];
   #messageCount = 0;
-  /** What other trackers have found in further messages. */
+  /**
+   * The missing fields from `merge`, for messages that were examined elsewhere, such as in a worker
+   * thread.
+   */
   #mergedMissingFields: readonly MissingField[] | undefined;
   readonly #knownPathsByText = new Map<string, FieldPath>();
 
@@ -193,7 +205,10 @@ export class MissingFieldTracker {
     this.#mergedMissingFields = intersectMissingFields([this.#mergedMissingFields, missingFields]);
   }
 
-  /** Undefined before the first message. */
+  /**
+   * The paths that no message has had so far. Undefined until a message is observed or a list is
+   * merged.
+   */
   get missingFields(): MissingField[] | undefined {
     const localMissingFields = this.#unseenPaths.map((path) => ({
       field: formatFieldPath(path),
@@ -205,7 +220,10 @@ export class MissingFieldTracker {
     ]);
   }
 
-  /** Visits the shallow fields first, so that a limit leaves out the deep ones. */
+  /**
+   * Remembers the paths of a message's fields, as suggestions for missing ones. Visits the shallow
+   * fields first, so that the limits leave out the deep ones.
+   */
   #collectKnownPaths(root: FieldPath['root'], rootValue: unknown): void {
     const queue = [{ names: [] as readonly string[], value: rootValue }];
     for (const { names, value } of queue) {

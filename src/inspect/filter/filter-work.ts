@@ -1,13 +1,13 @@
 /**
- * Applies filters to a large record in a worker thread. The first record loads the code of the
- * filters.
+ * The worker thread's side of filtering large records. It imports the code of the filters only when
+ * the first record arrives.
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWorkerRequests } from '../../world/work-thread.ts';
 import type { FilterOutcome, FilterWork } from './record-filter.ts';
 
-/** The kind of these messages to a worker thread. */
+/** Identifies filter jobs among the messages to the worker thread. */
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
 export function serveRecordFilterWorkerJobs(port: Port): void {

@@ -54,8 +54,9 @@ export function isRecordPartReadByFilters(
 }
 
 /**
- * Throws an `InvalidExpression` if `where` is not valid. `fieldTracker` sees each message, whether
- * it matches or not.
+ * Returns a function that says whether a message matches all filters. Throws an `InvalidExpression`
+ * if `where` is not valid. With `where`, `fieldTracker` observes each message, whether it matches
+ * or not.
  */
 export function createMessagePredicate(
   { key, exactKey, value, header, where: filterExpression }: MessageFilterOptions,
@@ -88,7 +89,10 @@ export function createMessagePredicate(
   };
 }
 
-/** Throws an `InvalidExpression` if the source is not valid. */
+/**
+ * Returns the paths of the fields that an expression names. Throws an `InvalidExpression` if it is
+ * not valid.
+ */
 export const extractFieldPaths = (source: string): readonly FieldPath[] =>
   compileExpression(source).paths;
 
@@ -112,8 +116,9 @@ function createSubstringPredicate(
 }
 
 /**
- * Also searches the text with its Unicode escapes decoded, because JSON may escape letters, as in
- * `M\u00fcller`, and people search for the letters themselves.
+ * Returns a case-insensitive search for `searchText`. It also searches a text with its Unicode
+ * escapes decoded, because JSON may escape letters, as in `M\u00fcller`, and people search for the
+ * letters themselves.
  */
 function createSubstringMatcher(searchText: string): (text: string | null) => boolean {
   const lowerCaseSearchText = searchText.toLowerCase();
@@ -177,7 +182,10 @@ class DecodedFields implements MessageFields {
 }
 
 const LONG_INTEGER_PATTERN = /\d{16}/;
-/** Marks the integers in JSON that exceed the precision of a JavaScript number. */
+/**
+ * Integers too long for a JavaScript number are turned into strings with this prefix before
+ * `JSON.parse`, so that the reviver can restore all their digits.
+ */
 const LONG_INTEGER_MARKER = '\u0000';
 
 /** Returns objects, lists and quoted texts as values, and anything else as text. */

@@ -22,7 +22,9 @@ export interface RecordFilterOptions extends MessageFilterOptions {
   readonly topic: string;
   /** Also returns the records that only the client can decode, so that it can filter them. */
   readonly undecided?: 'include' | undefined;
-  /** The parts whose format only the client knows, separated by a comma. */
+  /**
+   * `key`, `value` or `key,value`: the parts that are in a format that only the client can decode.
+   */
   readonly encoded?: string | undefined;
 }
 
@@ -61,13 +63,19 @@ type PartitionRecord = Pick<RecordEntry, 'partition' | 'record'>;
 const LARGE_RECORD_BYTES = 128 * 1024;
 
 interface RecordFilter {
-  /** The result is a promise only for a large record, which the thread examines. */
+  /**
+   * Whether the record matches. The result is a promise only for a large record, which the worker
+   * thread examines.
+   */
   readonly matches: (entry: PartitionRecord) => boolean | Promise<boolean>;
   /** Knows which fields of the expression none of the compared records has. */
   readonly fieldTracker: MissingFieldTracker | undefined;
 }
 
-/** Returns undefined if there is no filter. */
+/**
+ * Returns undefined if the options contain no filter. With `thread`, large records are filtered in
+ * that worker thread.
+ */
 export function createRecordFilter(
   filterOptions: RecordFilterOptions,
   thread?: FilterThread,
@@ -215,7 +223,7 @@ function isEncoded(
 
 const decodeUtf8 = (bytes: Buffer | null): string | null => bytes && bytes.toString();
 
-/** Decodes only what a filter reads. */
+/** A record as text for the filters. Its getters decode a part only when a filter reads it. */
 class DecodedText implements FilterableMessage {
   readonly #topic: string;
   readonly #entry: PartitionRecord;
@@ -270,7 +278,7 @@ class DecodedText implements FilterableMessage {
 
     const decoded = this.#decodedRecord?.[part];
     if (decoded === undefined) return decodeUtf8(record[part]);
-    // 'fetch' names the API whose rules for hiding secrets apply.
+    // Hide secrets, as the displayed messages do. The API name 'fetch' selects the rules for that.
     const redactedJson = toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown };
     return JSON.stringify(redactedJson.decoded);
   }

@@ -22,8 +22,9 @@ export interface PageOptions {
   /** True: reads backward from the newest message. False: reads forward from `getStartOffset`. */
   readonly isNewestFirst: boolean;
   /**
-   * Reads backward in the reverse of the forward order, for a caller that returns the page with the
-   * newest message last.
+   * With `isNewestFirst`: orders the records of different partitions exactly opposite to a forward
+   * read, also where timestamps are equal or out of order. For a caller that reverses the page to
+   * put the newest message last.
    */
   readonly isReverseOfForwardOrder?: boolean;
   readonly getStartOffset?: ((partition: ReadablePartition) => Promise<number>) | undefined;
@@ -31,12 +32,12 @@ export interface PageOptions {
   readonly cursor?: string | undefined;
   readonly limit: number;
   /**
-   * Ends the page after this number of bytes in keys and values. MAX_PAGE_BYTES always applies, and
-   * includes headers.
+   * Ends the page after this number of bytes in keys and values. In addition, a page ends at
+   * MAX_PAGE_BYTES, which also counts headers.
    */
   readonly maxBytes?: number | undefined;
   readonly isolation: Isolation;
-  /** Undefined: all messages match. */
+  /** The filter. Without it, all messages match. */
   readonly matches?: ((entry: RecordEntry) => boolean | Promise<boolean>) | undefined;
   readonly timeSlicer: TimeSlicer;
 }
@@ -50,8 +51,8 @@ export interface RecordPage {
 }
 
 /**
- * A record that was read. Only matching records are kept, because the others would keep their
- * batches in memory.
+ * The position and time of a record that was read. The record itself is kept only if it matches,
+ * because it keeps its whole batch in memory.
  */
 interface ScannedRecord {
   readonly offset: number;
@@ -59,7 +60,10 @@ interface ScannedRecord {
   readonly matchedEntry: RecordEntry | undefined;
 }
 
-/** The next records of one partition, and the offset after them. */
+/**
+ * The state of reading one partition: the offset at which it continues, and the records that were
+ * read ahead.
+ */
 interface PartitionReader {
   readonly partition: ReadablePartition;
   offset: number;
@@ -118,7 +122,7 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     };
   };
 
-  // A cursor leaves out the partitions that have no more messages.
+  // A cursor lists only the partitions that have more messages, so skip the others.
   const remainingPartitions = options.partitions.filter(
     ({ index }) => cursorByPartition?.has(index) ?? true,
   );

@@ -35,13 +35,16 @@ export interface ReadablePartition {
     readonly highWatermark: number;
     readonly lastStableOffset: number;
     /**
-     * Decodes the records like `iterateBatchRecords`, but without blocking the event loop for a
-     * large batch.
+     * If present, used instead of `iterateBatchRecords`. It decodes a large batch without blocking
+     * the event loop.
      */
     decodeRecords?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
-  /** Throws a Refusal at a damaged batch. */
+  /**
+   * Yields the batches from the one that contains `fromOffset`. Throws a Refusal at a damaged
+   * batch.
+   */
   readBatches(fromOffset: number): AsyncIterable<RecordBatch>;
   /** The offset at which this leader epoch ends in the leader's log; -1 if it is unknown. */
   fetchEpochEndOffset(leaderEpoch: number): Promise<number>;
@@ -154,8 +157,8 @@ export async function readNewestRecords<T>(
 }
 
 /**
- * Prepares the records of one partition for sorting by time: none gets an earlier time than its
- * predecessor.
+ * Raises each record's `timeMs` to at least that of its predecessor, so that sorting by time keeps
+ * the order of the partition.
  */
 export function makeTimestampsMonotonic(records: readonly { timeMs: number }[]): void {
   let latestMs = Number.NEGATIVE_INFINITY;

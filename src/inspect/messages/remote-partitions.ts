@@ -35,7 +35,10 @@ interface LeaderPartitionState {
 export interface RemoteReadOptions {
   /** Ends the reading, also in the middle of a page. */
   readonly signal: AbortSignal;
-  /** Undefined: as fast as the cluster responds. */
+  /**
+   * Limits the bytes per second that are read. Without it, reading is as fast as the cluster
+   * responds.
+   */
   readonly rateLimiter: ReadRateLimiter | undefined;
 }
 
@@ -50,7 +53,10 @@ export const openRemotePartitions = async (
   readOptions: RemoteReadOptions,
 ) => openRemotePartitionsOfTopic(kafka, await fetchTopic(kafka, topic), indexes, readOptions);
 
-/** Like `openRemotePartitions`, for callers that already have the metadata. */
+/**
+ * Opens the partitions in `indexes`, or all, for reading, from metadata that the caller already
+ * has. Omits those whose leader does not respond.
+ */
 export async function openRemotePartitionsOfTopic(
   kafka: Kafka,
   topicMetadata: Topic,
@@ -179,7 +185,8 @@ class RemotePartition implements ReadablePartition {
       const { errorCode, batches, abortedBatches } = await this.#fetch(offset, isolationLevel);
 
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-        // The broker has deleted these records in the meantime.
+        // The broker has deleted these records in the meantime, so continue at the new log start
+        // offset.
         const logStartOffset = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
         if (logStartOffset <= offset) return;
         offset = logStartOffset;
@@ -201,8 +208,8 @@ class RemotePartition implements ReadablePartition {
   }
 
   /**
-   * Notes which batches belong to aborted or open transactions. `openTransactionStartByProducer`:
-   * their first offsets, by producer id.
+   * Notes which batches belong to aborted or open transactions. `openTransactionStartByProducer`
+   * has the first offset of each open transaction, by producer id.
    */
   #markTransactionStates(
     batches: readonly RecordBatch[],
@@ -236,8 +243,8 @@ class RemotePartition implements ReadablePartition {
   }
 
   /**
-   * Returns the first offset of each open transaction, by producer id. Empty for releases before
-   * 2.8, which do not report open transactions.
+   * Returns the first offset of each open transaction, by producer id. Empty for Kafka before 2.8,
+   * which does not report open transactions.
    */
   async #fetchOpenTransactions(): Promise<ReadonlyMap<number, number>> {
     const { topic, partition, leader } = this.#state;

@@ -24,7 +24,10 @@ export const MAX_PAGE_BYTES = Math.min(HEAP_BYTES / 32, 256 * MIB);
 /** The memory that the objects of a message and of a header take, without their contents. */
 const MESSAGE_OVERHEAD_BYTES = 600;
 const HEADER_OVERHEAD_BYTES = 300;
-/** Objects that a schema decodes are several times as large as their bytes. */
+/**
+ * A record that is decoded with its schema is estimated to take this many times the memory of its
+ * bytes.
+ */
 const DECODED_SIZE_FACTOR = 4;
 
 export function measureContentBytes({ key, value, headers }: KafkaRecord): number {
@@ -34,7 +37,8 @@ export function measureContentBytes({ key, value, headers }: KafkaRecord): numbe
 }
 
 /**
- * Estimates the memory of a record as a message, which has its contents both as text and as bytes.
+ * Estimates the memory that a record takes in a list of messages, which holds its contents both as
+ * text and as bytes.
  */
 export function estimateMessageMemory(record: KafkaRecord, isDecoded = false): number {
   const overheadBytes = MESSAGE_OVERHEAD_BYTES + HEADER_OVERHEAD_BYTES * record.headers.length;
@@ -42,7 +46,10 @@ export function estimateMessageMemory(record: KafkaRecord, isDecoded = false): n
   return overheadBytes + 2 * measureContentBytes(record) * sizeFactor;
 }
 
-/** The memory of all lists that are being read. All brokers of a process share its heap. */
+/**
+ * The estimated memory of all lists of messages that are being read. It is global, because all
+ * brokers of a process share its heap.
+ */
 let bytesOfAllLists = 0;
 
 /** Counts the memory of one list of messages while it is read. */
@@ -54,7 +61,10 @@ export class MessageListMemoryTracker {
     this.#topic = topic;
   }
 
-  /** Throws a Refusal if the lists become too large. */
+  /**
+   * Counts `bytes` more for this list. Throws a Refusal if all lists together exceed
+   * MAX_LIST_BYTES.
+   */
   add(bytes: number): void {
     this.#bytes += bytes;
     bytesOfAllLists += bytes;

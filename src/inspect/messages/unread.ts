@@ -1,5 +1,5 @@
 /**
- * Corrects the lag of a group by the offsets that consumers never deliver: transaction markers and
+ * Subtracts from a group's lag the offsets that consumers do not deliver: transaction markers and
  * aborted records.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
@@ -11,7 +11,10 @@ import { ClockTimeSlicer } from '../../world/slices.ts';
 import type { ReadablePartition } from './records.ts';
 import { openRemotePartitions } from './remote-partitions.ts';
 
-/** After this number of unread records in a partition, each further offset counts as a record. */
+/**
+ * Reading a partition stops after this many unread records. The remaining offsets stay in the lag,
+ * even if they are markers or aborted.
+ */
 const MAX_COUNTED_RECORDS = 100;
 
 export interface ProgressWithDeliverableLag extends Progress {
@@ -24,7 +27,7 @@ export async function excludeMarkersAndAbortedFromLag(
   progress: readonly Progress[],
   kafka: Kafka,
 ): Promise<readonly ProgressWithDeliverableLag[]> {
-  // The broker itself computes the lag of a share group.
+  // Leave the lag of a share group unchanged, because the broker itself computes it.
   if (type === 'share') return progress;
 
   const correctedByOriginal = new Map<Progress, ProgressWithDeliverableLag>();
@@ -65,8 +68,8 @@ export async function excludeMarkersAndAbortedFromLag(
 }
 
 /**
- * Like `excludeMarkersAndAbortedFromLag`, but also leaves out deleted records. Kafka does not move
- * a group's offsets when records are deleted, so its lag still includes them.
+ * Subtracts transaction markers, aborted records and deleted records from the lag. Kafka does not
+ * move a group's offsets when records are deleted, so its lag still includes them.
  */
 export function excludeUndeliverableRecordsFromLag(
   group: GroupDescription,
