@@ -1,7 +1,8 @@
 /**
- * Reads the profile of any Kafka cluster. It sends only requests that list or describe, and
- * Metadata without automatic topic creation. The steps run one after the other, because a managed
- * Kafka service may close the connection at one of these requests.
+ * Reads the profile of any Kafka cluster: its version, settings, topics, ACLs, quotas and schemas,
+ * as clients see them. It sends only requests that list or describe, and Metadata without automatic
+ * topic creation. The steps run one after the other, because a managed Kafka service may close the
+ * connection at one of these requests.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -23,7 +24,10 @@ import {
 import { isTopicSelected, readTopics } from './reading/topics.ts';
 
 export interface ProfileSelection {
-  /** Without a pattern, only the topics and subjects of `expectedProfile` are read. */
+  /**
+   * A regular expression for the topics to read, in addition to those of `expectedProfile`. Without
+   * it, only the topics and subjects of `expectedProfile` are read.
+   */
   readonly topicPattern: string | undefined;
   /** Groups that are read even if the cluster does not list them. */
   readonly groupIds?: readonly string[];
@@ -35,7 +39,10 @@ export interface ProfileSource {
   readonly kafka: Kafka;
   /** Whether the client logs in with AWS IAM. */
   readonly usesAwsIam: boolean;
-  /** Undefined if the client logs in without a name, as with a certificate or a token. */
+  /**
+   * The user name of the client's login. Undefined if it logs in without a name, as with a
+   * certificate or a token.
+   */
   readonly username?: string | undefined;
   readonly getReleaseCapabilities: (release: string) => ReleaseCapabilities;
 }
@@ -44,8 +51,9 @@ export interface ProfileSource {
 const MIN_METADATA_VERSION = 4;
 
 /**
- * Rejects with a Refusal if the cluster or the registry cannot be reached. Any other part that
- * cannot be read is listed, with the reason, in the profile's `unknown`.
+ * Reads the selected parts of the cluster. Rejects with a Refusal if the cluster or the registry
+ * cannot be reached. Any other part that cannot be read is listed, with the reason, in the
+ * profile's `unknown`.
  */
 export async function readClusterProfile(
   { kafka, usesAwsIam, username = ANONYMOUS_PRINCIPAL.name, getReleaseCapabilities }: ProfileSource,

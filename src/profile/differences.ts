@@ -1,7 +1,8 @@
 /**
- * Compares a profile file with the profile that its cluster has now. A value that one side lacks
- * because it could not be read (a gap, listed in `unknown`) is not compared. A file without
- * `topicPattern` describes a part of the cluster, so only the things that it names are compared.
+ * Compares a profile, the saved description of a cluster, with what that cluster has now. A value
+ * that one side lacks because it could not be read (a gap, listed in `unknown`) is not compared. A
+ * file without `topicPattern` describes a part of the cluster, so only the things that it names are
+ * compared.
  */
 import type { AclWithEnumNames } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
@@ -57,8 +58,9 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     isInterrupted: false,
   };
 
-  // If the cluster's release is uncertain for the same reason as when the file was written, do not
-  // compare it, because a user may have corrected it in the file.
+  // If the cluster's Kafka version (`release`) is uncertain, compare it only if the file describes
+  // the whole cluster and had no such doubt, or another one. Otherwise a user may have entered the
+  // right version by hand.
   const releaseGapReason = cluster.unknown.get('release');
   const shouldCompareRelease =
     releaseGapReason === undefined ||
@@ -125,8 +127,9 @@ function pairByName<T>(
 }
 
 /**
- * Returns whether a gap on either side prevents the comparison, and notes that in `comparison`.
- * `isSetInFile`: the file has a value, perhaps one written by hand.
+ * Returns true if `path` cannot be compared: the cluster's value could not be read, or the file
+ * lacks it because it could not be read then. Notes the latter, and a failed connection, in
+ * `comparison`. `isSetInFile` says that the file has a value, perhaps one written by hand.
  */
 function skipIfUnknown(comparison: Comparison, path: string, isSetInFile: boolean): boolean {
   const reason = comparison.cluster.unknown.get(path);
@@ -259,7 +262,10 @@ function compareAcls(comparison: Comparison): void {
   }
 }
 
-/** Only the names in the file are compared, because groups come and go. */
+/**
+ * Compares the operations that the login may perform. Only the topics and groups that the file
+ * names are compared, because groups come and go.
+ */
 function compareRights(comparison: Comparison): void {
   const { file, cluster, notCompared } = comparison;
   if (cluster.rights === undefined) {

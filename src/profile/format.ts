@@ -1,5 +1,6 @@
 /**
- * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
+ * The format of a profile, the JSON file that describes a Kafka cluster for `--like`. Each shape
+ * here validates a part of the file, and provides the JSON Schema for that part.
  */
 import { VALID_NAMES_BY_ACL_FIELD, type AclWithEnumNames } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
@@ -78,7 +79,10 @@ const CONFIG_VALUE_SHAPE: JsonShape<string> = {
   },
 };
 
-/** Values get the form in which brokers describe them, so that they can be compared. */
+/**
+ * The shape of an object of configs, which are validated against `definitions`. Values are
+ * converted to the form in which brokers describe them, so that the two can be compared.
+ */
 function createConfigsShape(
   definitions: ConfigDefinitionsByName,
   explainUnknownName?: (name: string) => string | undefined,
@@ -423,7 +427,7 @@ export const PROFILE_SHAPE: JsonShape<Profile> = {
   schema: {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'A profile of a Kafka cluster, for blumfeld --like',
-    // Visual Studio Code reads these two keywords.
+    // These two keywords let Visual Studio Code accept comments and trailing commas in the file.
     allowComments: true,
     allowTrailingCommas: true,
     ...ROOT_OBJECT_SHAPE.schema,

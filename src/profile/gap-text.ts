@@ -29,7 +29,10 @@ const SUBJECT_BY_PATH: Readonly<Record<string, string>> = {
   topics: 'further topics',
 };
 
-/** The first group of each pattern is a name, which replaces NAMES. The second one replaces PART. */
+/**
+ * Turns the path of a gap into a phrase. The first group of each pattern is a name, which replaces
+ * NAMES in the phrase. The second one replaces PART.
+ */
 const SUBJECT_TEMPLATES: readonly (readonly [RegExp, string])[] = [
   [/^topics\.(.+)\.configs$/, 'the configs of NAMES'],
   [/^topics\.(.+)\.configs\.(.+)$/, 'PART of NAMES'],
@@ -52,7 +55,10 @@ function parseGapPath(path: string): { readonly template: string; readonly name:
   return { template: 'NAMES', name: path };
 }
 
-/** Thousands of topics may have the same gap, and then share one phrase. */
+/**
+ * Returns a phrase for each kind of gap, with a shortened list of names, because thousands of
+ * topics may have the same gap.
+ */
 function listGapSubjects(paths: Iterable<string>): string[] {
   const gapsByTemplate = groupBy(Array.from(paths, parseGapPath), ({ template }) => template);
   return Array.from(gapsByTemplate, ([template, gaps]) => {
@@ -61,7 +67,7 @@ function listGapSubjects(paths: Iterable<string>): string[] {
   });
 }
 
-/** One phrase for each reason. */
+/** Groups the gaps by their reason, and names those of each group in one phrase. */
 export function describeGaps(
   gaps: ReadonlyMap<string, string>,
 ): { readonly subject: string; readonly reason: string }[] {

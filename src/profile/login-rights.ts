@@ -1,24 +1,29 @@
 /**
- * The rights of the login that has read a cluster, as the cluster itself reports them (KIP-430).
+ * The operations that a user (the login with which a profile was read) may perform on a cluster, as
+ * the cluster itself reports them (KIP-430).
  */
 import type { AclWithEnumNames } from '../admin/acls.ts';
 import { ResourceType, WILDCARD } from '../wire/acl.ts';
 
 export type OperationName = AclWithEnumNames['operation'];
 
-/** A name that ends with `*` is a prefix. */
+/**
+ * The allowed operations by the name of a topic or group. A name that ends with `*` is a prefix.
+ */
 export type OperationsByName = ReadonlyMap<string, readonly OperationName[]>;
 
 export interface LoginRights {
-  /** Undefined if the cluster does not report them. */
+  /**
+   * The allowed operations on the cluster resource. Undefined if the cluster does not report them.
+   */
   readonly cluster?: readonly OperationName[] | undefined;
   readonly topics: OperationsByName;
   readonly groups: OperationsByName;
 }
 
 /**
- * The operations that every release reports in its bit field of authorized operations. For any
- * other operation, a bit that is not set does not mean that it is denied.
+ * The operations that every Kafka version reports in its bit field of authorized operations. For
+ * any other operation, a bit that is not set does not mean that it is denied.
  */
 export const REPORTED_OPERATIONS: Readonly<
   Record<'TOPIC' | 'GROUP' | 'CLUSTER', readonly OperationName[]>
@@ -44,7 +49,10 @@ export const UNCHECKED_RIGHTS_NOTE =
 
 export const isNamePrefix = (name: string): boolean => name.endsWith(WILDCARD);
 
-/** The entry with the exact name applies, or else the one with the longest prefix. */
+/**
+ * Returns a function that finds the operations for a name: those of the entry with the exact name,
+ * or else of the longest matching prefix.
+ */
 function createOperationsLookup(operationsByName: OperationsByName) {
   const prefixEntries = [...operationsByName]
     .filter(([name]) => isNamePrefix(name))

@@ -1,4 +1,8 @@
-/** Reads a profile's file as editors and shells save it, and names the place of each error. */
+/**
+ * Reads a profile, the JSON file that describes a Kafka cluster for `--like`. Accepts comments,
+ * trailing commas and the encodings that editors and shells write. Errors name their line and
+ * column where possible.
+ */
 import { decodeTextFileStrictly } from '../basics/file-text.ts';
 import { truncateText } from '../basics/shortened.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
@@ -26,7 +30,7 @@ export interface ProfileFile {
   readonly createErrorAtPath: (path: JsonPath, problem: string) => SettingsError;
 }
 
-/** Throws a SettingsError. */
+/** Reads and parses the file. Throws a SettingsError if it is unreadable, too large or invalid. */
 export function readProfile(file: string, files: Files): ProfileFile {
   let bytes: Buffer | undefined;
   let isMissing = false;
@@ -47,7 +51,10 @@ export function readProfile(file: string, files: Files): ProfileFile {
   );
 }
 
-/** Throws a SettingsError. `file` is the name for messages. */
+/**
+ * Parses and validates the content of a profile file. Throws a SettingsError, which names `file`,
+ * if it is invalid.
+ */
 export function parseProfile(bytes: Buffer, file: string): ProfileFile {
   let text = '';
   const createErrorAtPath = (path: JsonPath, problem: string): SettingsError =>

@@ -1,12 +1,18 @@
-/** Prints a profile for version control: sorted, with one line for each config, ACL and quota. */
+/**
+ * Prints a profile, the description of a Kafka cluster, as JSON that suits version control: sorted,
+ * with one line for each config, ACL and quota.
+ */
 import { compareStrings } from '../basics/compare-texts.ts';
 import { FORMAT_VERSION } from './format.ts';
 import type { Profile } from './profile.ts';
 
-/** The items of a list, each printed already. */
+/** A list whose items are already formatted as JSON. Each is printed on its own line. */
 class FormattedLines extends Set<string> {}
 
-/** Names that are printed in one line, even if there are none. */
+/**
+ * A list of names that is printed on one line. Unlike an empty array, it is not left out if it is
+ * empty.
+ */
 class InlineList extends Set<string> {}
 
 const toInlineLists = (lists: ReadonlyMap<string, readonly string[]>) =>
@@ -37,7 +43,8 @@ export function formatProfile({
     settings,
     topicPattern,
     topics,
-    // An empty object tells `--check` that the configs of groups were read.
+    // Print an empty object, although empty maps are left out. It tells `blumfeld profile --check`
+    // that the configs of groups were read, and that no group has any.
     groups: groups?.size === 0 ? {} : groups,
     acls: acls && toSortedLines(acls),
     rights: rights && {

@@ -24,19 +24,23 @@ export interface Profile {
   /** The finalized level of each feature. Level 0 turns a feature off. */
   readonly features: ReadonlyMap<string, number>;
   readonly brokers?: number | undefined;
-  /** Broker configs from the list in `settings.ts`, with the names that the release has. */
+  /**
+   * The broker configs that clients notice. Only configs that exist in the Kafka version `release`,
+   * and those of the authorizer, are included.
+   */
   readonly settings: ReadonlyMap<string, string>;
   /**
-   * The pattern that selected the topics to read. Without it, the file describes only a part of the
-   * cluster. It has no effect on a broker that starts with this profile.
+   * The regular expression that selected the topics to read. Without it, `blumfeld profile --check`
+   * compares only what the file names. It does not limit the topics of a broker that starts with
+   * this profile.
    */
   readonly topicPattern?: string | undefined;
   readonly topics: ReadonlyMap<string, ProfileTopic>;
   /** Undefined if the cluster has no authorizer, or if `unknown` has `acls`. */
   readonly acls?: readonly AclWithEnumNames[] | undefined;
   /**
-   * The rights of the login that has read the cluster. They apply to all clients, unless there are
-   * `acls`.
+   * The operations allowed to the user who read this profile from the cluster. A broker with this
+   * profile grants them to every client, unless the profile has `acls`.
    */
   readonly rights?: LoginRights | undefined;
   /** The groups that have configs of their own. Undefined if they were not read. */
@@ -82,11 +86,14 @@ export interface ProfileSubject {
 
 export interface ProfileSchemaVersion extends NewSchema {
   readonly version: number;
-  /** Without an id, the registry chooses one. */
+  /** The schema id. Without it, the registry chooses one. */
   readonly id?: number | undefined;
 }
 
-/** The gaps, except those that somebody has filled in by hand. */
+/**
+ * Returns the entries of `unknown`, except those whose value somebody has written into the file by
+ * hand.
+ */
 export function findMissingProfileParts({
   unknown: gaps,
   settings,
@@ -124,8 +131,9 @@ export function listGapConsequences(profile: Profile): string[] {
 }
 
 /**
- * Describes the gaps. A profile that was read with an application's login has many of them, so they
- * are grouped into three lines: rights, configs and the rest.
+ * Returns lines that describe the gaps. A profile with `rights`, or without the brokers' settings,
+ * was read by a user with few permissions and has many gaps. They are then grouped into at most
+ * three lines: rights, configs and the rest.
  */
 export function summarizeProfileGaps(profile: Profile): string[] {
   const gaps = findMissingProfileParts(profile);
@@ -145,7 +153,10 @@ export function summarizeProfileGaps(profile: Profile): string[] {
 
 const MAX_LISTED_NAMES = 5;
 
-/** One line for each reason, because thousands of topics may have the same gap. */
+/**
+ * Returns one line for each reason, with a shortened list of paths, because thousands of topics may
+ * have the same gap.
+ */
 export function formatMissingProfileParts(gaps: ReadonlyMap<string, string>): string[] {
   const pathsByReason = groupBy(gaps.keys(), (path) => gaps.get(path));
   return [...pathsByReason].map(([reason, names]) =>

@@ -1,6 +1,6 @@
 /**
- * The configs that a profile may contain. A profile comes from other people, so it sets no path,
- * listener, URL or class.
+ * The configs that a profile, the file that describes a cluster for `--like`, may contain. Such a
+ * file may come from other people, so it can set no path, listener, URL or class.
  */
 import { withLegacyMinSegmentBytes } from '../config/small-segments.ts';
 import { parseConfigValue } from '../config/value.ts';
@@ -17,8 +17,8 @@ import {
 } from '../wire/generated/older/behaviour.ts';
 
 /**
- * Broker configs that clients notice. Profiles of earlier releases contain these names, so the list
- * may only grow.
+ * Broker configs that clients notice. Files that earlier versions of Blumfeld have written contain
+ * these names, so the list may only grow.
  */
 const CLIENT_VISIBLE_SETTINGS = new Set([
   'auto.create.topics.enable',
@@ -112,8 +112,8 @@ export const AUTHORIZER_SETTINGS: readonly ConfigFact[] = [
 ];
 
 /**
- * Merges the config definitions of all releases, so that a profile accepts what any release
- * accepts. A broker checks the values against the profile's release when it starts.
+ * Merges the config definitions of all Kafka versions, so that a profile accepts what any version
+ * accepts. A broker checks the values against the version that the profile names when it starts.
  */
 function mergeReleaseDefinitions(
   currentDefinitions: readonly ConfigFact[],
@@ -153,14 +153,17 @@ export const PROFILE_TOPIC_CONFIGS = indexByName(
 
 export const PROFILE_GROUP_CONFIGS = indexByName(GROUP_CONFIGS);
 
-/** Blumfeld has no tiered storage, and stores one format of records. */
+/**
+ * Matches `name=value` of the topic configs that Blumfeld cannot imitate. It has no tiered storage,
+ * and stores only one format of records.
+ */
 const UNSUPPORTED_CONFIG_PATTERN =
   /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
 
 export const canImitateTopicConfig = (name: string, value: string): boolean =>
   !UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`);
 
-/** Returns why a profile cannot have this value. */
+/** Returns why a profile cannot have this value, or undefined if it can. */
 export function findProfileValueProblem(definition: ConfigFact, text: string): string | undefined {
   if (text.includes('${')) return 'a profile cannot use a config provider; write the value itself';
   if (/\p{Cc}/u.test(text)) {

@@ -1,7 +1,7 @@
 /**
- * The parts of a file format. Each shape validates and converts a value, and has the JSON Schema
- * for it. Shapes work on the values of `json-text.ts`, which keep all digits of an int64, and in
- * which `__proto__` is a name like any other.
+ * The building blocks of a JSON file format. Each shape validates and converts a value, and has the
+ * JSON Schema for it. Shapes take the values that `parseJson` returns. Unlike those of
+ * `JSON.parse`, these keep all digits of an int64, and treat `__proto__` like any other name.
  */
 import { findClosestName } from '../basics/nearest-name.ts';
 import { formatListWithConjunction, truncateText } from '../basics/shortened.ts';
@@ -30,7 +30,7 @@ export interface JsonShape<T> {
   readonly schema: object;
   /** The value of a member that is left out. Without it, the member is required. */
   readonly fallback?: { readonly value: T };
-  /** Throws a WrongValue. */
+  /** Validates and converts the value at `path`. Throws a WrongValue if it is invalid. */
   read(json: Json, path: JsonPath): T;
 }
 
@@ -89,7 +89,10 @@ const normalizeEnumName = (name: string): string => name.replaceAll(/[_-]/g, '')
 const toToolSpelling = (name: string): string =>
   name.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_match, letter: string) => letter.toUpperCase());
 
-/** Also accepts the spelling of Kafka's tools, such as `DescribeConfigs` for `DESCRIBE_CONFIGS`. */
+/**
+ * One of `names`. Also accepts the spelling of Kafka's tools, such as `DescribeConfigs` for
+ * `DESCRIBE_CONFIGS`.
+ */
 export const createEnumShape = <Name extends string>(names: readonly Name[]): JsonShape<Name> => ({
   schema: { enum: [...names, ...names.map(toToolSpelling)] },
   read(json, path) {
@@ -133,7 +136,7 @@ export const withValidation = <T>(
     return value;
   });
 
-/** Editors show the description. */
+/** Adds a description to the shape's JSON Schema, which editors show. */
 export const withDescription = <T>(description: string, shape: JsonShape<T>): JsonShape<T> => ({
   ...shape,
   schema: { description, ...shape.schema },
@@ -183,8 +186,8 @@ export const createMapShape = <T>(
 });
 
 /**
- * An object with some of these names. `explainUnknownName` may explain another name, which
- * otherwise counts as misspelt.
+ * An object whose members are any of those in `shapes`. Another name is an error, with the text
+ * from `explainUnknownName`, or else with a suggestion of a valid name.
  */
 export const createKnownKeysShape = <T>(
   shapes: ReadonlyMap<string, JsonShape<T>>,
@@ -212,7 +215,10 @@ export const createKnownKeysShape = <T>(
   },
 });
 
-/** The result has its members in the order of `members`, and none that is undefined. */
+/**
+ * An object with fixed members, which are required unless their shape has a fallback. The result
+ * has them in the order of `members`, and omits undefined ones.
+ */
 export function createObjectShape<T>(
   members: { readonly [Name in keyof T]-?: JsonShape<T[Name]> },
 ): JsonShape<T> {

@@ -1,4 +1,7 @@
-/** Compares the ACLs that a cluster lists with what it has allowed the login. */
+/**
+ * Compares the ACLs that a cluster lists with what it has really allowed the login, which is the
+ * user that reads the cluster. This shows whether the ACLs alone decide about access.
+ */
 import { type AclWithEnumNames, toNumericAcl } from '../../admin/acls.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { AclOperation, IMPLYING_OPERATIONS, WILDCARD } from '../../wire/acl.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the configs of all brokers: the settings of a profile, and the plug-ins that it cannot
- * contain.
+ * Reads the configs of all brokers, for the `settings` of a cluster's profile. What cannot be read
+ * or imitated, such as a plug-in, is noted in `gaps` with the reason.
  */
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -15,7 +15,9 @@ import { CANNOT_IMITATE_REASON } from '../profile.ts';
 import { type ReasonByUnreadablePart, explainReadError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
-/** Null if a config is not set, or if its value is hidden. */
+/**
+ * The configs of one broker by name. A value is null if the config is not set, or if it is hidden.
+ */
 export type BrokerConfigs = ReadonlyMap<string, string | null>;
 
 /** Returns the configs of the brokers that show them, in the order of their ids. */
@@ -97,8 +99,9 @@ function recordPluginGaps(
 }
 
 /**
- * `inheritedSettings`: the settings that topics reveal as their defaults, even to a login that may
- * not describe brokers.
+ * Merges the brokers' configs into the profile's settings. Where brokers disagree, the most common
+ * value is taken. `inheritedSettings` fill in the rest: they are the defaults that topic configs
+ * reveal, even to a user who may not describe brokers.
  */
 export function deriveProfileSettings(
   configsPerBroker: readonly BrokerConfigs[],
@@ -147,7 +150,7 @@ export function deriveProfileSettings(
 /**
  * Removes the settings of a group type if they contradict each other, because a broker would not
  * start with them. A value may be outside its limits if the cluster hides those limits, or if its
- * release has none.
+ * Kafka version has none.
  */
 function removeContradictions(settings: Map<string, string>, gaps: ReasonByUnreadablePart): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {

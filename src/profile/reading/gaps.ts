@@ -1,6 +1,6 @@
 /**
- * Collects what could not be read. A reason never quotes a broker or the client, whose messages may
- * contain addresses.
+ * The parts of a cluster that could not be read, by their path in the profile, each with the
+ * reason. A reason does not quote a broker or the client, whose messages may contain addresses.
  */
 import { parseJson } from '../../basics/json-text.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -18,7 +18,10 @@ const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
 ];
 
-/** `requiredPermission`: what the request needs, such as `DESCRIBE on the cluster`. */
+/**
+ * Returns the reason for a read that got this error code. `requiredPermission` is what the request
+ * needs, such as `DESCRIBE on the cluster`.
+ */
 export const explainReadErrorCode = (errorCode: number, requiredPermission: string): string => {
   if (AUTHORIZATION_ERRORS.includes(errorCode)) return `the login lacks ${requiredPermission}`;
 
@@ -42,8 +45,8 @@ export function explainReadError(error: unknown, requiredPermission: string): st
 }
 
 /**
- * Passes a value of the cluster through the validation of files. Returns undefined if a file cannot
- * contain it.
+ * Validates and converts a value that was read from the cluster as if it came from a profile file.
+ * Returns undefined if such a file cannot contain it.
  */
 export function tryParseWithShape<T>(shape: JsonShape<T>, value: unknown): T | undefined {
   try {

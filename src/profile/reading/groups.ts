@@ -41,7 +41,10 @@ export async function withListedGroupIds(
   return [...groupIds];
 }
 
-/** Returns the groups that have configs of their own, or undefined if the release has none. */
+/**
+ * Returns the groups that have configs of their own. Returns undefined for Kafka before 4.0, which
+ * has no group configs, and if a request for them fails.
+ */
 export async function readGroupConfigs(
   kafka: Kafka,
   namedIds: readonly string[],

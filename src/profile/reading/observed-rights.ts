@@ -1,4 +1,7 @@
-/** Asks a cluster what the login may do. The responses are valid for any authorizer. */
+/**
+ * Asks a cluster which operations the logged-in user may perform. Unlike a list of ACLs, the
+ * responses are right for any authorizer.
+ */
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, WILDCARD } from '../../wire/acl.ts';
@@ -31,13 +34,16 @@ const PROBE_NAME = '0-blumfeld-profile-probe';
 
 const METADATA_VERSION_WITH_OPERATIONS = 8;
 const DESCRIBE_GROUPS_VERSION_WITH_OPERATIONS = 3;
-/** Later versions report no operations for a group that is missing or is not a classic one. */
+/**
+ * The highest version of DescribeGroups to send. Later versions report no operations for a group
+ * that is missing or is not a classic one.
+ */
 const MAX_DESCRIBE_GROUPS_VERSION = 5;
 const GROUPS_PER_REQUEST = 200;
 
 /**
- * Returns undefined for a bit field without DESCRIBE. The login has just described the resource, so
- * such a field means that the broker has not filled it in.
+ * Decodes a bit field of authorized operations. Returns undefined if it lacks DESCRIBE: the user
+ * has just described the resource, so the broker cannot have filled the field in.
  */
 function decodeOperations(resourceType: ReportedResourceType, bitField = 0) {
   const hasBit = (operation: OperationName): boolean =>
@@ -47,7 +53,10 @@ function decodeOperations(resourceType: ReportedResourceType, bitField = 0) {
     : undefined;
 }
 
-/** `names`: null for all topics. */
+/**
+ * Requests the metadata of these topics, or of all if `names` is null, with the authorized
+ * operations if the cluster supports that.
+ */
 export async function fetchMetadataWithOperations(kafka: Kafka, names: readonly string[] | null) {
   return kafka.sendToAnyBroker('metadata', {
     topics: names?.map((name) => ({ name })) ?? null,
@@ -70,7 +79,10 @@ export const toObservedTopicRights = ({
   operations: decodeOperations('TOPIC', topicAuthorizedOperations),
 });
 
-/** The rights on the cluster, on these groups, and on a topic and a group that do not exist. */
+/**
+ * Asks for the user's rights on the cluster, on these groups, and on a topic and a group that do
+ * not exist.
+ */
 export async function observeOtherRights(
   kafka: Kafka,
   groupIds: readonly string[],
@@ -131,8 +143,8 @@ const hasClusterOperationsInMetadata = async (kafka: Kafka): Promise<boolean> =>
   !(await kafka.supportsApi('metadata', METADATA_VERSION_WITHOUT_CLUSTER_OPERATIONS));
 
 /**
- * Asks one broker after the other instead of looking up the coordinator, because FindCoordinator
- * may create `__consumer_offsets`.
+ * Asks for the user's rights on these groups. Tries one broker after the other instead of looking
+ * up the coordinator, because FindCoordinator may create `__consumer_offsets`.
  */
 async function observeGroups(kafka: Kafka, groupIds: readonly string[]): Promise<ObservedRights[]> {
   const includeAuthorizedOperations = await kafka.supportsApi(
@@ -165,11 +177,15 @@ async function observeGroups(kafka: Kafka, groupIds: readonly string[]): Promise
 
 interface LoginRightsOptions {
   readonly isTopicSelected: (topic: string) => boolean;
-  /** Whether rules for single topics may hide them from a login that sees all other names. */
+  /**
+   * Whether access rules may hide some topics from this user. The rights on PROBE_NAME are then not
+   * assumed for all other topics.
+   */
   readonly mayHideTopics: boolean;
   /**
-   * The group ids that were asked for by name. One such as `app-*` is kept as a prefix, because the
-   * rules for that prefix also cover this literal name.
+   * The group ids that the user has named, for example with `--group`. An id such as `app-*`
+   * becomes a prefix in the result only if it is among these; a listed group with such a name is
+   * left out.
    */
   readonly namedGroupIds: readonly string[];
   readonly canDescribeBrokerConfigs: boolean;

@@ -1,4 +1,7 @@
-/** Detects the release of a cluster from the versions of its APIs, and reads its features. */
+/**
+ * Detects a cluster's version of Apache Kafka (its release) from the versions of its APIs, and
+ * reads its feature levels.
+ */
 import { formatTruncatedList, formatListWithConjunction } from '../../basics/shortened.ts';
 import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
@@ -20,7 +23,10 @@ export interface ReleaseCapabilities {
 
 type AdvertisedApiVersions = ApiResponse<'apiVersions'>;
 
-/** The oldest first. */
+/**
+ * The releases that can be detected, with their API versions, oldest first. The ZooKeeper and KRaft
+ * modes of a release are separate entries.
+ */
 const CANDIDATE_RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2').flatMap(
   ({ release, zooKeeper, kraft }) => [
     ...(zooKeeper === undefined ? [] : [{ name: release, apiVersionRanges: zooKeeper }]),
@@ -28,7 +34,10 @@ const CANDIDATE_RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0
   ],
 );
 
-/** Brokers advertise these APIs only with a plug-in for client metrics. */
+/**
+ * The comparison ignores these APIs, because brokers advertise them only with a plug-in for client
+ * metrics.
+ */
 const OPTIONAL_API_KEYS: readonly number[] = [
   APIS.getTelemetrySubscriptions.key,
   APIS.pushTelemetry.key,
@@ -69,7 +78,10 @@ export async function detectKafkaRelease(
   return { release, features: extractFeatureLevels(response, release, gaps) };
 }
 
-/** Compares only the highest versions, because bug-fix releases have changed the lowest ones. */
+/**
+ * Finds the release that differs from the response in the fewest APIs. Compares only the highest
+ * version of each API, because bug-fix releases have changed the lowest ones.
+ */
 function findNearestRelease(
   response: AdvertisedApiVersions,
   getReleaseCapabilities: (release: string) => ReleaseCapabilities,
@@ -97,7 +109,8 @@ function findNearestRelease(
     .filter(({ differingApiKeys }) => differingApiKeys.length === minDifferenceCount)
     .map((candidate) => ({ ...candidate, release: getReleaseCapabilities(candidate.name) }));
 
-  // Releases with the same API versions may still differ in their highest metadata version.
+  // Among equally near releases, prefer those with the cluster's highest supported metadata
+  // version.
   const metadataFeature = response.supportedFeatures.find(({ name }) => name === METADATA_VERSION);
   const candidatesWithSameLevel = nearestCandidates.filter(
     ({ release }) => release.features.get(METADATA_VERSION)?.max === metadataFeature?.maxVersion,

@@ -46,7 +46,11 @@ interface AccessReadingContext {
   readonly expectedProfile: Profile | undefined;
 }
 
-/** Adds `allow.everyone.if.no.acl.found` to `settings` if the login's rights reveal its value. */
+/**
+ * Returns the cluster's ACLs, or the login's rights if the ACLs are unreadable or unreliable.
+ * Returns neither for a cluster without an authorizer. Adds `allow.everyone.if.no.acl.found` to
+ * `settings` if the login's rights reveal its value.
+ */
 export async function readAclsOrRights(
   kafka: Kafka,
   context: AccessReadingContext,
@@ -68,7 +72,8 @@ export async function readAclsOrRights(
   }
   gaps.set('topics', 'the cluster lists only those that the login may describe');
 
-  // These gaps matter only if the profile gets the login's rights.
+  // Collect these gaps separately. They are added to `gaps` only if the result has the login's
+  // rights.
   const rightsGaps: ReasonByUnreadablePart = new Map();
   const groupIds = await withListedGroupIds(
     kafka,
@@ -142,8 +147,8 @@ const hasApacheAuthorizer = (brokers: readonly BrokerConfigs[]): boolean =>
   !usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING);
 
 /**
- * Whether `allow.everyone.if.no.acl.found` is known not to be set. Only some releases list the
- * authorizer's settings that are set. A listed `super.users` shows that this release does, so a
+ * Whether `allow.everyone.if.no.acl.found` is known not to be set. Only some Kafka versions list
+ * the authorizer's settings that are set. A listed `super.users` shows that this one does, so a
  * missing setting is unset.
  */
 const isAllowWithoutAclUnset = (brokers: readonly BrokerConfigs[]): boolean =>
@@ -189,8 +194,8 @@ function recordAuthorizerSettings(
 
   const allowsWithoutAcl =
     settings.get(ALLOW_WITHOUT_ACL_SETTING) ?? inferAllowWithoutAcl(evidence);
-  // The login was allowed something without an ACL. Either it is in `super.users`, or
-  // `allow.everyone.if.no.acl.found` is true.
+  // If the login was allowed something on a resource without any ACL,
+  // `allow.everyone.if.no.acl.found` may be true. The login may also just be in `super.users`.
   const mayHaveAllowedLogin =
     evidence.explainsCoveredResources &&
     evidence.wasAllowedWithoutAcl &&

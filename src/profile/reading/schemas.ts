@@ -25,8 +25,8 @@ export const parseSubjectTopic = (subject: string): string | undefined =>
   /^(.+)-(?:key|value)$/.exec(parseSubject(subject).name)?.[1];
 
 /**
- * Also reads the subjects to which the selected ones refer. Rejects if the registry cannot be
- * reached.
+ * Reads the selected subjects, and those to which they refer. What the registry refuses is noted in
+ * `gaps`. Rejects if the registry cannot be reached.
  */
 export async function readSchemas(
   registry: SchemaRegistry,
@@ -65,9 +65,9 @@ export async function readSchemas(
 }
 
 /**
- * Turns off the schema validation of topics whose schemas were not read, because they would refuse
- * the ids that the cluster accepts. A config that `expectedProfile` has is kept, so that it can be
- * compared.
+ * Turns off the schema validation of topics whose schemas were not read. On a broker that imitates
+ * the cluster, these topics would refuse schema ids that the cluster accepts. The config is kept if
+ * the file to compare with, `expectedProfile`, has it.
  */
 export function removeValidationWithoutSchemas(
   topics: Map<string, ProfileTopic>,
@@ -201,6 +201,7 @@ function removeUnresolvedSubjects(
     gaps.set(toGapPath(name), 'a schema to which it refers could not be read');
   }
 
-  // A subject that has passed the check may refer to one that was removed afterwards.
+  // Repeat the check, because a subject that has passed it may refer to one that was removed
+  // afterwards.
   if (subjects.size < initialCount) removeUnresolvedSubjects(subjects, gaps);
 }

@@ -21,8 +21,9 @@ import type { ReleaseCapabilities } from './release.ts';
 export interface TopicSelection {
   readonly matches: (topic: string) => boolean;
   /**
-   * These topics are requested by name if the cluster does not list them. The response then shows
-   * whether a topic is deleted or only hidden from the login.
+   * The topics of the file that the cluster is compared with. They are requested by name if the
+   * cluster does not list them. The response then shows whether a topic is deleted or only hidden
+   * from this user.
    */
   readonly expectedTopics: ReadonlySet<string>;
 }
@@ -40,7 +41,11 @@ const REQUIRED_PERMISSION = 'DESCRIBE_CONFIGS on the topic';
  */
 const TRANSIENT_CONFIG_PATTERN = /\.replication\.throttled\.replicas$/;
 
-/** `gaps` collects a reason for each part of the cluster that the profile cannot capture. */
+/**
+ * Reads the selected topics with their configs, and the user's rights on topics.
+ * `inheritedSettings` in the result are the broker's defaults, as the topics' configs reveal them.
+ * `gaps` collects a reason for each part that cannot be read or imitated.
+ */
 export async function readTopics(
   kafka: Kafka,
   selection: TopicSelection,
