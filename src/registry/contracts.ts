@@ -1,7 +1,7 @@
 /**
  * Metadata and rule sets of data contracts. The registry stores and returns them, and clients
- * execute the rules. Texts are sorted where the order has no meaning, so that equal contracts have
- * the same GUID.
+ * execute the rules. Tags, property names and other lists whose order has no meaning are sorted, so
+ * that equal contracts give a schema the same GUID.
  */
 import type { RegistryConfig, SchemaContent, SchemaMetadata, Rule, RuleSet } from './entities.ts';
 import { invalidRuleSetError } from './errors.ts';
@@ -175,8 +175,9 @@ function mergeRuleSets(
 type Contract = Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
 /**
- * Completes the contract of a schema: the configured defaults, then its own values or else those of
- * the previous version, then the configured overrides.
+ * Merges the metadata and the rule set of a new schema from three layers, of which a later one
+ * wins: the defaults in `config`; the schema's own values, or else those of the previous version;
+ * the overrides in `config`.
  */
 export function resolveMetadataAndRuleSet(
   contract: Contract,

@@ -1,4 +1,7 @@
-/** The values that the registry stores and returns, with the names of Confluent's registry. */
+/**
+ * The types of the schemas, rules and configs that the registry stores and returns. They are named
+ * as in Confluent's registry.
+ */
 import type { SchemaType } from './formats/format.ts';
 
 /** The largest number of schemas that a schema may refer to, directly or indirectly. */
@@ -85,7 +88,10 @@ export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
 export interface RegistryConfig {
   readonly alias?: string;
-  /** Like `alias`, for data encryption keys (DEKs). */
+  /**
+   * A setting of Confluent's registry: an alias of the subject for data encryption keys (DEKs).
+   * This registry only stores and returns it.
+   */
   readonly aliasForDeks?: string;
   readonly normalize?: boolean;
   readonly validateFields?: boolean;

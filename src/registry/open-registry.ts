@@ -11,7 +11,11 @@ interface OpenRegistryOptions
   extends Omit<RegistryOptions, 'formats' | 'topic'>,
     Omit<RegistryHttpOptions, 'registry' | 'prepareSubject'> {
   readonly topic?: string | undefined;
-  /** The mappings of `blumfeld check --test-name`. */
+  /**
+   * The patterns of `blumfeld check --test-name`, which map the topic names in tests to those in
+   * production. The subjects of such a test topic begin as copies of the production topic's
+   * subjects.
+   */
   readonly testNames?: readonly NameMapping[] | undefined;
 }
 

@@ -18,7 +18,10 @@ export type PermissionCheck = (topic: string | undefined, permission: Permission
 const subjectToTopic = (subject: string): string =>
   parseSubject(subject).name.replace(/-(?:key|value)$/, '');
 
-/** A client that may read a schema may also read the schemas to which it refers. */
+/**
+ * Whether the client may read the subject's topic, or may read a subject that refers to this one,
+ * directly or indirectly.
+ */
 export function canReadSubject(
   state: RegistryState,
   hasPermission: PermissionCheck,
@@ -38,7 +41,10 @@ export function canReadSubject(
   );
 }
 
-/** `subject` is empty, or a context, for requests about more than one subject. */
+/**
+ * Whether the client has `permission` for `subject`. For requests about more than one subject,
+ * `subject` is empty or names only a context.
+ */
 export function isPermitted(
   state: RegistryState,
   hasPermission: PermissionCheck,

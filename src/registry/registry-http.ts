@@ -35,13 +35,19 @@ export interface RegistryHttpOptions {
   readonly registry: Registry;
   /** Undefined: all clients may do everything. */
   readonly authenticator?: RegistryAuthenticator | undefined;
-  /** Runs before each permitted request about one subject. */
+  /**
+   * Runs before the handler of each permitted request, for example to copy the subject for
+   * `--test-name`. The subject is '' if the path has none.
+   */
   readonly prepareSubject?: ((subject: string) => Promise<void>) | undefined;
   /** Logs internal errors. */
   readonly log: (message: string, fields: { readonly error: unknown }) => void;
 }
 
-/** Larger than the largest schema, because JSON escapes the quotation marks in a schema. */
+/**
+ * The limit of a request's body. It is larger than the largest schema, because JSON escapes the
+ * quotation marks in a schema.
+ */
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
 
 const MEDIA_TYPES = [
@@ -88,10 +94,7 @@ const buildResponse = (
   body,
 });
 
-/**
- * Returns the first of the registry's media types that the client accepts, or else the default
- * type.
- */
+/** Returns the registry's media type that the `Accept` header prefers, or else the default type. */
 function negotiateMediaType(accept = ''): string {
   if (accept === '' || accept === MEDIA_TYPES[0]) return MEDIA_TYPES[0];
 
@@ -167,8 +170,8 @@ async function handleRequest(
 }
 
 /**
- * A path may begin with a context, which then applies to the subject in the path and to the
- * subjects in the query.
+ * Finds the route of a request. The path may begin with `/contexts/NAME`; that context is then
+ * added to the subject in the path, and to the subjects in `query`.
  */
 function findRouteWithContext(
   method: string,
@@ -206,7 +209,10 @@ function findRouteWithContext(
   return { route, parameters: { ...parameters, subject: qualifySubject(subject) } };
 }
 
-/** Replaces an alias by its subject, except in requests for settings. */
+/**
+ * Normalizes the subject in the path. In routes with `/subjects/{subject}`, also resolves an alias;
+ * those for configs and modes address the alias itself.
+ */
 function resolveSubject(state: RegistryState, path: string, rawSubject = ''): string {
   const subject = normalizeSubject(rawSubject);
   return path.includes('/subjects/{subject}') ? resolveAlias(state, subject) : subject;

@@ -37,7 +37,10 @@ export function createSubjectCopier(
   };
 }
 
-/** Each version is a change of its own, because all together may exceed the limit for a batch. */
+/**
+ * Copies the missing versions of `source` to `subject`. Each is written separately, because all
+ * together may exceed the size limit of a batch.
+ */
 async function copySubject(registry: Registry, source: string, subject: string): Promise<void> {
   const changeCount = listMissingVersions(await registry.readState(), source, subject).length;
 

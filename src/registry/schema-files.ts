@@ -1,4 +1,4 @@
-/** Files with schemas. */
+/** Derives the type of a schema from the extension of its file. */
 import type { SchemaType } from './formats/format.ts';
 import { getOwnValue } from '../basics/own-value.ts';
 

@@ -1,4 +1,7 @@
-/** Finds the places in a schema that the messages of registries describe. */
+/**
+ * Parses a registry's messages about an invalid or incompatible schema, and finds the part of the
+ * schema's text that each one refers to.
+ */
 import { tryParseJson } from '../basics/json.ts';
 
 export interface SchemaProblem {
@@ -13,7 +16,10 @@ export interface SchemaProblemReport {
   readonly problems: readonly SchemaProblem[];
 }
 
-/** Messages about the comparison itself, which are not about a difference. */
+/**
+ * Matches the messages that only give context, such as the old schema or the compatibility level,
+ * and describe no problem.
+ */
 const COMPARISON_INFO_PATTERN = /^\{(?:oldSchemaVersion|oldSchema|validateFields|compatibility):/;
 const DESCRIPTION_PATTERN = /description:\s*(['"])(.*?)\1(?:,\s*additionalInfo:.*)?\}$/s;
 /** A string, a punctuation mark, or a bare value such as a number. */

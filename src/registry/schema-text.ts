@@ -1,4 +1,4 @@
-/** Lays out schemas for people, and compares two of them line by line. */
+/** Pretty-prints schemas, and compares two of them line by line. */
 import type { SchemaType } from './formats/format.ts';
 import {
   isArray,
@@ -14,9 +14,9 @@ const MAX_LINE_LENGTH = 100;
 const INDENT = '  ';
 
 /**
- * The registry returns Avro and JSON schemas without line breaks. Protobuf schemas already have
- * them. `comparedSchema` is a schema to compare with: members get the same order, because some
- * registries sort them.
+ * Indents an Avro or JSON schema, which the registry returns without line breaks. Protobuf schemas
+ * already have them. If `comparedSchema` is given, members are put in its order, so that a diff is
+ * not cluttered by a registry that sorts them.
  */
 export function prettyPrintSchema(
   schemaType: SchemaType,
@@ -67,7 +67,10 @@ function listEntries(json: Json): readonly (readonly [label: string, value: Json
   return [];
 }
 
-/** `usedColumns`: the number of characters before the value on its line. */
+/**
+ * Prints a value on one line if it fits, or else with one member per line. `usedColumns` is the
+ * number of characters before the value on its line.
+ */
 function layOutJson(json: Json, indent: string, usedColumns: number): string {
   const entries = listEntries(json);
   if (entries.length === 0) return printJson(json);
@@ -95,8 +98,8 @@ export interface DiffLine {
 }
 
 /**
- * Above this product of their numbers of lines, two texts are not compared further, because it
- * would take seconds.
+ * The largest table that `diffLines` computes, in pairs of an old and a new line. Beyond it, the
+ * diff is not minimal, because computing that would take seconds.
  */
 const MAX_LINE_PAIRS = 16_000_000;
 

@@ -37,7 +37,8 @@ export const normalizeSubject = (subject: string): string =>
 export const getSubjectContext = (subject: string): string => parseSubject(subject).context;
 
 /**
- * References and aliases without a context refer to the context of the subject that contains them.
+ * Returns the full name of `subject`, which a reference or alias in `parentSubject` names. Without
+ * a context of its own, it gets that of `parentSubject`.
  */
 export function resolveRelativeSubject(parentSubject: string, subject: string): string {
   const { context, name } = parseSubject(subject);
@@ -73,7 +74,11 @@ export function parseContextName(text: string): string | undefined {
 
 const ID_SUBJECT_PATTERN = /^__id-(\d+)$/;
 
-/** The unlisted subject, with one version, by which schemas from before a reset refer to an id. */
+/**
+ * A synthetic subject, such as `__id-7`, whose version 1 is the schema with this id. After a test
+ * has reset the broker, the earlier schemas refer to each other through these, because their
+ * subjects are gone.
+ */
 export const toSyntheticSubjectForId = (context: string, id: number): string =>
   formatSubject({ context, name: `__id-${id}` });
 

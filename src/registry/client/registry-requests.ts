@@ -33,7 +33,7 @@ export interface RegistryRequestOptions {
 export interface RegistryRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
-  /** The thing that does not exist if the registry responds with 404. */
+  /** Names the requested resource, such as `schema 5`, in the error message for a 404 response. */
   readonly resourceLabel: string;
   readonly body?: unknown;
   readonly signal: AbortSignal;
@@ -44,7 +44,10 @@ interface RawResponse {
   readonly text: string;
 }
 
-/** Leaves room for a schema of 1 MiB, whose text grows when JSON escapes its quotation marks. */
+/**
+ * The length at which reading a response stops. Leaves room for a schema of 1 MiB, whose text grows
+ * when JSON escapes its quotation marks.
+ */
 const MAX_RESPONSE_LENGTH = 3 * 1024 * 1024;
 
 const TIMEOUT_MS = 5000;
@@ -129,7 +132,10 @@ export class RegistryHttpClient {
     return this.throwUnexpectedResponse(describeStatus(status, message));
   }
 
-  /** Returns undefined if the registry responds with 404. */
+  /**
+   * Sends the request and returns its parsed response, or undefined if the registry responds with
+   * 404.
+   */
   async requestOptional<T>(request: RegistryRequest): Promise<T | undefined> {
     try {
       return await this.request<T>(request);

@@ -1,7 +1,7 @@
 /**
- * The client for a schema registry, with the API of Confluent's registry. Requests to the control
- * interface select only ids and subjects, never the address, and the client does not follow
- * redirects. So the broker cannot be used to send requests to other servers.
+ * The client for a schema registry, with the API of Confluent's registry. The registry's address is
+ * fixed at construction, and the client does not follow redirects. Users of the broker's HTTP API
+ * choose only ids and subjects, so they cannot make the broker send requests to other servers.
  */
 import {
   type SchemaContent,
@@ -51,7 +51,7 @@ interface Version extends Pick<SubjectVersion, 'version'> {
 
 export interface RegisteredSchema extends NewSchema, SubjectVersion {
   readonly id: number;
-  /** Undefined if the registry does not return the time. */
+  /** When the version was registered. Undefined if the registry does not return the time. */
   readonly registeredMs: number | undefined;
 }
 
@@ -61,7 +61,7 @@ export type SchemaWithMetadataAndRules = NewSchema & Pick<SchemaContent, 'metada
 interface SchemaResponse extends Partial<SchemaWithMetadataAndRules>, SubjectVersion {
   readonly schema: string;
   readonly id: number;
-  /** Older registries have no GUIDs. */
+  /** Missing in the responses of older registries. */
   readonly guid?: string;
   readonly ts?: number;
 }
@@ -86,7 +86,10 @@ interface SubjectLevel {
 /** Number of requests that are sent to the registry at the same time. */
 const MAX_CONCURRENT_REQUESTS = 8;
 
-/** Limits the number of requests that `mapItem` sends at the same time. */
+/**
+ * Maps the items in order, with at most MAX_CONCURRENT_REQUESTS calls of `mapItem` running at the
+ * same time.
+ */
 export async function mapInBatches<T, R>(
   items: readonly T[],
   mapItem: (item: T) => Promise<R>,
@@ -123,8 +126,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * Ids are unique within a context only. If neither `subject` nor the URL names one, the registry
-   * looks in the context in which this subject has the id, and else in the default context.
+   * Fetches a schema with its references. Ids are unique within a context only. If neither
+   * `subject` nor the URL names a context, the registry looks in the context in which `subject` has
+   * the id, and else in the default context.
    */
   async getSchemaById(id: number, signal: AbortSignal, subject?: string): Promise<SchemaWithId> {
     const resourceLabel = `schema ${id}`;
@@ -137,8 +141,8 @@ export class SchemaRegistry {
   }
 
   /**
-   * Also returns the context to which the id belongs. It can be any context if `subject` is an
-   * alias or has no context prefix.
+   * Fetches a version with its references, and returns the context to which its id belongs. That
+   * can be any context if `subject` is an alias or has no context prefix.
    */
   async getSchemaByVersion(
     subject: string,
@@ -182,8 +186,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * All versions with the schema of a record, also deleted ones. `subject` is the one that
-   * serializers derive from its topic.
+   * Lists the versions, also deleted ones, that have the schema whose id a record carries.
+   * `subject` selects the context of the id; pass the subject that serializers derive from the
+   * record's topic, such as `orders-value`.
    */
   listVersionsByRecordSchemaId(
     id: number,
@@ -241,7 +246,7 @@ export class SchemaRegistry {
       .map((subject) => ({ subject, isDeleted: !liveNames.has(subject) }));
   }
 
-  /** In ascending order, with those that are deleted, but not permanently. */
+  /** Lists the versions of a subject in ascending order, including soft-deleted ones. */
   async listVersions(subject: string, signal: AbortSignal): Promise<readonly Version[]> {
     const request = { resourceLabel: describeSubject(subject), signal };
     const path = `${buildSubjectPath(subject)}/versions`;
@@ -253,7 +258,7 @@ export class SchemaRegistry {
     return allVersions.map((version) => ({ version, isDeleted: !liveVersions.includes(version) }));
   }
 
-  /** Also returns deleted versions. */
+  /** Fetches one version. A version given by its number is returned even if it is soft-deleted. */
   async getVersion(
     subject: string,
     version: number | 'latest',
@@ -326,9 +331,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * Returns one of `contexts` in which the id means another schema than in the default context.
-   * Returns undefined if there is none, or if `subject` has a version with the id: then the
-   * subject's context applies, and the id is not ambiguous.
+   * Returns one of `contexts` in which the id means another schema than in the default context, or
+   * undefined if there is none. Also returns undefined if the id is not ambiguous, because looking
+   * it up with `subject` finds a version of that subject, or a version outside the default context.
    */
   async findConflictingContext(
     id: number,
@@ -698,7 +703,10 @@ export class SchemaRegistry {
 
 const toSubjectQuery = (subject: string): string => `?subject=${encodeURIComponent(subject)}`;
 
-/** A subject without a name stands for its whole context, and overrides the context of the URL. */
+/**
+ * The query that selects a context. The registry takes `:.context:`, a subject without a name, for
+ * the whole context, even if the URL names another one.
+ */
 const toContextQuery = (context: string): string => toSubjectQuery(`:${context}:`);
 
 const describeSubject = (subject: string): string => `subject ${subject}`;

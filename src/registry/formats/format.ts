@@ -17,12 +17,13 @@ export interface ParsedSchema {
   /** The canonical text with `normalize=true`. */
   toNormalizedText(): string;
   /**
-   * Two schemas with the same key are the same schema. Unlike `text`, the key includes the
-   * referenced schemas.
+   * Returns a key with which the registry recognizes the same schema in different texts. For Avro
+   * and Protobuf, the key also covers the referenced schemas, unlike `text`.
    */
   toIdentityKey(): string;
   /**
-   * The text for the query parameter `format`, or undefined if the format does not know this value.
+   * The schema's text in the form that the query parameter `format` asks for, such as `resolved`.
+   * Undefined if this schema type has no such form.
    */
   toFormat(format: string): string | undefined;
 }
@@ -38,7 +39,10 @@ export interface ComparisonOptions {
 }
 
 export interface ParseOptions {
-  /** Stricter checks apply only to new schemas. */
+  /**
+   * Whether to apply the stricter checks for a new schema, such as those of Avro's names and
+   * defaults.
+   */
   readonly isNew?: boolean;
   /**
    * The schema is registered already, here or in another registry. Then it may name types that do
@@ -49,7 +53,7 @@ export interface ParseOptions {
 
 export interface SchemaFormat {
   readonly type: SchemaType;
-  /** Throws an `InvalidSchema` with a message for the user. */
+  /** Parses and validates a schema. Throws an `InvalidSchema` with a message for the user. */
   parse(text: string, referencedSchemas: ReferencedSchemas, options?: ParseOptions): ParsedSchema;
   /**
    * The reasons why a reader with one schema cannot read data written with the other, as

@@ -1,5 +1,6 @@
 /**
- * Confluent's registry lists the differences between schemas in the order of Java's maps and sets.
+ * Sorts names in the iteration order of Java's HashMap and HashSet, because Confluent's registry
+ * lists the differences between schemas in that order.
  */
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 

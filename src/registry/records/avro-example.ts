@@ -10,8 +10,8 @@ import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 const ZERO = new JsonNumber('0');
 
 /**
- * `enclosingRecords`: the records that contain this value. `budget`: the number of fields that the
- * example may still have.
+ * Builds an example value of `type`. `enclosingRecords` are the records that contain this value.
+ * `budget` counts down the fields that the example may still have.
  */
 export function buildAvroExample(
   type: AvroType,

@@ -133,7 +133,10 @@ export class AvroReader {
       : JSON.stringify(text);
   }
 
-  /** Returns undefined without a logical type that fits the bytes. */
+  /**
+   * Formats the bytes of a decimal, big-decimal, uuid or duration as readable text. Returns
+   * undefined if they are to be printed as plain bytes.
+   */
   #formatLogicalBytes(
     { kind, props }: PrimitiveType | FixedType,
     bytes: Uint8Array,
@@ -209,14 +212,17 @@ export class AvroReader {
     return items;
   }
 
-  /** A number of bytes, or an index. */
+  /**
+   * Reads a non-negative varint: a length in bytes, or the index of an enum symbol or a union
+   * branch.
+   */
   #readSize(): number {
     const size = Number(this.#readVarint());
     if (size < 0) throw new Error('the data contains a negative length');
     return size;
   }
 
-  /** A zigzag varint. A bigint only if it is large, because numbers are faster. */
+  /** Reads a zigzag varint. Returns a bigint only for a large value, because numbers are faster. */
   #readVarint(): number | bigint {
     let value = 0;
     for (let factor = 1; factor < 2 ** 49; factor *= 128) {
@@ -246,7 +252,7 @@ export class AvroReader {
     return this.#bytes.subarray(startPosition, startPosition + length);
   }
 
-  /** Returns the position before the skipped bytes. */
+  /** Skips `length` bytes, and returns the position at which they begin. */
   #advance(length: number): number {
     const startPosition = this.#position;
     if (startPosition + length > this.#bytes.length) {
@@ -266,7 +272,10 @@ export const looksLikeText = (text: string): boolean =>
   /^[\t\n\r -~]*$/.test(text) ||
   (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
 
-/** Like Avro, ignores decimals with an invalid precision or scale. */
+/**
+ * The `logicalType`, or '' if there is none. Like Avro, ignores a decimal with an invalid precision
+ * or scale.
+ */
 export const getLogicalType = (props: JsonObject): string => {
   const name = props.get('logicalType');
   if (typeof name !== 'string') return '';

@@ -12,8 +12,8 @@ interface TimeFormat {
   /** The number of units per millisecond. */
   readonly unitsPerMs: bigint;
   /**
-   * The part of a complete date and time, such as `2026-01-31T12:00:00.000Z`, that the text
-   * contains.
+   * With `sliceEnd`, selects the part of an ISO timestamp, such as `2026-01-31T12:00:00.000Z`, that
+   * this type prints.
    */
   readonly sliceStart: number;
   readonly sliceEnd: number | undefined;
@@ -30,8 +30,8 @@ const FORMAT_BY_LOGICAL_TYPE = new Map<string, TimeFormat>(
 );
 
 /**
- * Returns undefined for other logical types, for times outside the range of `Date`, and for times
- * of day outside a day.
+ * Formats the number of a date, time or timestamp in ISO 8601. Returns undefined for other logical
+ * types, for times outside the range of `Date`, and for times of day outside a day.
  */
 export function formatAvroDateOrTime(value: bigint, logicalType: string): string | undefined {
   if (logicalType === 'date') return toIsoTimestamp(value * MS_PER_DAY, 1n)?.replace(/T.*/, '');

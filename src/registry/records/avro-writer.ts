@@ -38,13 +38,21 @@ interface Branch {
 }
 
 /**
- * How much a type changes a value. Of the types of a union, the one with the least loss is used.
+ * Ranks how much is lost when a value is written as a type: nothing, digits that a double or a
+ * float cannot hold, or non-ASCII text that is taken as bytes. In a union, the type with the lowest
+ * rank is preferred.
  */
 const LOSS_RANK = { none: 0, double: 1, float: 2, textAsBytes: 3 };
 
-/** Text that people write for decimals. It could also be bytes, with one character for each. */
+/**
+ * Matches a number in a JSON string, such as "1.50". For a decimal, such a string is ambiguous,
+ * because Avro's JSON encoding takes each character as one byte.
+ */
 const DECIMAL_PATTERN = /^-?\d+(?:\.\d+(?:[eE][+-]?\d+)?)?$/;
-/** The bytes of these logical types are never plain text. */
+/**
+ * Logical types whose bytes are binary. Printable ASCII is refused for them, because it is probably
+ * the readable form, such as a UUID with hyphens.
+ */
 const BINARY_LOGICAL_TYPES = ['big-decimal', 'duration', 'uuid'];
 const MAX_ZERO_PADDED_BYTES = 1024;
 const UTF8_ENCODER = new TextEncoder();
@@ -119,7 +127,7 @@ export class AvroWriter {
   #writeFixed(type: FixedType, json: Json, path: string): void {
     const bytes = this.#toBytesTrackingLoss(type, json, path);
 
-    // Avro for Java fills a short default with zeros.
+    // Pads a default that is shorter than the fixed size with zeros, as Avro for Java does.
     const isShortDefault = this.#isWritingDefault && bytes.length < type.size;
     if (isShortDefault && type.size <= MAX_ZERO_PADDED_BYTES) {
       this.#append(Uint8Array.from({ length: type.size }, (_unused, index) => bytes[index] ?? 0));
@@ -167,7 +175,8 @@ export class AvroWriter {
   }
 
   /**
-   * Throws if a default contains itself, which is possible in a schema that is already registered.
+   * Writes the default of a field that the JSON omits. Throws if the default contains itself, which
+   * is possible because registered schemas are not validated here.
    */
   #writeDefault(field: AvroField, json: Json, path: string): void {
     if (this.#defaultsInProgress.has(field)) {
@@ -214,7 +223,10 @@ export class AvroWriter {
     return branch;
   }
 
-  /** Writes each candidate on trial. Returns the error of the first one if none can be written. */
+  /**
+   * Writes each candidate tentatively, and returns the one that loses least. Returns the error of
+   * the first one if none can be written.
+   */
   #findBestBranch(type: UnionType, candidates: readonly Branch[], path: string): Branch | Error {
     const savedLength = this.#length;
     const savedLossRank = this.#lossRank;
@@ -297,7 +309,10 @@ export class AvroWriter {
   }
 }
 
-/** The types of a union that may hold the value. The type that the value names is the first one. */
+/**
+ * The types of a union that may hold the value, in the order in which to try them. A type that the
+ * JSON names comes first, but last within a default.
+ */
 function findCandidateBranches(
   { branches }: UnionType,
   json: Json,
@@ -327,8 +342,8 @@ function findCandidateBranches(
 }
 
 /**
- * Whether to try this type of a union for a value without a name. Does not look into arrays and
- * objects.
+ * Whether a type of a union may fit a value that is not wrapped as in `{"int": 1}`. The check is
+ * shallow: it ignores the items of arrays and the values of members.
  */
 function canHoldValue(type: AvroType, json: Json): boolean {
   switch (type.kind) {
@@ -412,7 +427,9 @@ function parseFloatingPoint(kind: 'float' | 'double', json: Json, path: string):
   throw createMismatchError(path, 'a number', json);
 }
 
-/** In JSON, each character of the text is one byte. */
+/**
+ * Converts a JSON string to bytes, one for each character. For a decimal, also accepts a number.
+ */
 function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolean): Uint8Array {
   const logicalType = getLogicalType(type.props);
   if (logicalType === 'decimal') {

@@ -12,7 +12,8 @@ export function parseAvroType({ schema, references }: SchemaWithReferences): Avr
   const referencedSchemas = new Map(
     references.map((reference) => [reference.name, reference.schema]),
   );
-  // The records of a schema with invalid names or defaults must still be readable.
+  // Parses without validation, because the records of a schema with invalid names or defaults must
+  // still be readable.
   return parseAvroSchema(schema, referencedSchemas, { shouldValidate: false }).type;
 }
 

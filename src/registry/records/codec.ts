@@ -9,14 +9,17 @@ import type { SchemaType } from '../formats/format.ts';
 export interface SchemaWithReferences {
   readonly schemaType: SchemaType;
   readonly schema: string;
-  /** All direct and indirect references, without duplicates, in the order of their dependencies. */
+  /**
+   * All direct and indirect references, without duplicates. Each comes after the schemas that it
+   * refers to.
+   */
   readonly references: readonly { readonly name: string; readonly schema: string }[];
 }
 
 export interface DecodeOptions {
   /**
-   * For people: dates, times and decimals instead of numbers and bytes, and values of unions
-   * without the names of their types. `encode` accepts most of this form, too.
+   * Decodes into a form for people: dates, times and decimals instead of numbers and bytes, and
+   * values of unions without the names of their types. `encode` accepts most of this form, too.
    */
   readonly isReadable?: boolean;
   /**
@@ -43,9 +46,9 @@ export interface RecordCodec {
   /** Returns JSON in one line. Throws an Error if the data does not match the schema. */
   decode(data: Uint8Array, options?: DecodeOptions): string;
   /**
-   * Throws an Error that names the path of the wrong field, and what is expected there.
-   * `messageName` is the full name of a Protobuf message; the default is the first one of the
-   * schema.
+   * Encodes JSON as record data. Throws an Error that names the path of the wrong field, and what
+   * is expected there. `messageName` is the full name of a Protobuf message; the default is the
+   * first one of the schema.
    */
   encode(json: string, messageName?: string): Uint8Array<ArrayBuffer>;
   /**
@@ -54,11 +57,13 @@ export interface RecordCodec {
    */
   buildExample(messageName?: string): string;
   /**
-   * Only Protobuf codecs have this method, because only their fields have a second name in JSON.
+   * Lists the fields whose name in JSON differs from that in the schema. Only Protobuf codecs have
+   * this method.
    */
   listJsonNames?(): FieldAndJsonNamePairs;
   /**
-   * Only Protobuf codecs have this member, because only their schemas have several message types.
+   * The message types of a Protobuf schema. `readName` returns the one that a record's message
+   * indexes select. Other codecs lack this member.
    */
   readonly messages?: {
     /** The full names in the order of the schema. */

@@ -1,7 +1,7 @@
 /** The codec for each schema format. */
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 
-/** Loads only the code for this format. */
+/** Creates the codec for a schema. Imports only the code for that schema's type. */
 export async function loadSchemaCodec(schema: SchemaWithReferences): Promise<RecordCodec> {
   switch (schema.schemaType) {
     case 'AVRO':

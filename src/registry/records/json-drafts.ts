@@ -1,6 +1,6 @@
 /**
- * Rewrites a JSON schema for the validator, which knows the keywords of all drafts at once, and
- * only JavaScript's numbers.
+ * Rewrites a JSON schema for TypeBox's validator. That validator applies the keywords of all drafts
+ * at once, and knows only JavaScript's numbers, which lose digits.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
@@ -116,7 +116,10 @@ const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSc
 const IGNORED_BESIDE_REF_PATTERN =
   /^(?:\$?id|type|enum|const|format|pattern|required|not|if|(?:all|any|one|multiple)Of|(?:m|exclusiveM)(?:in|ax)[a-zA-Z]+|(?:additional|unique)Items|items|contains|(?:additional|pattern)Properties|propertyNames|dependencies)$/;
 
-/** The validator skips this member, which holds `properties` that have no effect beside `$ref`. */
+/**
+ * Up to draft 7, `properties` has no effect beside `$ref`. It is moved under this key, which the
+ * validator skips.
+ */
 export const IGNORED_SCHEMA_KEYWORD = '~ignored';
 
 /**
@@ -143,7 +146,10 @@ const LIMIT_CHECKS = new Map<
   ['multipleOf', ['multiple of', isMultipleOf]],
 ]);
 
-/** `defaultDraft`: the draft of a schema that names none. */
+/**
+ * Converts a schema to the plain object that the validator takes. Numeric limits and `pattern`
+ * become custom checks. `defaultDraft` applies if the schema has no known `$schema`.
+ */
 export function toValidatorSchema(
   json: Json,
   defaultDraft: JsonSchemaDraft,

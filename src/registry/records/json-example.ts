@@ -18,8 +18,8 @@ const EMPTY_VALUE_BY_TYPE: Readonly<Record<string, unknown>> = {
 const MAX_DEPTH = 6;
 
 /**
- * `resolve` returns the schema to which a `$ref` refers. `budget`: the number of fields that the
- * example may still have.
+ * Builds an example value for `schema`. `resolve` returns the target of a `$ref`. `budget` counts
+ * down the values that the example may still have.
  */
 export function buildJsonExample(
   schema: unknown,

@@ -4,8 +4,8 @@
  */
 
 /**
- * An escape sequence, a class of characters, a number of repetitions, or a bracket that is none of
- * these.
+ * Matches the parts of a pattern that `toStrictToken` looks at: an escape sequence, a character
+ * class, a repetition such as `{2,5}`, or a stray bracket.
  */
 const TOKEN_PATTERN = /\\[pPu]\{[^}]*\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]|\{\d+(?:,\d*)?\}|[{}\]]/gu;
 /**

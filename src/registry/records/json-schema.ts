@@ -117,7 +117,7 @@ function addFragmentsOfReferences(
       const target = Resolve.Ref(Stack({}, document), { $ref: fragment }).schema;
       if (target !== undefined) schemasByAddress[reference] = target;
     } catch {
-      // The validator reports a malformed reference when a record needs it.
+      // Skips a malformed reference. The validator reports it when a record needs it.
     }
   }
 }

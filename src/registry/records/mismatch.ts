@@ -1,11 +1,17 @@
-/** Errors for JSON that does not match a schema. Pages show them while users type. */
+/**
+ * Errors for JSON that does not match a schema. The web console displays them while the user types
+ * a record.
+ */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatListWithConjunction, truncateText } from '../../basics/shortened.ts';
 import { isArray, isObject, type Json, parseJson, printJson } from '../../basics/json-text.ts';
 
 const MAX_DISPLAYED_LENGTH = 40;
 
-/** `path`: such as `lines[2].total`, or empty for the whole value. */
+/**
+ * Creates an error that begins with `path`, such as `lines[2].total`. The path of the whole value
+ * is empty.
+ */
 export const createErrorAtJsonPath = (path: string, problem: string): Error =>
   new Error(path === '' ? problem : `${path}: ${problem}`);
 
@@ -21,7 +27,10 @@ export const formatJsonPath = (parts: readonly (string | number)[]): string =>
     '',
   );
 
-/** Refuses a member that occurs twice, because one of its values would be lost. */
+/**
+ * Parses the JSON of a record. Refuses a member that occurs twice, because one of its values would
+ * be lost.
+ */
 export const parseRecordJson = (text: string): Json =>
   parseJson(text, {
     onDuplicate(path) {
@@ -29,7 +38,10 @@ export const parseRecordJson = (text: string): Json =>
     },
   });
 
-/** Also refuses half of a surrogate pair, because UTF-8 cannot encode it. */
+/**
+ * Throws unless `json` is a string. Also refuses half of a surrogate pair, because UTF-8 cannot
+ * encode it.
+ */
 export function requireString(json: Json, path: string): string {
   if (typeof json !== 'string') throw createMismatchError(path, 'text', json);
   if (/\p{Surrogate}/u.test(json)) {
@@ -38,7 +50,10 @@ export function requireString(json: Json, path: string): string {
   return json;
 }
 
-/** `type` has the members `names`, but not `name`. */
+/**
+ * The error for a member `name` that `type` does not have. It suggests the closest of the valid
+ * `names`, or lists them.
+ */
 export function createUnknownFieldError(
   path: string,
   name: string,

@@ -5,7 +5,10 @@ import protobuf, { type Field, type Type } from 'protobufjs/light.js';
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 import { getDefaultValue } from './protobuf-to-json.ts';
 
-/** The JSON of these messages is not an object with their fields. */
+/**
+ * Examples for the types of `google.protobuf` whose JSON has a special form, instead of an object
+ * with their fields.
+ */
 const WELL_KNOWN_TYPE_EXAMPLES: Readonly<Record<string, unknown>> = {
   Timestamp: '1970-01-01T00:00:00Z',
   Duration: '0s',
@@ -26,8 +29,8 @@ const WELL_KNOWN_TYPE_EXAMPLES: Readonly<Record<string, unknown>> = {
 };
 
 /**
- * `enclosingTypes`: the messages that contain this message. `budget`: the number of fields that the
- * example may still have.
+ * Builds the example for `type`. Fields of `type` or of its `enclosingTypes` are left out, to end
+ * recursion. `budget` counts down the fields that the example may still have.
  */
 export function buildProtobufExample(
   type: Type,

@@ -1,6 +1,6 @@
 /**
- * Checks, without the schema, whether the data of a Protobuf record begins with the message
- * indexes.
+ * Reads the message indexes, which follow the schema id in a Protobuf record and select the message
+ * type. Also detects, without the schema, whether a record lacks them.
  */
 import protobuf from 'protobufjs/light.js';
 import { readProtobufFields } from '../../wire/protobuf-fields.ts';

@@ -21,7 +21,10 @@ import { getJsonForm, type ProtobufFieldValues, type ProtobufTypes } from './pro
 const NUMBER_PATTERN = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
 const MAX_DIGITS = 1000;
 
-/** The message has only the fields that are set. */
+/**
+ * Converts JSON to the values of a message of `type`. The result contains only the fields that are
+ * set.
+ */
 export function parseMessageJson(
   types: ProtobufTypes,
   type: Type,
@@ -58,7 +61,7 @@ function parseTextForm(type: Type, json: Json, path: string): ProtobufFieldValue
   }
 }
 
-/** The field of a `google.protobuf.Value`. */
+/** Chooses the field of `google.protobuf.Value` that holds this kind of JSON value. */
 function selectValueField(json: Json, path: string): string {
   if (json === null) return 'null_value';
   if (typeof json === 'string') return 'string_value';
@@ -262,7 +265,10 @@ function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string):
   return value;
 }
 
-/** Returns an integer beyond 2^53 as text, which the library accepts without losing digits. */
+/**
+ * Parses an integer and checks the range of `type`. Returns one beyond 2^53 as text, which
+ * protobufjs accepts without losing digits.
+ */
 function parseInteger(type: string, json: Json, path: string): number | string {
   const number = toJsonNumber(json);
   const value = number && toUnscaledInteger(number, 0);

@@ -17,7 +17,7 @@ import { tryDecodeUtf8 } from './utf8.ts';
  */
 const INVALID_UTF8_MARKER = '\ud800';
 /**
- * Limits nested Any messages. The library's own depth limit does not cover them, because the
+ * Limits nested Any messages. The depth limit of protobufjs does not cover them, because the
  * content of each Any is decoded separately.
  */
 const MAX_ANY_DEPTH = 100;
@@ -164,7 +164,7 @@ export class ProtobufPrinter {
     }
     if (resolvedType instanceof protobuf.Enum) {
       if (resolvedType.fullName === '.google.protobuf.NullValue' && value === 0) return 'null';
-      // Of several names for a number, the first one counts.
+      // If the enum has aliases for this number, prints the first name.
       const constantName = Object.keys(resolvedType.values).find(
         (name) => resolvedType.values[name] === value,
       );
@@ -211,8 +211,8 @@ function printAsString(type: Type, message: ProtobufFieldValues, path: string): 
 }
 
 /**
- * `bytes` is the unknown field, beginning with its tag. The library also counts a known field as
- * unknown if its value does not fit its type.
+ * Creates the error for a field that protobufjs could not decode. `bytes` is the field, beginning
+ * with its tag. A declared field ends up here, too, if its value does not fit its type.
  */
 function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): Error {
   const fieldNumber = protobuf.Reader.create(bytes).uint32() >>> 3;

@@ -26,7 +26,10 @@ import { createErrorAtJsonPath } from './mismatch.ts';
 /** The values of the fields that are set, by their names in the schema. */
 export type ProtobufFieldValues = Readonly<Record<string, unknown>>;
 
-/** How JSON shows a message. Only well-known types have a form other than their fields. */
+/**
+ * The form of a message in Protobuf's JSON format. It is an object with its 'fields', except for
+ * some well-known types.
+ */
 export function getJsonForm({
   fullName,
   name,
@@ -66,7 +69,7 @@ export class ProtobufTypes {
     this.#root.resolveAll();
   }
 
-  /** `name`: with the package. */
+  /** Finds a message type by its full name, including the package. */
   getMessageType(name: string): Type {
     return getOrAdd(this.#messageTypesByName, name, () =>
       this.#root.lookupType(name.replace(/^\.?/, '.')),
@@ -108,8 +111,8 @@ export class ProtobufTypes {
 
     const namespace = scope === '' ? this.#root : this.#root.define(scope);
     for (const [name, type] of Object.entries(types)) {
-      // If several files declare a name, only one declaration counts. The library refuses
-      // duplicates.
+      // If several files declare a name, adds only the declaration that `#scope` resolves it to,
+      // because protobufjs refuses duplicates.
       if (this.#scope.getTypeByName(qualifyName(scope, name))?.file !== file) continue;
 
       const libraryType =
@@ -214,7 +217,10 @@ export class ProtobufTypes {
     };
   }
 
-  /** Schemas that were registered as descriptors declare a message for the entries of each map. */
+  /**
+   * The key and value types, if `type` is the synthetic entry message of a map. Schemas that were
+   * registered as descriptors declare their maps in this way.
+   */
   #findMapEntryTypes(type: string, scope: string): ReturnType<typeof parseMapType> {
     const entry = this.#scope.resolveType(type, scope)?.message;
     if (entry === undefined || findOptionText(entry.options, 'map_entry') !== 'true') {
@@ -227,8 +233,9 @@ export class ProtobufTypes {
   }
 
   /**
-   * Adds the file of a type, and returns its full name. The library finds the types within groups
-   * itself.
+   * Adds the file that declares `type`, and returns the type's full name. Other names, such as
+   * scalars and types declared inside a proto2 group, are returned unchanged for protobufjs to
+   * resolve.
    */
   #loadType(type: string, scope: string): string {
     if (Object.hasOwn(protobuf.types.basic, type)) return type;

@@ -57,7 +57,10 @@ export function createProtobufCodec({ schema, references }: SchemaWithReferences
   };
 }
 
-/** `name` may be left out if the file has a single message. */
+/**
+ * Parses the schema, and returns its message `name`. `name` may be undefined if the file has a
+ * single top-level message.
+ */
 export function loadMessageType(
   { schema, references }: SchemaWithReferences,
   name: string | undefined,
@@ -74,7 +77,10 @@ export function loadMessageType(
   return { types, type: types.getMessageType(resolveMessageName(file, indexes)) };
 }
 
-/** For data without indexes, as Protobuf's own libraries write it. */
+/**
+ * Creates a codec for one message type. The data has no message indexes, as when Protobuf's own
+ * libraries write it.
+ */
 export function createProtobufMessageCodec(
   schema: SchemaWithReferences,
   name: string | undefined,
@@ -94,8 +100,8 @@ export function createProtobufMessageCodec(
 }
 
 /**
- * Reports missing imports only if the types cannot be loaded. An import may be missing if the
- * messages use none of its types, as with files that only declare options.
+ * Loads the types of a file. Reports missing imports only if that fails: an import may be missing
+ * if the messages use none of its types, as with files that only declare options.
  */
 function loadTypes(file: ProtoFile, references: SchemaWithReferences['references']): ProtobufTypes {
   try {
@@ -137,7 +143,9 @@ function resolveMessageName(file: ProtoFile, indexes: readonly number[]): string
   return [file.package ?? '', ...names].join('.');
 }
 
-/** `name`: with or without the package. */
+/**
+ * Returns the index of the message at each level of nesting. `name` may have the package or not.
+ */
 function findMessageIndexes(file: ProtoFile, name: string): readonly number[] {
   const prefix = file.package === undefined ? '' : `${file.package}.`;
   const localName = name.startsWith(prefix) ? name.slice(prefix.length) : name;

@@ -1,4 +1,4 @@
-/** Decodes records for tests, by the schemas of the registry's topic. */
+/** Decodes the records that tests read, with the schemas stored in the topic `_schemas`. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
@@ -32,8 +32,8 @@ export class RecordDecoder {
   }
 
   /**
-   * Returns undefined for records without a schema. The subjects of `topic` select the context of
-   * ids.
+   * Decodes the keys and values that carry a schema id. The entry of a record without one is
+   * undefined. An id is looked up in the context of the subject `TOPIC-key` or `TOPIC-value`.
    */
   async decoded(
     records: readonly DecodableRecord[],

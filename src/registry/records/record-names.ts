@@ -37,7 +37,10 @@ const listNestedNames = ({ messages }: Declarations, prefix: string): readonly s
 const getJsonSchemaTitle = (schema: unknown): string | undefined =>
   isObject(schema) ? asString(schema['title']) : undefined;
 
-/** Types without a name, such as arrays, have the name of their type. */
+/**
+ * The full name of an Avro schema's root type. For an unnamed type, returns its kind, such as
+ * `array` or `union`.
+ */
 function getAvroName(schema: unknown): string | undefined {
   if (Array.isArray(schema)) return 'union';
   if (!isObject(schema)) return asString(schema);

@@ -18,7 +18,10 @@ export interface TopicValidationConfig {
 export class RegistrySchemas {
   readonly #topic: SchemasTopic;
   #state = new RegistryState();
-  /** A check caches the ids that it has accepted, so it is reused until a schema changes. */
+  /**
+   * The schema id check of each topic. A check caches the ids that it has accepted, so it is reused
+   * until the next record of the registry's topic is applied.
+   */
   #checkByTopic = new WeakMap<TopicValidationConfig, RecordCheck>();
 
   /** Without `getTopicEnd`, each `catchUp` sends a request for the end offset of the topic. */

@@ -18,8 +18,8 @@ import {
 } from './schema-id.ts';
 
 /**
- * The class of Confluent Server's validator. Error messages begin with it, so that clients see the
- * same name here.
+ * The class of Confluent Server's validator. The reason for rejecting a record begins with this
+ * name, so that clients see the same name as with Confluent Server.
  */
 const INTERCEPTOR_CLASS_NAME = 'io.confluent.kafka.schemaregistry.validator.RecordSchemaValidator';
 
@@ -48,7 +48,10 @@ export interface KeyOrValueValidationConfig {
   readonly strategy: string;
 }
 
-/** The check is valid as long as the state does not change. */
+/**
+ * Creates the check for the records of one topic. It caches accepted ids, so create a new one when
+ * `state` changes.
+ */
 export function createSchemaCheck(
   state: RegistryState,
   topic: string,
@@ -72,7 +75,9 @@ export function createSchemaCheck(
 }
 
 class RecordPartCheck {
-  /** The ids in the records that were accepted. */
+  /**
+   * The schema ids that have passed the check, so that further records with them need no lookup.
+   */
   readonly acceptedIds = new Set<number>();
   readonly #state: RegistryState;
   readonly #topic: string;

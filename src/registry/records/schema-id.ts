@@ -1,4 +1,7 @@
-/** Finds the schema that a serializer has named in a record, before the data or in a header. */
+/**
+ * Finds the id or GUID of a record's schema, which a serializer writes before the data or into a
+ * header.
+ */
 import type { KafkaRecord } from '../../wire/record.ts';
 
 export interface SchemaIdAndData<T extends Uint8Array = Uint8Array> {
@@ -16,7 +19,10 @@ export const getSchemaIdHeaderName = (part: RecordPart): string => `__${part}_sc
 const ID_PREFIX_BYTES = 5;
 const GUID_PREFIX_BYTES = 17;
 
-/** Serializers with a schema registry write a zero byte and the schema's id before the data. */
+/**
+ * Splits the bytes into the schema id and the data. Returns undefined unless they begin with a zero
+ * byte and a positive id, as the serializers for a registry write them.
+ */
 export function parseSchemaIdPrefix<B extends ArrayBufferLike>(
   bytes: Uint8Array<B>,
 ): SchemaIdAndData<Uint8Array<B>> | undefined {
@@ -26,8 +32,8 @@ export function parseSchemaIdPrefix<B extends ArrayBufferLike>(
 }
 
 /**
- * Some serializers write a zero byte and the schema's id, or the byte 1 and its GUID, into a
- * header. For Protobuf, the header also contains the message indexes.
+ * Reads a schema id header: a zero byte and the id, or the byte 1 and the GUID. For Protobuf, the
+ * header also contains the message indexes, which are put before `bytes` in the returned data.
  */
 export function parseSchemaIdHeader(
   header: Uint8Array,

@@ -19,7 +19,8 @@ export function decodeUtf8Strictly(bytes: Uint8Array): string {
 }
 
 /**
- * Returns undefined for binary data. Text has no control characters except tabs and line breaks.
+ * Decodes UTF-8. Returns undefined if the bytes are invalid, or contain control characters other
+ * than tabs and line breaks.
  */
 export function tryDecodePrintableText(bytes: Uint8Array): string | undefined {
   const text = tryDecodeUtf8(bytes);

@@ -11,7 +11,10 @@ import { resolveRelativeSubject } from '../subject.ts';
 export interface RouteRequest {
   readonly registry: Registry;
   readonly state: RegistryState;
-  /** The subject in the path, with its context and with aliases replaced. */
+  /**
+   * The subject in the path, with its context; '' if there is none. An alias is resolved, except in
+   * the routes for configs and modes.
+   */
   readonly subject: string;
   /** All parameters in the path. */
   readonly parameters: Readonly<Record<string, string>>;
@@ -23,14 +26,14 @@ export interface RouteRequest {
 
 export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** Parameters are written `{name}`. */
+  /** The path template, such as `/subjects/{subject}/versions`. */
   readonly path: string;
   /**
-   * The permission for the subject in the path, or for the whole registry. Undefined: the response
-   * contains no secrets.
+   * The permission needed for the subject in the path, or for the whole registry. If undefined, any
+   * authenticated client may call the route, and `handle` checks `canRead` where needed.
    */
   readonly requiredPermission?: Permission;
-  /** Defaults to 200. */
+  /** The HTTP status of a successful response. Defaults to 200. */
   readonly status?: number;
   /**
    * Returns the value of the response. A `RawTextResponse` is sent as it is, other values as JSON.
@@ -62,7 +65,10 @@ export class QueryParameters {
     return this.#searchParams.getAll(name);
   }
 
-  /** Ignores case, because the clients for Python and .NET send `True` and `False`. */
+  /**
+   * Whether the parameter is `true`. Ignores case, because the clients for Python and .NET send
+   * `True` and `False`.
+   */
   getBoolean(name: string): boolean {
     return asBoolean(this.#searchParams.get(name)) === true;
   }

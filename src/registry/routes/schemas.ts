@@ -24,7 +24,7 @@ import {
 } from './route.ts';
 import { refuseTagSearch } from './tag-requests.ts';
 
-/** The most schemas in one response, as in Confluent's registry. */
+/** The most schemas that `GET /schemas` returns in one response, as in Confluent's registry. */
 const MAX_SCHEMAS = 1000;
 
 function findRequestedSchema(request: RouteRequest): SchemaVersion {
@@ -36,7 +36,9 @@ function findRequestedSchema(request: RouteRequest): SchemaVersion {
   return requireReadable(request, requireSchemaById(state, id, subject));
 }
 
-/** A client may read a schema if it may read one of the subjects that contain it. */
+/**
+ * Returns the version if the client may read any subject that has its schema id. Throws otherwise.
+ */
 function requireReadable(
   { state, canRead }: RouteRequest,
   schemaVersion: SchemaVersion,

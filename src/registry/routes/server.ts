@@ -10,7 +10,10 @@ import type { RegistryRoute } from './route.ts';
  * features they can use.
  */
 const API_RELEASE = '8.1.0';
-/** The id of a group of registries, which Confluent's registry has by default. */
+/**
+ * The id of the registry cluster that `/v1/metadata/id` reports. It is the default group id of
+ * Confluent's registry.
+ */
 const REGISTRY_GROUP_ID = 'schema-registry';
 
 const ASSOCIATION_PATHS = [

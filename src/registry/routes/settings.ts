@@ -17,15 +17,18 @@ import { parseConfig } from '../state/record-value.ts';
 import { GLOBAL_CONTEXT_PREFIX, isContextOnlySubject, isValidSubject } from '../subject.ts';
 import type { RouteRequest, RegistryRoute } from './route.ts';
 
-/** Undefined for the default context. */
+/**
+ * The subject or context whose setting the request addresses; undefined for the default context.
+ * Throws if the name is invalid.
+ */
 function parseScope({ subject }: RouteRequest): string | undefined {
   if (!isValidSubject(subject, { isSettingScope: true })) throw invalidSubjectError(subject);
   return subject === '' ? undefined : subject;
 }
 
 /**
- * The settings of a subject require the permission to read its schemas. All clients may read those
- * of a context.
+ * Returns the request's scope. For a subject, throws unless the client may read its schemas. All
+ * clients may read the settings of a context.
  */
 function requireReadableScope(request: RouteRequest): string | undefined {
   const scope = parseScope(request);

@@ -73,7 +73,10 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
   };
 }
 
-/** Refuses values above 2^31-1, because clients store ids in 32 bits. */
+/**
+ * Reads an integer from the body. Refuses values above 2^31-1, because clients store ids in 32
+ * bits.
+ */
 function readInt32Field({ body }: RouteRequest, name: 'id' | 'version'): number | undefined {
   const value = asInteger(body[name]);
   if (value !== undefined && value > 2 ** 31 - 1) {

@@ -13,7 +13,10 @@ import type { RouteRequest } from './route.ts';
 const TAG_SYNTAX =
   'as "confluent:tags": ["PII"] in Avro and JSON Schema, or as [(confluent.field_meta).tags = "PII"] in Protobuf';
 
-/** Throws a RegistryError if Confluent's registry would register the schema with other tags. */
+/**
+ * Throws a RegistryError if `schemaTagsToAdd`, `schemaTagsToRemove` or `propagateSchemaTags` in the
+ * request would change the schema's tags.
+ */
 export async function refuseTagChanges(
   request: RouteRequest,
   content: SchemaContent,
@@ -58,7 +61,10 @@ export async function refuseTagChanges(
   }
 }
 
-/** Throws a RegistryError if the response of Confluent's registry would list tags. */
+/**
+ * Throws a RegistryError if the query parameter `findTags` matches a tag of the schema, since this
+ * registry cannot list the matches.
+ */
 export function refuseTagSearch({ query }: RouteRequest, version: SchemaVersion): void {
   const wantedTags = query.getAll('findTags').flatMap((tags) => tags.split(','));
   if (wantedTags.length === 0) return;
@@ -71,7 +77,10 @@ export function refuseTagSearch({ query }: RouteRequest, version: SchemaVersion)
   }
 }
 
-/** Clients send null or an empty list if they change no tags. */
+/**
+ * The tags in `schemaTagsToAdd` or `schemaTagsToRemove`. Clients send null or an empty list if they
+ * change no tags.
+ */
 const listRequestedTags = (entries: unknown): readonly unknown[] =>
   [entries ?? []].flat().flatMap((entry) => (isObject(entry) ? (entry['tags'] ?? []) : entry));
 

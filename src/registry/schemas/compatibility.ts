@@ -105,7 +105,8 @@ async function compareWithVersion(
           });
     for (const message of messages) allMessages.push(message);
 
-    // With both directions, the older schema is shown once, at the end.
+    // Appends the old schema only after the last direction, so that FULL does not list it twice. It
+    // is omitted if that direction has no differences.
     if (messages.length > 0 && direction === directions.at(-1)) {
       allMessages.push(`{oldSchemaVersion: ${version.version}}`, formatOldSchema(version.schema));
     }

@@ -23,7 +23,9 @@ import { LATEST_VERSION } from './look-ups.ts';
 import { type RegistryChange, buildSchemaRecord, buildVersionTombstones } from './registration.ts';
 import { requireWritableSubject } from './settings.ts';
 
-/** `version` may be `LATEST_VERSION`. */
+/**
+ * Returns the records that delete one version, and its number. `version` may be `LATEST_VERSION`.
+ */
 export function deleteVersion(
   state: RegistryState,
   subject: string,
@@ -52,8 +54,8 @@ export function deleteVersion(
     };
   }
 
-  // Records that were written with the schema may become unreadable, so it takes two requests to
-  // remove it for good.
+  // A permanent deletion requires an earlier soft deletion, because Kafka records that were written
+  // with the schema may become unreadable.
   if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
   const isOnlyVersion = versions.length === 1;
   return {
@@ -98,8 +100,9 @@ export function deleteSubject(
 
 /**
  * Refuses to delete a version that another schema refers to, because that schema could no longer be
- * parsed. A soft-deleted referrer is still served by its id, so it prevents a permanent deletion,
- * too. Referrers in `deletedSubject` do not count, since that subject is deleted as a whole.
+ * parsed. Clients can still fetch a soft-deleted referrer by its id, so it prevents a permanent
+ * deletion, too. Referrers in `deletedSubject` do not count, since that subject is deleted as a
+ * whole.
  */
 function requireUnreferenced(
   state: RegistryState,
@@ -118,8 +121,9 @@ function requireUnreferenced(
 }
 
 /**
- * Removes versions, and the settings of a subject without versions. One batch contains all these
- * records, so that a crash cannot separate them. The ids stay reserved.
+ * Builds the tombstones for `versions`, and with `removesSubject` also for the subject's config and
+ * mode. A record with the highest ids comes first, so that the removed ids are not assigned again.
+ * Write all in one batch, so that a crash cannot separate them.
  */
 export function buildRemovalRecords(
   state: RegistryState,

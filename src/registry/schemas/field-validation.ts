@@ -7,8 +7,8 @@ import { isObject, asArray, asString } from '../json.ts';
 const RESERVED_PROPERTY = 'confluent:reserved';
 
 /**
- * A name that was reserved has to stay reserved, and no field may have it. `content` has the
- * canonical text.
+ * Checks the names in the metadata property `confluent:reserved`: those of the previous version
+ * have to stay in it, and no top-level field may use one. `content` must have the canonical text.
  */
 export function findReservedFieldProblems(
   content: SchemaContent,

@@ -14,7 +14,7 @@ export interface InlineTag {
 const TAGS_PROPERTY = 'confluent:tags';
 const META_OPTION_PATTERN = /^\.?confluent\.\w+_meta$/;
 
-/** The text has to be valid, and in its canonical form. */
+/** Lists the tags in a schema. Its text has to be valid, and in its canonical form. */
 export function listInlineTags({
   schemaType,
   schema,

@@ -1,6 +1,6 @@
 /**
- * Finds schemas by id, GUID, subject and version. An id or a plain subject may belong to any
- * context.
+ * Finds schemas by id, GUID, subject and version. For a subject without a context prefix, some
+ * lookups also search the other contexts.
  */
 import type { SchemaVersion } from '../entities.ts';
 import { schemaNotFoundError, subjectNotFoundError, versionNotFoundError } from '../errors.ts';
@@ -37,7 +37,10 @@ export function expandSubjectAcrossContexts(
   ];
 }
 
-/** Returns the subject itself if it is no alias. */
+/**
+ * Returns the subject that the config `alias` of `subject` points to, or `subject` itself if it has
+ * none.
+ */
 export function resolveAlias(state: RegistryState, subject: string): string {
   const alias = isContextOnlySubject(subject) ? undefined : state.getConfig(subject)?.alias;
   return alias ? resolveRelativeSubject(subject, alias) : subject;
@@ -107,7 +110,8 @@ export function findSchemaById(
   const exactMatch = preResetVersions.find((schemaVersion) => schemaVersion.subject === subject);
   if (exactMatch !== undefined) return exactMatch;
 
-  // Only a subject without a context may mean one in another context.
+  // A subject with a context prefix must match exactly. Only for one without it, a match in another
+  // context is accepted.
   if (context !== DEFAULT_CONTEXT) return undefined;
   return preResetVersions[0] ?? state.getSchemaIdIndex(context).resolve(id);
 }

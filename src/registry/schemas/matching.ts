@@ -45,9 +45,10 @@ export async function buildCandidateSchema(
 }
 
 /**
- * The id of equal content in the same context, also in other subjects or from before a reset. For a
- * schema from before a reset, the targets of its references are compared, too: the GUID covers only
- * their subjects and versions, which may have held other schemas then.
+ * Returns the id that equal content already has in the subject's context: in any subject, or from
+ * before a test reset the broker. For a schema from before a reset, the targets of its references
+ * are compared, too: the GUID covers only their subjects and versions, which may have held other
+ * schemas then.
  */
 export function findExistingSchemaId(
   state: RegistryState,
@@ -112,7 +113,10 @@ function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersi
  */
 export type NonMatchingVersionCache = Map<SchemaVersion, string>;
 
-/** `versions`: the versions to search, the preferred one first. */
+/**
+ * Returns the first of `versions` with the candidate's GUID, or else the first with an equivalent
+ * schema.
+ */
 export async function findMatchingVersion(
   candidate: CandidateSchema,
   versions: readonly SchemaVersion[],

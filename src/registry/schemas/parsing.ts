@@ -21,9 +21,12 @@ import {
 } from './schema-work.ts';
 import { SCHEMA_WORK_MESSAGE_KIND } from './thread.ts';
 
-/** Kafka's default limit for a record is 1 MiB, so a larger schema could not be stored. */
+/**
+ * The longest schema that is accepted. Kafka's default limit for a record is 1 MiB, so a larger one
+ * could not be stored.
+ */
 const MAX_SCHEMA_LENGTH = 1024 * 1024;
-/** The total length of the schemas to which one schema refers. */
+/** The limit for the total length of the schemas to which one schema refers. */
 const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
 /**
  * From this total length on, work on schemas takes some milliseconds, so it goes to the worker
@@ -32,7 +35,10 @@ const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
 const WORKER_THRESHOLD_LENGTH = 20_000;
 
 export interface ParsedSchemaContent {
-  /** References contain version numbers, even if the client referred to the latest version. */
+  /**
+   * The schema as the client sent it, except that a reference to the latest version has that
+   * version's number.
+   */
   readonly content: SchemaContent;
   readonly schema: SchemaSource;
   /** The canonical text. */
@@ -90,7 +96,10 @@ export class SchemaParser {
     return { content: { ...content, references }, schema, text: canonicalText };
   }
 
-  /** A registered schema, which is parsed when it is used. */
+  /**
+   * Collects the text and the references of a registered version, for the other methods of this
+   * class. Parses nothing yet.
+   */
   toParserInput(state: RegistryState, version: SchemaVersion): SchemaSource {
     return buildSource(state, version.subject, version, { isRegistered: true });
   }
@@ -99,7 +108,10 @@ export class SchemaParser {
     return this.#run({ kind: 'normalized', schema });
   }
 
-  /** Returns undefined if the type of the schema does not have this format. */
+  /**
+   * Converts a schema to the form that the query parameter `format` names, such as `resolved`.
+   * Returns undefined if its type has no such form.
+   */
   format(schema: SchemaSource, format: string): Promise<string | undefined> {
     return this.#run({ kind: 'formatted', schema, format });
   }
@@ -138,7 +150,10 @@ export class SchemaParser {
     return outcome.result as SchemaWorkResults[K];
   }
 
-  /** Undefined if the thread has to do the work. */
+  /**
+   * Does the work on the event loop. Returns undefined if it is too large or too slow for that, so
+   * that the worker thread has to do it.
+   */
   #tryRunInline(work: SchemaWork): SchemaOutcome | undefined {
     if (this.#thread === undefined) return this.#inlineWorker.run(work);
     if (measureWork(work) >= WORKER_THRESHOLD_LENGTH) return undefined;

@@ -13,9 +13,12 @@ import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext, resolveRelativeSubject, toSyntheticSubjectForId } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 
-/** Keeps a record with many subjects well below Kafka's default limit for a batch. */
+/**
+ * The limit for the total length of the subjects in one record. Keeps the record well below Kafka's
+ * default limit for a batch.
+ */
 const MAX_SUBJECTS_LENGTH = 50_000;
-/** The JSON around the name of a subject. */
+/** An estimate of the JSON that each subject adds to a record, besides its name. */
 const SUBJECT_OVERHEAD_LENGTH = 50;
 
 export function toReferencesBySchemaId(
@@ -65,7 +68,10 @@ export function buildIdPreservingRecords(state: RegistryState): readonly NewReco
   ];
 }
 
-/** The subjects of one schema share a record, so that each of them costs only its name. */
+/**
+ * Builds one record for each schema, which lists all its subjects, so that the text is not
+ * repeated. Very many subjects are split over several records.
+ */
 function buildSchemaRecords(versions: Iterable<SchemaVersion>): readonly NewRecord[] {
   const versionsBySchema = new Map<string, SchemaVersion[]>();
   for (const version of versions) {

@@ -35,9 +35,15 @@ export interface Registration {
   readonly subject: string;
   /** An empty text means the schema of the previous version. */
   readonly content: SchemaContent;
-  /** Defined only if the schema comes from another registry. */
+  /**
+   * The id that the client requests, which it does only when it imports a schema from another
+   * registry.
+   */
   readonly id: number | undefined;
-  /** 0: the next version, unless the schema is already registered. -1: the next version. */
+  /**
+   * The requested version number. 0 means the next one, unless any live version has the schema. -1
+   * means the next one, unless the latest version has it.
+   */
   readonly version: number;
   readonly shouldNormalize: boolean;
   /** Registers the schema even if it is incompatible. */
@@ -238,7 +244,7 @@ function requireSameContent(
   }
 }
 
-/** The first subject of a context adds the context to the list of contexts. */
+/** Returns the CONTEXT record to write if the subject's context is new, or else no records. */
 export function buildNewSchemaContextRecords(
   state: RegistryState,
   subject: string,

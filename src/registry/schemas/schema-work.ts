@@ -20,9 +20,9 @@ export interface SchemaSource {
   readonly text: string;
   readonly referencedSchemas: ReferencedSchemas;
   readonly options: ParseOptions;
-  /** The length of all texts. */
+  /** The length of `text` and of all referenced schemas together. */
   readonly length: number;
-  /** Equal sources have the same key, in every thread. */
+  /** The key in the cache of parsed schemas. Equal sources have the same key in every thread. */
   readonly key: string;
 }
 
@@ -65,7 +65,7 @@ interface CacheEntry {
 
 export class SchemaWorker {
   readonly #formats: ReadonlyMap<string, SchemaFormat>;
-  /** The most recently used schema is the last. */
+  /** Parsed schemas by `SchemaSource.key`, ordered from the least to the most recently used. */
   readonly #cache = new Map<string, CacheEntry>();
   #cachedLength = 0;
 
@@ -77,7 +77,10 @@ export class SchemaWorker {
     return [...this.#formats.keys()];
   }
 
-  /** Undefined if the work is a comparison that takes more than a few milliseconds. */
+  /**
+   * Runs the work, but gives up and returns undefined if it is a comparison that takes more than a
+   * few milliseconds.
+   */
   runWithWorkLimit(work: SchemaWork): SchemaOutcome | undefined {
     try {
       return this.run(work, true);

@@ -29,13 +29,14 @@ import {
 } from './settings.ts';
 
 /**
- * The name of a level in requests to change it. All other messages call it `compatibilityLevel`.
+ * The field with the compatibility level in `PUT /config` requests. Stored configs call it
+ * `compatibilityLevel`.
  */
 const LEVEL_FIELD = 'compatibility';
 
 /**
- * Without a subject, the settings of the default context change. Fields that the request leaves out
- * stay unchanged.
+ * Returns the record that updates a config, and the resulting config. Without a subject, that of
+ * the default context changes. Fields that the request leaves out stay unchanged.
  */
 export function changeConfig(
   state: RegistryState,
@@ -121,7 +122,10 @@ function buildClearRecords(state: RegistryState, scope: string): readonly NewRec
   return buildRemovalRecords(state, scope, versions, { removesSubject: false });
 }
 
-/** `isRecursive`: also deletes the modes of all subjects in the context. */
+/**
+ * Returns the tombstones that delete a mode, and the previous mode. With `isRecursive`, also
+ * deletes the modes of all subjects in the context.
+ */
 export function deleteMode(
   state: RegistryState,
   subject: string | undefined,

@@ -16,8 +16,9 @@ const INHERITED_FIELDS = new Set<string>([
 ] satisfies (keyof RegistryConfig)[]);
 
 /**
- * The config of a subject inherits `INHERITED_FIELDS` from the default context, but no metadata,
- * rules or level. A subject without a config has the config of the next wider scope.
+ * The config that applies to a subject. If the subject has one of its own, it inherits only
+ * `INHERITED_FIELDS` from the default context. Otherwise it gets the whole config of the nearest
+ * wider scope that has one, such as its context. `state.defaults` supplies a missing level.
  */
 export function getEffectiveConfig(
   state: RegistryState,
@@ -48,7 +49,10 @@ export function getExplicitConfig(
   return { ...state.defaults, ...config };
 }
 
-/** Whether new schemas need valid defaults, and references to schemas that are not deleted. */
+/**
+ * Whether new schemas get the strict checks: valid default values, and no references to
+ * soft-deleted versions. On by default.
+ */
 export const shouldValidateNewSchemas = ({ validateNewSchemas = true }: RegistryConfig): boolean =>
   validateNewSchemas;
 

@@ -5,14 +5,21 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 
 export class SchemaIdIndex {
-  /** Never decreases, so that no id is assigned twice. */
+  /**
+   * The highest id that was ever assigned. It does not decrease after a deletion, so that no id is
+   * assigned twice.
+   */
   highestId = 0;
   readonly #versionsById = new Map<number, Set<SchemaVersion>>();
-  /** Different ids can have the same content if they come from another registry. */
+  /**
+   * The ids of each schema content. There may be several if schemas were imported from another
+   * registry.
+   */
   readonly #idsByGuid = new Map<string, Set<number>>();
   /**
-   * The versions that had an id before a reset or a restore, by subject. Those of one id have the
-   * same GUID.
+   * The versions that had an id before a test reset the broker or restored a snapshot, by id and
+   * subject. They are kept because clients may still use these ids. Those of one id have the same
+   * GUID.
    */
   readonly #preResetVersionsById = new Map<number, Map<string, SchemaVersion>>();
 
@@ -52,7 +59,10 @@ export class SchemaIdIndex {
     return [...this.#preResetVersionsById.keys()].flatMap((id) => this.getPreResetVersions(id));
   }
 
-  /** The schema that the id means, even if it is in no subject since a reset or a restore. */
+  /**
+   * Returns a version with this id, falling back to one from before a test reset the broker or
+   * restored a snapshot.
+   */
   resolve(id: number): SchemaVersion | undefined {
     return this.getFirstVersion(id) ?? this.#getFirstPreResetVersion(id);
   }

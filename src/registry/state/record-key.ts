@@ -1,7 +1,7 @@
 /**
- * The keys of records in the topic `_schemas`. Compaction compares keys byte for byte, so all
- * registries have to write the same text. Other registries and older releases have written the
- * fields in another order, or with spaces.
+ * The keys of records in the topic `_schemas`. Compaction compares keys byte for byte, so the exact
+ * text matters. Existing topics may also contain keys with the fields in another order, or with
+ * spaces.
  */
 import { createHash } from 'node:crypto';
 import { omitUndefined, asInteger, isObject, asString } from '../json.ts';
@@ -25,8 +25,9 @@ const TENANT = 'default';
 export const HIGHEST_SCHEMA_IDS_RECORD_KEY = '{"keytype":"NOOP", "magic":0}';
 
 /**
- * The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore
- * the record. With the hash, compaction replaces a record only by one with the same subjects.
+ * The key of the record that keeps a schema id valid after a test has reset the broker or restored
+ * a snapshot. It is a NOOP, so other registries ignore the record. With the hash, compaction
+ * replaces a record only by one with the same subjects.
  */
 export function serializePreResetSchemaKey(id: number, subjects: readonly string[]): string {
   const [subject] = subjects;
@@ -67,7 +68,10 @@ export function serializeRecordKey(key: RecordKey): string {
   }
 }
 
-/** Returns undefined for records of other features, and for text that is no key. */
+/**
+ * Parses the JSON of a key. Returns undefined if it is malformed, or has a `keytype` that this
+ * registry does not use.
+ */
 export function parseRecordKey(value: unknown): RecordKey | undefined {
   if (!isObject(value)) return undefined;
   const { keytype } = value;

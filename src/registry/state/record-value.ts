@@ -94,8 +94,9 @@ export function parseSchemaValue(
 }
 
 /**
- * `otherVersions`: the same schema with the same id in other subjects. The GUID is stored, because
- * it cannot be computed again: the references have been rewritten to name ids.
+ * Serializes a schema whose id must stay valid after a test has reset the broker. `otherVersions`
+ * are the same schema with the same id in other subjects. The GUID is stored, because it cannot be
+ * computed again: the references have been rewritten to point to ids instead of subjects.
  */
 export function serializePreResetSchemaValue(
   { timestamp: _timestamp, isDeleted, ...schemaVersion }: SchemaVersion,
@@ -113,8 +114,8 @@ export function serializePreResetSchemaValue(
 }
 
 /**
- * Returns a version for each subject, or none if the value is not a schema from before a reset or a
- * restore.
+ * Reads a value of `serializePreResetSchemaValue`, and returns a version for each of its subjects.
+ * Returns none for any other value.
  */
 export function parsePreResetSchemaValue(
   value: unknown,

@@ -55,7 +55,10 @@ class SubjectVersions extends Map<number, SchemaVersion> {
 }
 
 export class RegistryState {
-  /** The config of subjects and contexts that have none. */
+  /**
+   * The fallback for configs that set no compatibility level, and for subjects to which no config
+   * applies.
+   */
   readonly defaults: RegistryConfig;
   readonly #versionsBySubject = new Map<string, SubjectVersions>();
   readonly #idsByContext = new Map<string, SchemaIdIndex>();
@@ -63,7 +66,9 @@ export class RegistryState {
   readonly #modeByScope = new Map<string, RegistryMode>();
   readonly #contexts = new Set<string>();
   readonly #copiedSubjects = new Set<string>();
-  /** The versions that refer to a version, by subject and number. */
+  /**
+   * For each referenced version, the versions that refer to it. The key is its subject and number.
+   */
   readonly #referrersByVersionKey = new Map<string, Set<SchemaVersion>>();
   /**
    * The other serializations of a key that occur in the topic, by its canonical serialization.
@@ -121,8 +126,8 @@ export class RegistryState {
   }
 
   /**
-   * NOOP records carry the schemas from before a reset, the highest ids, and the marker that a
-   * subject has been copied completely.
+   * Applies the three kinds of NOOP values: a schema from before a test reset the broker, the
+   * highest assigned ids, and the marker that a subject has been copied for `--test-name`.
    */
   #applyNoop(value: unknown, timestamp: number): void {
     const copiedSubject = isObject(value) ? asString(value['copiedSubject']) : undefined;
@@ -237,7 +242,8 @@ export class RegistryState {
     const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
 
-    // Schemas from before a reset refer to an id by an unlisted subject, such as `__id-7`.
+    // Resolves a synthetic subject such as `__id-7` to the schema with that id. Schemas from before
+    // a test reset the broker refer to each other in this way, because their subjects are gone.
     const id = parseIdFromSyntheticSubject(subject);
     if (id === undefined || version !== 1) return undefined;
     const schemaVersion = this.getSchemaIdIndex(getSubjectContext(subject)).resolve(id);
@@ -271,14 +277,18 @@ export class RegistryState {
     return [...this.#idsByContext.values()].some(({ highestId }) => highestId > 0);
   }
 
-  /** The schemas from before a reset or a restore, in all contexts. */
+  /**
+   * The versions from before a test reset the broker or restored a snapshot, in all contexts. They
+   * are kept because clients may still use their ids.
+   */
   listPreResetVersions(): readonly SchemaVersion[] {
     return [...this.#idsByContext.values()].flatMap((ids) => ids.listPreResetVersions());
   }
 
   /**
-   * The value of the record that reserves all ids, also those of deleted schemas, and those that
-   * the value `otherValue` reserves.
+   * Serializes the highest assigned id of each context, as the value of the NOOP record that keeps
+   * ids from being assigned again. `otherValue` is the parsed value of another such record; the
+   * higher id of the two counts.
    */
   serializeHighestIds(otherValue?: unknown): string {
     const highestIdByContext = new Map(
@@ -305,7 +315,10 @@ export class RegistryState {
     return [...(this.#referrersByVersionKey.get(`${subject}\n${version}`) ?? [])];
   }
 
-  /** The configuration of exactly this subject or context. Undefined: the default context. */
+  /**
+   * The config that is set for exactly this subject or context, without inheritance. Pass undefined
+   * for the default context.
+   */
   getConfig(subject: string | undefined): RegistryConfig | undefined {
     return this.#configByScope.get(subject ?? DEFAULT_CONTEXT_KEY);
   }
@@ -340,7 +353,7 @@ const toVersionKey = (subject: string, reference: SchemaReference): string =>
 
 /**
  * The scopes whose settings can apply to a subject, from narrow to wide: the subject, its context,
- * all contexts.
+ * the global context. Undefined stands for the default context.
  */
 export function listSettingScopes(subject: string | undefined): readonly (string | undefined)[] {
   if (subject === undefined) return [undefined, GLOBAL_CONTEXT_PREFIX];

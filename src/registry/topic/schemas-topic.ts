@@ -40,14 +40,17 @@ export interface SchemasTopicOptions {
   readonly name: string;
   /** Returns the end of the topic without a request, if this process knows it. */
   readonly getTopicEnd?: ((topic: string) => TopicEnd | undefined) | undefined;
-  /** Writes only to a topic that no other vendor's registry uses. */
+  /** If true, refuses to write to a topic that another vendor's registry uses. */
   readonly isReadOnlyIfForeignWriter?: boolean | undefined;
 }
 
 /** Receives the records of the topic in order. */
 interface RecordListener {
   apply(record: StoredRecord): void;
-  /** Discards the state from all earlier records, because the topic was replaced or truncated. */
+  /**
+   * Discards the state from all earlier records, because the topic was replaced or truncated and is
+   * read anew.
+   */
   restart(): void;
 }
 
@@ -100,7 +103,10 @@ export class SchemasTopic {
   #lastBatch: Pick<RecordBatch, 'baseOffset' | 'crc'> | undefined;
   readonly #writer: TopicWriter;
   #currentRead: Promise<void> = Promise.resolve();
-  /** The read that begins after the current one. Callers share it. */
+  /**
+   * The read that begins after the current one. All calls of `catchUp` until then wait for this one
+   * read.
+   */
   #nextRead: Promise<void> | undefined;
 
   constructor(options: SchemasTopicOptions, listener: RecordListener) {
@@ -136,8 +142,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Whether a registry of another vendor writes to the topic, judged by the records that have been
-   * read so far.
+   * Whether a registry of another vendor is assumed to write to the topic: records have been read,
+   * but no Blumfeld registry has announced itself in them as the writer.
    */
   get hasForeignWriter(): boolean {
     return this.#nextOffset > this.#startOffset && !this.#writer.hasSeenBlumfeldWriter;
@@ -262,7 +268,10 @@ export class SchemasTopic {
     }
   }
 
-  /** Returns undefined if the topic does not exist. */
+  /**
+   * Looks up the topic's id and the leader of its partition. Returns undefined if the topic does
+   * not exist.
+   */
   async #findTopic(): Promise<TopicLocation | undefined> {
     const { kafka, name } = this.#options;
     const { topics } = await this.#withTimeout(
@@ -346,7 +355,10 @@ export class SchemasTopic {
     );
   }
 
-  /** Returns the number of batches. */
+  /**
+   * Passes the fetched records to the listener, skipping those already applied. Returns the number
+   * of batches.
+   */
   async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
     const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
@@ -379,8 +391,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Rejects after `REQUEST_TIMEOUT_MS`, because a broker that is killed in this process never
-   * responds.
+   * Rejects if `response` takes longer than `REQUEST_TIMEOUT_MS`. A broker in this process that a
+   * test has killed would otherwise leave it pending forever.
    */
   #withTimeout<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -394,7 +406,7 @@ export class SchemasTopic {
   }
 }
 
-/** Returns false if the topic exists. */
+/** Creates the compacted topic with one partition. Returns false if it exists already. */
 export async function createSchemasTopic(kafka: Kafka, name: string): Promise<boolean> {
   const { brokers } = await kafka.sendToAnyBroker('metadata', {
     topics: [],

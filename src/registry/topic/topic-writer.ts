@@ -19,8 +19,8 @@ import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 const WRITER_RECORD_KEY = '{"keytype":"NOOP","magic": 0}';
 
 /**
- * The producer id that all registries share. Brokers assign producer ids from 0 upwards, and never
- * reach this one.
+ * The producer id that all registries share, until its epochs are used up and the next id follows.
+ * Brokers assign producer ids from 0 upwards, and never reach this one.
  */
 const FIRST_PRODUCER_ID = 2 ** 52;
 
@@ -43,12 +43,15 @@ export class TopicWriter {
   /** The last attempt to take over, and the writer at that time. */
   #lastAttempt: { readonly epoch: number; readonly previousWriter: Writer | undefined } | undefined;
 
-  /** `generateName` returns a random text. */
+  /** `generateName` returns a new random name for each takeover. */
   constructor(generateName: () => string) {
     this.#generateName = generateName;
   }
 
-  /** Receives all records of the topic. */
+  /**
+   * Call it for each record of the topic, in order. A takeover record updates the current writer;
+   * others are ignored.
+   */
   onRecordRead(key: string, value: string | null): void {
     if (key !== WRITER_RECORD_KEY || value === null) return;
     const writer = tryParseJson(value);
@@ -68,7 +71,7 @@ export class TopicWriter {
     this.resign();
   }
 
-  /** The next write has to take over again. */
+  /** Gives up being the writer, so that the next write has to take over again. */
   resign(): void {
     this.#name = undefined;
   }

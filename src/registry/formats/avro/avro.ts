@@ -23,7 +23,8 @@ export const avroFormat: SchemaFormat = {
 };
 
 /**
- * Only new schemas are validated strictly, and not those that some registry has already accepted.
+ * Whether to check names and default values. They are checked for a new schema, unless this or
+ * another registry has already accepted it.
  */
 const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean =>
   isNew && !isRegistered;

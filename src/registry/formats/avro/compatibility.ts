@@ -57,8 +57,8 @@ const MAX_NESTED_PAIRS = 500;
 const MAX_DIFFERENCES = 1000;
 
 /**
- * Above this number of branches, records, enums and fixed types are compared only if their names
- * match.
+ * In a reader's union with more branches than this, a writer's record, enum or fixed type is
+ * compared only with the branches whose name or alias matches.
  */
 const LARGE_UNION_THRESHOLD = 100;
 
@@ -178,7 +178,10 @@ class Comparison {
     ];
   }
 
-  /** Passes no location, because the differences within a branch of a union are not reported. */
+  /**
+   * Whether `reader` can read `writer`. It is used for the branches of unions, whose inner
+   * differences are not reported, so it passes no location.
+   */
   #canRead(reader: AvroType, writer: AvroType): boolean {
     return this.compare(reader, writer, undefined).length === 0;
   }
@@ -272,7 +275,8 @@ function findMissingSymbols(
   writer: EnumType,
   location: SchemaLocation,
 ): readonly AvroDifference[] {
-  // A reader replaces the symbols that it does not know with its default.
+  // If the reader's enum has a default, no symbol is missing: unknown symbols are read as the
+  // default.
   if (reader.default !== undefined) return [];
 
   const readerSymbols = new Set(reader.symbols);

@@ -1,6 +1,6 @@
 /**
- * Checks the default values of new schemas. Schemas that are already registered may have wrong
- * ones.
+ * Checks that the default values of Avro fields match their types. It is used for new schemas only,
+ * because registered ones may have invalid defaults.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';

@@ -60,8 +60,8 @@ const LOGICAL_TYPE_VALIDATORS: Readonly<
 };
 
 /**
- * Returns undefined for a logical type that does not fit the underlying type, because Avro ignores
- * it.
+ * Returns the `logicalType` in `props`. Returns undefined if it is unknown or does not fit the
+ * underlying type, because Avro then ignores it.
  */
 function findValidLogicalType(props: JsonObject, type: AvroType): string | undefined {
   const name = props.get('logicalType');
@@ -78,7 +78,7 @@ function isDecimal(type: AvroType, props: JsonObject): boolean {
   if (type.kind === 'bytes') return true;
   if (type.kind !== 'fixed') return false;
 
-  // One bit holds the sign.
+  // The number of decimal digits that fit into `size` bytes, of which one bit holds the sign.
   const maxPrecision = Math.floor(Math.log10(2) * (8 * type.size - 1));
   return precision <= maxPrecision;
 }

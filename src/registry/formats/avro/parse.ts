@@ -32,15 +32,15 @@ import {
 export interface AvroParseResult {
   readonly type: AvroType;
   /**
-   * The names of the types that references define. The canonical text does not repeat their
-   * definitions.
+   * The full names of the types that the referenced schemas define. When this schema is printed,
+   * these types appear by name only.
    */
   readonly referencedNames: readonly string[];
 }
 
 /**
- * Without `shouldValidate`, a schema may have any defaults and names, such as the hyphens that
- * Debezium writes in namespaces.
+ * Parses a schema, which may use the types of `referencedSchemas`. Without `shouldValidate`, it may
+ * have any defaults and names, such as the hyphens that Debezium writes in namespaces.
  */
 export function parseAvroSchema(
   text: string,
@@ -56,8 +56,8 @@ export function parseAvroSchema(
 }
 
 /**
- * The names of the types that a schema uses but does not define, as it writes them. An invalid
- * schema has none.
+ * The names of the types that a schema uses but does not define, spelled as in the schema. Returns
+ * an empty list for an invalid schema.
  */
 export function findUndefinedAvroTypeNames(text: string): readonly string[] {
   try {
@@ -391,7 +391,10 @@ class Parser {
     if (problem !== undefined) throw new InvalidSchema(problem);
   }
 
-  /** A type may be defined twice if both definitions are equal. */
+  /**
+   * Registers a type under its full name, and returns the registered type. A name may be defined
+   * twice if both definitions are equal.
+   */
   #defineType(type: NamedType): NamedType {
     const name = toFullName(type.name);
     const existingType = this.#typesByName.get(name);

@@ -38,7 +38,8 @@ const AS_WRITTEN_STYLE: AvroPrintStyle = {
 };
 
 /**
- * Prints the definition of each type where it first appears, except for those in `definedNames`.
+ * Prints a type as JSON. A named type is defined where it first appears; those in `definedNames`
+ * appear by name only.
  */
 export function printSchema(
   type: AvroType,
@@ -179,7 +180,6 @@ class Printer {
   }
 }
 
-/** Like `printAliases`, returns an empty text if there is nothing to print. */
 const printStringMember = (member: string, text: string | undefined): string =>
   text === undefined ? '' : `,"${member}":${printString(text)}`;
 
@@ -206,7 +206,10 @@ const TYPE_KEYWORDS = new Set([
   'null',
 ]);
 
-/** The name as a schema in that namespace refers to it. */
+/**
+ * The name by which a schema in `namespace` refers to the type: the simple name if that is
+ * unambiguous, or else the full name.
+ */
 function toRelativeName(name: AvroName, namespace: string | undefined): string {
   const canOmitNamespace =
     name.namespace !== undefined &&

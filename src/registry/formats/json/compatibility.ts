@@ -494,8 +494,8 @@ class Comparison {
 }
 
 /**
- * Follows only one `$ref`. Like Confluent's registry, it stops even if the target is a reference
- * again.
+ * Returns the target of a `$ref`, or any other schema unchanged. Like Confluent's registry, it
+ * follows only one `$ref`, even if the target is a reference again.
  */
 const dereference = (schema: JsonSchema): JsonSchema =>
   schema.kind === 'reference' ? schema.getTarget() : schema;

@@ -20,7 +20,7 @@ const DRAFT_URI_PATTERNS: readonly (readonly [RegExp, JsonSchemaDraft])[] = [
 
 const META_SCHEMA_PATTERN = /^https?:\/\/json-schema\.org\/(?:draft|schema)/;
 
-/** The draft that a schema names. */
+/** The draft that `$schema` declares, or undefined if it is missing or unknown. */
 export function detectJsonSchemaDraft(json: Json): JsonSchemaDraft | undefined {
   const schemaUri = isObject(json) ? json.get('$schema') : undefined;
   if (typeof schemaUri !== 'string') return undefined;
@@ -48,7 +48,10 @@ const MAX_BASE_URI_LENGTH = 2000;
 export class SchemaDocuments {
   readonly mainDocument: ScopedSchema;
   readonly #referencedSchemas: ReferencedSchemas;
-  /** The names of references, as they are written and as absolute URIs. */
+  /**
+   * Maps each way in which a `$ref` may spell a referenced schema (`name`, `./name` or the absolute
+   * URI) to the name of the reference.
+   */
   readonly #referenceNameBySpelling = new Map<string, string>();
   readonly #documentsByName = new Map<string, ScopedSchema>();
   /** Schemas by the URI in their `$id`, or by their anchor. */
@@ -65,7 +68,10 @@ export class SchemaDocuments {
     }
   }
 
-  /** The scope of a schema within a document. */
+  /**
+   * Returns the scope that applies inside `json`: a new one if its `$id` sets a base URI, or else
+   * `scope`.
+   */
   enterScope(json: JsonObject, scope: DocumentScope): DocumentScope {
     const id = readId(json, scope.draft);
     if (id === undefined || id.startsWith('#')) return scope;
@@ -86,7 +92,8 @@ export class SchemaDocuments {
     if (document !== undefined) return this.#resolveFragment(document, fragment, reference);
 
     if (META_SCHEMA_PATTERN.test(reference)) return undefined;
-    // Fetching would let anyone who registers a schema send requests from the broker.
+    // Refuses to fetch a remote schema, because anyone who registers a schema could then make the
+    // broker send requests.
     if (/^https?:/i.test(uri)) {
       throw new InvalidSchema(`Remote schema reference fetching over HTTP(S) is disabled: ${uri}`);
     }

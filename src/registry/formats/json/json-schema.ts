@@ -41,7 +41,7 @@ class ParsedJsonSchema implements ParsedSchema {
     return this.text;
   }
 
-  /** JSON schemas have no other formats. */
+  /** The query parameter `format` has no effect on JSON schemas. */
   toFormat(): undefined {
     return undefined;
   }

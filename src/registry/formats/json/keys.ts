@@ -1,4 +1,7 @@
-/** Computes keys to find schemas with the same text. */
+/**
+ * Computes keys that are equal for schemas with the same JSON, whatever the order of their
+ * properties.
+ */
 import { createHash } from 'node:crypto';
 import { isArray, isObject, type Json, printJson } from '../../../basics/json-text.ts';
 

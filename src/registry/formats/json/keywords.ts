@@ -8,7 +8,7 @@ import {
   type JsonObject,
 } from '../../../basics/json-text.ts';
 
-/** A schema as it is written. `path` is for messages. */
+/** The JSON object of a schema, and its location in the document for error messages. */
 export interface RawSchema {
   readonly json: JsonObject;
   readonly path: string;

@@ -90,7 +90,10 @@ type CommonFields = Pick<JsonSchema, 'hasDefault' | 'connectType' | 'getKey'>;
 
 const WITHOUT_ANNOTATIONS = { hasDefault: false, connectType: undefined };
 
-/** One schema in its document. */
+/**
+ * The JSON of one schema, with its scope in the document and the fields that all parts loaded from
+ * it share.
+ */
 interface SchemaSource extends RawSchema {
   readonly scope: DocumentScope;
   readonly commonFields: CommonFields;
@@ -131,7 +134,6 @@ class Loader {
     }
     if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
 
-    // Schemas with the same key have the same text.
     const getKey = (): string => this.#keyCache.getKey(json);
     const source: SchemaSource = {
       json,

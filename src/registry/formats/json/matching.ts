@@ -1,4 +1,7 @@
-/** Pairs the alternatives of two schemas. */
+/**
+ * Pairs the subschemas of two `allOf`, `anyOf` or `oneOf` lists one to one (maximum bipartite
+ * matching).
+ */
 
 interface MatchingOptions<T> {
   readonly getKey: (item: T) => string;

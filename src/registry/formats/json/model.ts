@@ -6,9 +6,12 @@ import type { JsonNumber } from '../../../basics/json-text.ts';
 
 interface SchemaBase {
   readonly hasDefault: boolean;
-  /** Kafka Connect's type of the value. */
+  /** The value of the keyword `connect.type`, which Kafka Connect adds to name its own type. */
   readonly connectType: string | undefined;
-  /** Schemas with the same key have the same text. */
+  /**
+   * Returns a key that is used to find equal subschemas. Schemas with the same key have the same
+   * JSON.
+   */
   readonly getKey: () => string;
 }
 
@@ -67,7 +70,7 @@ export interface ObjectSchema extends SchemaBase, ContentModel {
   readonly dependentSchemas: ReadonlyMap<string, JsonSchema>;
 }
 
-/** The texts of the allowed values. */
+/** A schema with `const` or `enum`. `values` holds the allowed values as JSON texts. */
 export interface ConstOrEnumSchema extends SchemaBase {
   readonly kind: 'const' | 'enum';
   readonly values: ReadonlySet<string>;

@@ -307,7 +307,6 @@ class Comparison {
 
 type TypedField = Pick<ProtoField, 'label' | 'type'>;
 
-/** Labels differ only if both fields have one. */
 const haveDifferentLabels = (writerField: TypedField, readerField: TypedField): boolean =>
   writerField.label !== readerField.label &&
   writerField.label !== undefined &&

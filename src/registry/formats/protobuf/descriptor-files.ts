@@ -1,6 +1,6 @@
 /**
- * More files that schemas can import without a reference. Their messages describe schemas, so
- * records rarely contain them.
+ * Protobuf's own files that describe schemas, such as `descriptor.proto`, by import path. Schemas
+ * can import them without registering a reference.
  */
 
 export const DESCRIPTOR_FILES: Readonly<Record<string, string>> = {

@@ -22,7 +22,7 @@ export interface ProtoOption {
   readonly value: ProtoValue;
 }
 
-/** Both ends are included. */
+/** A range of field or enum numbers, including both ends. */
 export interface NumberRange {
   readonly from: number;
   readonly to: number;
@@ -32,13 +32,19 @@ export type FieldLabel = 'optional' | 'required' | 'repeated';
 
 export interface ProtoField {
   readonly label?: FieldLabel;
-  /** As written. Maps are `map<string, int32>`. */
+  /**
+   * The type's name as the file writes it, not resolved. For a map, a text such as `map<string,
+   * int32>`.
+   */
   readonly type: string;
   readonly name: string;
   readonly number: number;
-  /** With `default` and `json_name` last, as `moveDefaultAndJsonNameLast` orders them. */
+  /** The options in brackets after the field. `default` and `json_name` come last. */
   readonly options: readonly ProtoOption[];
-  /** A group declares a message and a field at once. */
+  /**
+   * Set if the field is a proto2 group: the message that the group declares together with the
+   * field.
+   */
   readonly group?: ProtoMessage;
 }
 
@@ -50,7 +56,7 @@ export interface Oneof {
 
 export interface ReservedStatement {
   readonly values: readonly (number | NumberRange | string)[];
-  /** Editions write reserved names without quotes. */
+  /** Whether the reserved names have no quotes, as in files with an `edition`. */
   readonly areUnquoted?: boolean;
 }
 
@@ -140,8 +146,8 @@ export function parseMapType(
 }
 
 /**
- * The text of an option that is not an extension, or undefined if the option is absent. The last
- * one counts.
+ * The value of the option `name` as text, or undefined if it is absent or not a scalar. Extension
+ * options are ignored. If the option is repeated, the last one counts.
  */
 export function findOptionText(options: readonly ProtoOption[], name: string): string | undefined {
   const value = options.findLast(
@@ -154,7 +160,10 @@ export function findOptionText(options: readonly ProtoOption[], name: string): s
 
 const PSEUDO_OPTION_NAMES: ReadonlySet<string> = new Set(['default', 'json_name']);
 
-/** The options of a field: the default value and the JSON name follow all others. */
+/**
+ * Moves `default` and `json_name` to the end of a field's options. `type` is the field's type,
+ * which decides whether the default is quoted.
+ */
 export function moveDefaultAndJsonNameLast(
   type: string,
   options: readonly ProtoOption[],

@@ -82,7 +82,10 @@ class DecodedDescriptor {
     return this.getValues(name).map((value) => read(new DecodedDescriptor(value)));
   }
 
-  /** A repeated option becomes several options. */
+  /**
+   * The options of the described element. A repeated option becomes one option for each of its
+   * values.
+   */
   get options(): ProtoOption[] {
     const options = this.#entries.get('options');
     if (!(options instanceof Map)) return [];
@@ -101,7 +104,10 @@ class DecodedDescriptor {
   }
 }
 
-/** `types` are the well-known types, which include FileDescriptorProto itself. */
+/**
+ * Decodes a serialized FileDescriptorProto. `types` must be the well-known types, which define that
+ * message.
+ */
 export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
   const type = types.getTypeByName('google.protobuf.FileDescriptorProto');
   if (type === undefined) throw new InvalidSchema('The type of descriptors is missing');
@@ -269,8 +275,9 @@ function readRange(range: DecodedDescriptor, endAdjustment: number): number | Nu
 }
 
 /**
- * In an option of Confluent, puts the value of the parameters `precision` and `scale` before their
- * key, because Confluent's converters write decimals in that order.
+ * If `value` is a Confluent option with `params`, such as `confluent.field_meta`, reorders the
+ * entries `precision` and `scale` to `{ value, key }`. Confluent's converters write decimals in
+ * that order.
  */
 function reorderMetadataParams(value: ProtoValue): ProtoValue {
   if (!(value instanceof Map)) return value;

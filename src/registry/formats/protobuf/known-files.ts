@@ -1,6 +1,6 @@
 /**
- * Files that schemas can import without a reference, as in Confluent's registry. They contain no
- * options for compilers.
+ * The `.proto` files that schemas can import without a reference, as in Confluent's registry, by
+ * import path. Options for code generators, such as `java_package`, are left out.
  */
 
 export const WELL_KNOWN_FILES: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes messages whose types are known from a schema. Messages are maps of their
- * fields, as in options.
+ * Encodes and decodes messages whose types are known from a schema. A decoded message is a map from
+ * field names to `ProtoValue`s, the type that also holds the values of options.
  */
 import { Buffer } from 'node:buffer';
 import { appendToMultiMap } from '../../../basics/map-entries.ts';

@@ -9,8 +9,8 @@ const isMap = (value: ProtoValue | undefined): value is MessageFields => value i
 const isList = (value: ProtoValue): value is readonly ProtoValue[] => Array.isArray(value);
 
 /**
- * `isBytesField`: the options are those of a field of bytes, whose default value is not a number,
- * even if it looks like one.
+ * Returns the options sorted by name and in normalized form. Set `isBytesField` for the options of
+ * a `bytes` field: its default value is left as it is, even if it looks like a number.
  */
 export function normalizeOptions(
   options: readonly ProtoOption[],

@@ -25,7 +25,10 @@ import { type DeclaredType, qualifyName, type TypeScope } from './scope.ts';
 export const SCALAR_TYPE_PATTERN =
   /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
 
-/** Throws if a type does not exist. */
+/**
+ * Returns the file with sorted imports, fields and options, and with fully qualified type names.
+ * Throws an InvalidSchema if a type cannot be resolved.
+ */
 export function normalizeProtoFile(file: ProtoFile, types: TypeScope): ProtoFile {
   const { syntax, ...otherProperties } = file;
   const scopeName = file.package ?? '';
@@ -153,7 +156,7 @@ function resolveType(type: string, scopeName: string, types: TypeScope): Declare
   return declaredType;
 }
 
-/** One declaration for each extended message. */
+/** Merges the `extend` blocks that extend the same message into one. */
 function normalizeExtends(
   extendBlocks: readonly ExtendBlock[],
   scopeName: string,
@@ -187,7 +190,7 @@ function normalizeEnum(enumType: ProtoEnum, scopeName: string, types: TypeScope)
   };
 }
 
-/** One statement for each number, range and name. */
+/** Splits the `reserved` statements into one for each number, range and name, and sorts them. */
 function normalizeReserved(statements: ProtoMessage['reserved']): ProtoMessage['reserved'] {
   const singleValueStatements = statements.flatMap((statement) =>
     statement.values.map((value) => ({

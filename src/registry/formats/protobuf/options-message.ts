@@ -8,7 +8,8 @@ import type { NamedType, TypeScope } from './scope.ts';
 const isMap = (value: ProtoValue): value is MessageFields => value instanceof Map;
 
 /**
- * `type`: the message, such as google.protobuf.FieldOptions. Leaves out options that are not known.
+ * Builds an options message of `type`, such as google.protobuf.FieldOptions. Leaves out options
+ * that are neither a field nor a known extension of that type.
  */
 export function buildOptionsMessage(
   options: readonly ProtoOption[],

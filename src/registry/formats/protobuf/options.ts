@@ -67,7 +67,10 @@ function parseList(scanner: ProtoScanner, depth: number): ProtoValue {
   return values;
 }
 
-/** A field that occurs several times has a list of values. */
+/**
+ * Parses the fields of a message value up to `closingToken`. A field that occurs several times gets
+ * a list of values.
+ */
 function parseMessageLiteral(
   closingToken: string,
   scanner: ProtoScanner,
@@ -99,7 +102,10 @@ const concatValues = (firstValue: ProtoValue, secondValue: ProtoValue): ProtoVal
     Array.isArray(item) ? (item as ProtoValue[]) : [item],
   );
 
-/** The name of an extension, or the URL of a type, keeps its brackets. */
+/**
+ * Parses the name of a field in a message value. The name of an extension, or the URL of a type, is
+ * returned with its brackets.
+ */
 function parseFieldName(scanner: ProtoScanner): string {
   if (!scanner.tryConsume('[')) return scanner.readWord('the name of a field');
   const name = scanner.readUrl('the name of an extension');

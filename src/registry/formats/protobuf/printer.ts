@@ -20,7 +20,7 @@ import {
   type Visibility,
 } from './file.ts';
 
-/** Lines without their indentation by the enclosing block. */
+/** The lines of a printed element. The enclosing block adds its indentation later. */
 type Lines = readonly string[];
 
 export function printProtoFile(file: ProtoFile): string {
@@ -191,7 +191,10 @@ function printOption({ path, value }: ProtoOption): string[] {
   return surroundLines(`${name} = `, valueLines, '');
 }
 
-/** A single item stays on the line of its brackets. */
+/**
+ * Prints `[…]` with each item on a line of its own. A single item stays on the line of its
+ * brackets.
+ */
 function printList(items: readonly Lines[]): string[] {
   return items.length === 1
     ? surroundLines('[', items[0] ?? [], ']')

@@ -1,4 +1,4 @@
-/** Schemas of Protocol Buffers. */
+/** Protobuf schemas as Confluent's registry stores and compares them. */
 import { Buffer } from 'node:buffer';
 import { DecodeError } from '../../../wire/decode-error.ts';
 import {

@@ -64,7 +64,9 @@ export class ProtoScanner {
     return nextCharacter === '"' || nextCharacter === "'";
   }
 
-  /** `description` describes the word in errors. */
+  /**
+   * Reads the next token that matches `pattern`. If there is none, throws "expected `description`".
+   */
   readWord(description: string, pattern = WORD_PATTERN): string {
     this.peek();
     return (
@@ -73,12 +75,15 @@ export class ProtoScanner {
     );
   }
 
-  /** A name that may have whitespace and comments around its dots. */
+  /** Reads a dotted name, which may have whitespace and comments around its dots. */
   readFullName(description: string): string {
     return this.readRestOfName(this.readWord(description));
   }
 
-  /** `firstWord`: the word with which the name begins. */
+  /**
+   * Reads the remaining parts of a dotted name whose `firstWord` has been read, and returns the
+   * whole name.
+   */
   readRestOfName(firstWord: string): string {
     let name = firstWord;
     let lastWord = firstWord;
@@ -105,8 +110,8 @@ export class ProtoScanner {
   }
 
   /**
-   * Reads `010` as ten, as the parser of Confluent's registry (Wire) does. protoc reads it as
-   * octal.
+   * Reads a decimal or hexadecimal 32-bit integer. `010` is ten, as in the parser of Confluent's
+   * registry (Wire), although protoc reads it as octal.
    */
   readInteger(): number {
     const word = this.readWord('a number');
@@ -120,7 +125,7 @@ export class ProtoScanner {
     return this.fail(`expected a 32-bit integer but found '${word}'`);
   }
 
-  /** Joins adjacent strings. */
+  /** Reads a quoted string and resolves its escapes. Adjacent strings are joined. */
   readString(): string {
     if (!this.isAtString()) this.fail(`expected a string but found ${this.#describeNextToken()}`);
     const parts: string[] = [];

@@ -6,7 +6,7 @@ import { InvalidSchema } from '../format.ts';
 import type { Declarations, ProtoEnum, ProtoField, ProtoMessage, ProtoFile } from './file.ts';
 
 export interface NamedType {
-  /** Includes the package. */
+  /** The full name, such as `shop.Order.Line`. */
   readonly name: string;
   readonly message?: ProtoMessage;
   readonly enum?: ProtoEnum;
@@ -17,10 +17,13 @@ export interface DeclaredType extends NamedType {
 }
 
 export interface DeclaredExtension {
-  /** Includes the package. */
+  /** The full name of the extension field, with its package and enclosing messages. */
   readonly name: string;
   readonly field: ProtoField;
-  /** The message that the field extends, as written in `scope`. */
+  /**
+   * The name of the message that the field extends, as written. It has to be resolved relative to
+   * `scope`.
+   */
   readonly extendee: string;
   readonly scope: string;
 }
@@ -45,7 +48,10 @@ export class TypeScope {
   readonly #typesByName = new Map<string, DeclaredType>();
   readonly #extensionsByName = new Map<string, DeclaredExtension>();
 
-  /** Of two declarations with the same name, the one in the later file counts. */
+  /**
+   * Indexes the declarations of `files`. Of two with the same name, the one in the later file
+   * counts.
+   */
   constructor(files: Iterable<ProtoFile>, parentScope?: TypeScope) {
     this.#parentScope = parentScope;
     for (const file of files) this.#addDeclarations(file, file.package ?? '', file);
@@ -75,7 +81,7 @@ export class TypeScope {
     }
   }
 
-  /** `scopeName`: the package or message that contains the name. */
+  /** Finds the type that `name` means when it is written in the package or message `scopeName`. */
   resolveType(name: string, scopeName: string): DeclaredType | undefined {
     return resolveName(name, scopeName, (fullName) => this.getTypeByName(fullName));
   }
@@ -91,7 +97,7 @@ export class TypeScope {
     );
   }
 
-  /** `name`: with the package, and without a leading dot. */
+  /** Finds a type by its full name, which includes the package and has no leading dot. */
   getTypeByName(name: string): DeclaredType | undefined {
     return this.#typesByName.get(name) ?? this.#parentScope?.getTypeByName(name);
   }
@@ -104,7 +110,10 @@ export class TypeScope {
 const getOuterScope = (scope: string): string =>
   scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
 
-/** Searches the innermost scope first. A name with a leading dot is complete. */
+/**
+ * Looks up `name` in `scopeName`, and then in each enclosing scope. A name with a leading dot is
+ * fully qualified, and is looked up only as it is.
+ */
 function resolveName<T>(
   name: string,
   scopeName: string,

@@ -23,7 +23,8 @@ import { qualifyName, type TypeScope } from './scope.ts';
 
 const FILE_DESCRIPTOR_TYPE = 'google.protobuf.FileDescriptorProto';
 /**
- * A placeholder. Libraries that load the descriptor replace it with their own name for the file.
+ * The file name in the descriptor. It is a placeholder, which libraries that load the descriptor
+ * replace with their own name for the file.
  */
 const FILE_NAME = 'default';
 
@@ -37,7 +38,10 @@ export function encodeDescriptor(file: ProtoFile, types: TypeScope): Buffer {
 
 type DescriptorFields = Readonly<Record<string, ProtoValue | number | boolean | undefined>>;
 
-/** Leaves out what is undefined or empty. */
+/**
+ * Converts a plain object to the map that `encodeMessage` takes. Leaves out undefined, false and
+ * empty lists.
+ */
 function toMessageFields(content: DescriptorFields): MessageFields {
   const entries = Object.entries(content).flatMap(([name, value]): [string, ProtoValue][] => {
     if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) {
@@ -143,8 +147,8 @@ class DescriptorBuilder {
           proto3_optional: optionalFields.includes(field),
         }),
       ),
-      // The messages for map entries are last, because the message indexes in records do not count
-      // them.
+      // The synthetic messages for map entries come last. Records identify a nested message by its
+      // index among the declared ones, so these must keep their positions.
       nested_type: [
         ...[...message.messages, ...groups].map((nestedType) =>
           this.#buildMessage(nestedType, scopeName),
@@ -321,7 +325,9 @@ function toMapEntryName(fieldName: string): string {
   return `${pascalCaseName}Entry`;
 }
 
-/** Bytes are escaped as in C. Integers are decimal. */
+/**
+ * Formats a default value for a descriptor: bytes with the escapes of C, and integers in decimal.
+ */
 function formatDefault(value: string, type: string): string {
   if (type === 'bytes') {
     return value.replaceAll(/[^ -~]|["'\\]/g, (character) => {

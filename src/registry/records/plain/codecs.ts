@@ -1,8 +1,14 @@
-/** The codec for each format of data that names no schema. */
+/**
+ * Creates the codecs for keys and values whose bytes carry no id of a schema in a registry, so that
+ * the user has to give their format.
+ */
 import type { RecordCodec, SchemaWithReferences } from '../codec.ts';
 import type { DataFormat, WrapperFormatName } from './data-format.ts';
 
-/** Loads only the code for this format. Rejects if the format's schema cannot be used. */
+/**
+ * Creates the codec for a format and its wrappers, importing only the code that they need. Rejects
+ * if the format's schema cannot be used.
+ */
 export async function loadFormatCodec(format: DataFormat): Promise<RecordCodec> {
   let codec = await loadInnerCodec(format);
   for (const wrapper of format.wrappers.toReversed()) {

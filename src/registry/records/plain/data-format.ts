@@ -7,7 +7,7 @@ import type { SchemaWithReferences } from '../codec.ts';
 
 const NUMBER_FORMAT_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
 
-/** The formats that need no file. */
+/** The formats that need no `.proto` or `.avsc` file. */
 export const SCHEMALESS_FORMAT_NAMES = [
   'text',
   'json',
@@ -50,8 +50,8 @@ const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The inverse of `stringifyDataFormat`. A wrapper without an inner format contains text. Throws an
- * Error that lists the formats.
+ * Parses a format such as `gzip:json` or `order.proto#Order`. After a wrapper without an inner
+ * format, `text` is assumed. For an unknown name, throws an Error that suggests valid ones.
  */
 export function parseDataFormat(text: string): DataFormat {
   const parts = text.split(':');
@@ -121,10 +121,16 @@ const isScalar = ({ wrappers, name }: DataFormat): boolean =>
 export const isPlainTextFormat = (format: DataFormat): boolean =>
   format.name === 'text' && isScalar(format);
 
-/** What people read and search for, from the JSON that the format's codec has decoded. */
+/**
+ * Converts a codec's JSON to the text that users see and search: a scalar loses its quotation
+ * marks, and other JSON is unchanged.
+ */
 export const jsonToDisplayText = (format: DataFormat, json: string): string =>
   isScalar(format) && json.startsWith('"') ? (JSON.parse(json) as string) : json;
 
-/** The JSON that the format's codec encodes, from what people have typed. */
+/**
+ * Converts what a user has typed to the JSON that the codec encodes: a scalar is put in quotation
+ * marks.
+ */
 export const displayTextToJson = (format: DataFormat, text: string): string =>
   isScalar(format) ? JSON.stringify(text) : text;

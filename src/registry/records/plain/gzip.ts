@@ -18,7 +18,10 @@ const INPUT_CHUNK_BYTES = 4096;
 const TRAILER_BYTES = 8;
 const MIN_GZIP_BYTES = 20;
 
-/** Where a member of a gzip file ends. */
+/**
+ * Where a member (one of the concatenated streams in gzip data) ends, in the compressed data and in
+ * the decompressed content.
+ */
 interface MemberEnd {
   readonly compressedPosition: number;
   readonly contentPosition: number;

@@ -1,6 +1,6 @@
 /**
- * Converts the numbers of Kafka's own serializers, which are big-endian. JSON may have them as
- * strings, too.
+ * Converts the big-endian numbers of Kafka's own serializers, such as LongSerializer. When
+ * encoding, a number in quotes is accepted, too.
  */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { type Json, JsonNumber } from '../../../basics/json-text.ts';
@@ -55,7 +55,7 @@ function parseInteger(json: Json, bits: number): bigint {
   return value;
 }
 
-/** `round` returns the nearest value of the type. */
+/** Parses a number, or NaN or Infinity. `round` converts it to the nearest float or double. */
 function parseFloatingPoint(
   json: Json,
   displayName: string,

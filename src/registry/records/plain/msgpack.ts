@@ -70,7 +70,10 @@ class Unpacker {
     return text;
   }
 
-  /** The first byte tells the type, and the size of the value or of its length. */
+  /**
+   * Reads one value, and returns it as JSON. Its first byte tells the type, and the size of the
+   * value or of its length.
+   */
   #readValue(depth: number): string {
     if (depth > MAX_DEPTH) throw new Error(`more than ${MAX_DEPTH} arrays and maps are nested`);
     const typeByte = this.#readUnsigned(1);
@@ -196,7 +199,10 @@ function* encodeValue(json: Json, path: string): Generator<Uint8Array> {
   }
 }
 
-/** `fixTypeByte` and `sizedTypeByte` are the first bytes for up to 15 and up to 65,535 items. */
+/**
+ * Encodes the header of an array or map. `fixTypeByte` and `sizedTypeByte` are the type bytes for
+ * up to 15 and up to 65,535 items.
+ */
 function encodeCollectionHeader(
   fixTypeByte: number,
   sizedTypeByte: number,
@@ -286,7 +292,7 @@ function parseBinary(json: Json, path: string): Uint8Array {
   }
 }
 
-/** A time without a zone is UTC. */
+/** Converts an ISO 8601 time to MessagePack's timestamp extension. A time without a zone is UTC. */
 function parseTimestamp(json: Json, path: string): ExtData {
   const text = requireString(json, path);
   const nanos =

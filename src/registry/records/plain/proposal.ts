@@ -12,8 +12,9 @@ const MIN_PROTOBUF_FIELDS = 6;
 const MAX_PROTOBUF_FIELD_NUMBER = 200;
 
 /**
- * Returns undefined for text, and unless all samples agree. The caller leaves out data whose schema
- * the registry has, because a schema's id and three bytes also look like a Long.
+ * Guesses a binary format that fits all samples. Returns undefined if there is none, or if all are
+ * text. Do not pass data that begins with the id of a registered schema: that prefix and three more
+ * bytes look like a Long.
  */
 export function guessDataFormat(
   allSamples: Samples,
@@ -39,8 +40,8 @@ const isGzip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
 
 /**
- * Guesses an integer type if the highest bytes of all samples are 0x00 or 0xff, since numbers in
- * practice rarely need them.
+ * Guesses `integer`, `long` or `double`. Samples count as integers if their highest bytes are 0x00
+ * or 0xff, since numbers in practice rarely need these bytes.
  */
 function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
   const views = samples.map(toDataView);
@@ -66,8 +67,8 @@ function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
 }
 
 /**
- * Returns NaN unless the eight bytes that begin `bytesFromEnd` bytes before the end are a likely
- * time.
+ * Reads the eight bytes that begin `bytesFromEnd` bytes before the end as a timestamp. Returns NaN
+ * unless it lies between EARLIEST_MS and LATEST_MS.
  */
 function readPlausibleTime(bytes: Uint8Array, bytesFromEnd: number): number {
   if (bytes.length <= bytesFromEnd) return Number.NaN;
@@ -119,7 +120,7 @@ function guessStructuredFormat(samples: Samples): DataFormat['name'] | undefined
   return isLikelyProtobuf ? 'raw-protobuf' : undefined;
 }
 
-/** A map whose first key is a short name. */
+/** Whether the bytes begin like a MessagePack map whose first key is a short name. */
 function isMessagePackMap(bytes: Uint8Array): boolean {
   const [typeByte = 0] = bytes;
   if (typeByte !== 0xde && (typeByte <= 0x80 || typeByte > 0x8f)) return false;
@@ -132,7 +133,10 @@ function isMessagePackMap(bytes: Uint8Array): boolean {
   return /^[\w$@.-]+$/.test(firstKey);
 }
 
-/** Returns 0 unless the fields have small numbers in ascending order, as serializers write them. */
+/**
+ * Counts the top-level fields. Returns 0 unless the bytes parse as Protobuf, with small field
+ * numbers in ascending order, as serializers write them.
+ */
 function countProtobufFields(bytes: Uint8Array): number {
   let count = 0;
   let previousNumber = 0;

@@ -17,7 +17,7 @@ import type { RecordCodec } from '../codec.ts';
 import { formatDouble, formatFloat } from '../numbers.ts';
 import { tryDecodePrintableText } from '../utf8.ts';
 
-/** The limit of Protobuf's own parsers. */
+/** The deepest nesting of messages that is decoded. Protobuf's own parsers have the same limit. */
 const MAX_DEPTH = 100;
 
 export const RAW_PROTOBUF_CODEC: RecordCodec = {
@@ -30,7 +30,10 @@ export const RAW_PROTOBUF_CODEC: RecordCodec = {
   buildExample: () => '{}',
 };
 
-/** A field that occurs several times is an array. */
+/**
+ * Returns a JSON object whose keys are the field numbers. A field that occurs several times is an
+ * array.
+ */
 function formatMessage(data: Uint8Array, depth: number): string {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} messages are nested`, 0);
 

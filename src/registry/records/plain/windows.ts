@@ -19,12 +19,16 @@ type WindowMember = 'start' | 'end' | 'sequence';
 
 interface WindowLayout {
   readonly sizeBytes: number;
-  /** The position of each member after the key, in the order of the JSON. */
+  /**
+   * The byte position of each member, counted from the end of the inner key. The members are listed
+   * in the order in which JSON prints them.
+   */
   readonly members: readonly (readonly [WindowMember, number])[];
 }
 
 /**
- * The end of a time window is not stored, because the application knows the size of its windows.
+ * What Kafka Streams appends to the key for each kind of window. It stores no end for a time
+ * window, because the application knows the size of its windows.
  */
 const LAYOUTS: Readonly<Record<Exclude<WrapperFormatName, 'gzip'>, WindowLayout>> = {
   'time-window': { sizeBytes: 8, members: [['start', 0]] },
