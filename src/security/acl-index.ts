@@ -8,7 +8,10 @@ import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-ran
 
 export interface IndexedAcl extends Acl {
   readonly isDeny: boolean;
-  /** Set if the host is an address range (KIP-1276). */
+  /**
+   * Tests whether a client's address is in the ACL's range (KIP-1276). Undefined if the ACL's host
+   * is no range.
+   */
   readonly matchesAddress: AddressRangeMatcher | undefined;
 }
 
@@ -31,7 +34,7 @@ export function toIndexedAcl(acl: Acl): IndexedAcl {
   };
 }
 
-/** An invalid range matches no address. */
+/** Returns the matcher for the ACL's address range. An invalid range matches no address. */
 function parseHostRange({ host }: Acl): AddressRangeMatcher {
   const result = parseAddressRange(host);
   return 'isInRange' in result ? result.isInRange : () => false;
@@ -112,7 +115,10 @@ export class AclIndex {
     return keys.filter((key) => this.#aclsByKey.has(key));
   }
 
-  /** The patterns that match the name, in Apache Kafka's order. */
+  /**
+   * The patterns that match the name, in Apache Kafka's order: the literal name, the prefixes from
+   * longest to shortest, the wildcard.
+   */
   findMatchingPatterns(name: string): readonly AclsOfPattern[] {
     const cachedPatterns = this.#patternCache.get(name);
     if (cachedPatterns !== undefined) return cachedPatterns;
@@ -142,7 +148,8 @@ export class AclIndex {
       const isMatch = sharedLength === prefix.length;
       if (isMatch) prefixes.push(prefix);
 
-      // Any further match lies within the shared part, so the search skips all prefixes in between.
+      // Any shorter matching prefix is also a prefix of the text that `name` and `prefix` have in
+      // common. So the search continues from that text, and skips the entries in between.
       upperBound = name.slice(0, isMatch ? sharedLength - 1 : sharedLength);
     }
 

@@ -23,8 +23,8 @@ export const getChildNodes = (node: Asn1Node | undefined): readonly Asn1Node[] =
   Array.isArray(node?.value) ? node.value : [];
 
 /**
- * node-forge decodes the values of this type to text, unlike all others, so `readNodeBytes` encodes
- * them again.
+ * The ASN.1 type BMPString. node-forge decodes its values to text, unlike those of other types, so
+ * `readNodeBytes` encodes them again.
  */
 const BMP_STRING = 30;
 const UNIVERSAL_TAG_CLASS = 0;

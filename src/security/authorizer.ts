@@ -48,7 +48,10 @@ export interface AuditLog {
 
 export interface AuthorizerOptions extends AuthorizerSettings {
   readonly log: AuditLog;
-  /** Whether the broker imitates a release with ZooKeeper. */
+  /**
+   * Whether the broker imitates a Kafka release with ZooKeeper, whose AclAuthorizer answers
+   * `allowsAny` more leniently.
+   */
   readonly hasZooKeeper?: boolean;
 }
 
@@ -60,8 +63,9 @@ const isAllowed = (rule: AuthorizationRule): boolean =>
 const aclOf = (rule: AuthorizationRule): Acl | undefined =>
   typeof rule === 'string' ? undefined : rule;
 
-// Reports a denial only if it refuses the client: the client named the resource (`kind` is
-// undefined), or the refusal is merely kept out of the log. Other checks only filter results.
+// Whether to tell the `onDenial` listener of a denial. Only those that make a request fail count:
+// normal checks (`kind` is undefined), and those that are merely kept out of the log. Other checks
+// only filter results.
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
   auditContext?.kind === undefined || auditContext.kind === 'denialRefusesQuietly';
 
@@ -73,7 +77,10 @@ interface AclIdentity {
   readonly keys: readonly string[];
 }
 
-/** Implements the interface `Authorizer` of `src/api`. */
+/**
+ * Decides whether a requester may perform an operation on resources. Implements the interface
+ * `Authorizer` of `src/api`.
+ */
 export class StandardAuthorizer {
   readonly allowsAll = false;
   readonly #options: AuthorizerOptions;
@@ -81,7 +88,10 @@ export class StandardAuthorizer {
   readonly #indexByResourceType = new Map<number, AclIndex>();
   /** Cached decisions for resource names that match many patterns. Cleared when an ACL changes. */
   readonly #decisionCache = new Map<string, AuthorizationRule>();
-  /** Cached for each requester. A requester object lives as long as its connection. */
+  /**
+   * Caches the formatted principal and host of each requester. A requester object lives as long as
+   * its connection.
+   */
   readonly #identities = new WeakMap<Requester, AclIdentity>();
   #onDenial: ((denial: AuthorizationDenial) => void) | undefined;
 
@@ -181,7 +191,10 @@ export class StandardAuthorizer {
     return false;
   }
 
-  /** An ALLOW does not count if a DENY applies to the same name or to a prefix of it. */
+  /**
+   * Whether the requester may perform the operation on at least one resource of this type. An ALLOW
+   * does not count if a DENY applies to the same name or to a prefix of it.
+   */
   #hasAllowedResource(
     requester: Requester,
     operation: AclOperation,
@@ -399,7 +412,11 @@ export interface AuthorizerSettings {
   readonly allowsWithoutAcl: boolean;
 }
 
-/** `hasZooKeeper` is true if the broker imitates a release with ZooKeeper. Throws SettingsError. */
+/**
+ * Reads and validates `authorizer.class.name`, `super.users` and `allow.everyone.if.no.acl.found`.
+ * With `hasZooKeeper`, the broker imitates a Kafka release with ZooKeeper, and accepts its
+ * authorizer classes, too. Throws SettingsError.
+ */
 export function readAuthorizerSettings(
   settings: Pick<BrokerConfigs, 'explicit'>,
   { hasZooKeeper }: { readonly hasZooKeeper: boolean },

@@ -43,8 +43,9 @@ const isSameIdentity = (a: TlsIdentity, b: TlsIdentity): boolean =>
   a.certificates === b.certificates;
 
 /**
- * Returns the name of the missing CA if the trust store trusts none of the identities. One trusted
- * identity is enough for a handshake. Without a trust store, nothing is checked.
+ * Checks the key store of the first argument against the trust store of the second. Returns the
+ * name of the missing CA if none of the certificate chains is trusted; one is enough for a
+ * handshake. Without a trust store, nothing is checked.
  */
 function findUntrustedIssuer({ identities }: TlsTerms, { trusted }: TlsTerms): string | undefined {
   if (trusted === undefined) return undefined;

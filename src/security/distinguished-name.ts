@@ -73,7 +73,7 @@ function escapeValue(text: string): string {
   return escapedText.replaceAll(/^[ \r]+|[ \r]+$/g, (space) => space.replaceAll(/./gs, '\\$&'));
 }
 
-/** Additional keywords that Java uses in toString, but not in getName. */
+/** The keywords that Java uses in X500Principal.toString: those of getName, and some more. */
 export const DISPLAY_KEYWORD_BY_OID: Readonly<Record<string, string>> = {
   ...KEYWORD_BY_OID,
   '1.2.840.113549.1.9.1': 'EMAILADDRESS',

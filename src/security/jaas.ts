@@ -171,8 +171,8 @@ class JaasParser {
   }
 
   /**
-   * An error message does not show the text after an unquoted value, because it may be the rest of
-   * that value.
+   * Parses one `name=value` into `options`, and returns the name. Errors do not show the text after
+   * an unquoted value, because it may be the rest of a password.
    */
   #parseOption(options: Map<string, string>, lastOptionName: string): string {
     const [key, equalsSign, value] = this.#tokens.slice(this.#index, this.#index + 3);

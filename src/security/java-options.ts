@@ -1,4 +1,7 @@
-/** The system properties that options of Java set, and the JAAS file that they name. */
+/**
+ * Reads Java system properties (`-Dname=value`) from JVM options, and finds the JAAS file that they
+ * name.
+ */
 import { splitShellWords } from '../basics/shell-words.ts';
 
 export type SystemProperties = ReadonlyMap<string, string>;

@@ -63,7 +63,10 @@ function findSubjectMismatch(pairs: EntryPairs): string | undefined {
   return `Keystore DistinguishedName does not match:  existing=${existingText}, new=${newText}`;
 }
 
-/** When Java compares names, it ignores case and repeated spaces. */
+/**
+ * The certificate's subject in lower case and without repeated spaces, because Java ignores both
+ * when it compares names.
+ */
 const toComparableSubject = (certificate: Buffer): string =>
   readDistinguishedName(certificate)
     .toLowerCase()

@@ -19,8 +19,8 @@ export const LOGIN_MODULES = {
 type Mechanism = keyof typeof LOGIN_MODULES;
 
 /**
- * Java's own modules, such as the one for Kerberos, may appear in a JAAS section, so they do not
- * count as unknown.
+ * The package of the JDK's own login modules, such as the one for Kerberos. They may appear in a
+ * JAAS section, so they do not count as unknown.
  */
 const JDK_MODULE_PREFIX = 'com.sun.security.auth.module.';
 const KNOWN_MODULE_CLASSES: ReadonlySet<string> = new Set(Object.values(LOGIN_MODULES));
@@ -81,7 +81,8 @@ export const withoutJaasUsers = ({ className, options }: JaasModule): JaasModule
 });
 
 /**
- * For a mechanism that has no other source of users. Throws SettingsError if the module is missing.
+ * Returns the passwords by user name, for a mechanism whose users can come only from its login
+ * module. Throws SettingsError if the module is missing.
  */
 export function requirePasswordsByUser(
   module: JaasModule | undefined,

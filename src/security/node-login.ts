@@ -1,6 +1,6 @@
 /**
- * Authenticates this node to others with the login module of its own listener of the same name,
- * like Apache Kafka.
+ * The SASL login with which this node connects to a listener of other nodes. As in Apache Kafka,
+ * the user and password come from the login module of this node's own listener of that name.
  */
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -10,7 +10,7 @@ import { type SaslResponder, createPlainResponder, createScramResponder } from '
 
 export interface NodeLogin {
   readonly mechanism: string;
-  /** Called for each connection. */
+  /** Creates the client side of one SASL exchange. Each connection needs a new one. */
   createResponder(): SaslResponder;
 }
 
@@ -21,7 +21,10 @@ export type NodeMechanismSetting =
   | 'sasl.mechanism.inter.broker.protocol'
   | 'sasl.mechanism.controller.protocol';
 
-/** Throws SettingsError. */
+/**
+ * Reads the mechanism from `setting`, and the user and password from the listener's login module.
+ * Throws SettingsError if the mechanism is not supported, or the user or password is missing.
+ */
 export function createNodeLogin(
   listenerName: string,
   setting: NodeMechanismSetting,

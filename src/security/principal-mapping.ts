@@ -9,11 +9,12 @@ const RULE_PATTERN = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])
 const RULE_LIST_PATTERN = new RegExp(String.raw`\s*(${RULE_PATTERN})\s*(?:,\s*|$)`, 'g');
 const SINGLE_RULE_PATTERN = new RegExp(`^(?:${RULE_PATTERN})`);
 
-/** Returns undefined if the rule does not match. */
+/** Maps a distinguished name to a user name. Returns undefined if the rule does not match. */
 type MappingRule = (name: string) => string | undefined;
 
 /**
- * Throws SettingsError. The returned function throws if no rule matches: the client is then
+ * Parses the rules, and returns a function from a certificate's subject to the user name. Throws
+ * SettingsError for invalid rules. The function throws if no rule matches: the client is then
  * rejected, as in Kafka.
  */
 export function createPrincipalMapper(text: string): (distinguishedName: string) => string {
@@ -99,8 +100,8 @@ interface Match {
 }
 
 /**
- * The arguments of a String.replaceAll callback: the groups, a position, the whole text, and named
- * groups if any.
+ * Converts the arguments of a `String.replaceAll` callback, which are the match, its groups, a
+ * position, the whole text, and named groups if any.
  */
 function toMatch(replacerArgs: readonly unknown[]): Match {
   const positionIndex = replacerArgs.findIndex((argument) => typeof argument === 'number');

@@ -25,8 +25,9 @@ export function createPlainResponder({ username, password }: Login): SaslRespond
 const GS2_HEADER = 'n,,';
 
 /**
- * A broker that rejects the token responds without an error code, but with the reason as a
- * challenge. So the responder throws for any challenge that is not empty.
+ * Creates the client side of OAUTHBEARER. A broker that rejects the token responds without an error
+ * code, but with the reason as a challenge. So the responder throws for any challenge that is not
+ * empty.
  */
 export function createBearerResponder(
   token: string,
@@ -54,8 +55,9 @@ const parseAttributes = (message: string): ReadonlyMap<string, string> =>
   new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]));
 
 /**
- * `hash`: OpenSSL's name. `clientNonce`: printable, without commas. Throws if the server does not
- * know the password.
+ * Creates the client side of SCRAM. `hash` is a name such as `sha256`; `clientNonce` must be
+ * printable, without commas. The responder throws if the server does not prove that it knows the
+ * password.
  */
 export function createScramResponder(
   hash: string,

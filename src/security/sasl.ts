@@ -19,8 +19,8 @@ export interface ListenerSasl {
   /** How long the response to a failed authentication is delayed. */
   readonly failureDelayMs: number;
   /**
-   * Called for each connection, and again for each re-authentication, with the previous identity as
-   * `previousIdentity`.
+   * Starts a SASL authentication: one for each connection, and another for each re-authentication,
+   * which passes the identity that the connection has so far.
    */
   authenticate(previousIdentity?: SaslIdentity): Authentication;
 }
@@ -29,7 +29,10 @@ const ENABLED_MECHANISMS_CONFIG = 'sasl.enabled.mechanisms';
 const BEARER_MECHANISM = 'OAUTHBEARER';
 const MAX_REAUTH_CONFIG = 'connections.max.reauth.ms';
 
-/** Throws SettingsError. */
+/**
+ * Sets up the mechanisms in the listener's `sasl.enabled.mechanisms`. Throws SettingsError if there
+ * is none, or one is unsupported or misconfigured.
+ */
 export function createListenerSasl(
   listenerName: string,
   settings: BrokerConfigs,

@@ -1,6 +1,6 @@
 /**
- * TLS to other nodes, with the stores of this node's own listener of the same name, like Apache
- * Kafka.
+ * Creates the TLS options for connections to a listener of other nodes. As in Apache Kafka, they
+ * use the key store and trust store of this node's own listener of the same name.
  */
 import type { TlsCaller } from '../world/network.ts';
 import type { ListenerTls } from './tls.ts';

@@ -20,8 +20,8 @@ import { readKeyOrTrustStore } from './stores/store.ts';
 
 /**
  * The TLS configs that can change while a node runs. Apache Kafka applies only changes of the
- * stores. The last three are applied here, too, because users of earlier releases may rely on them
- * to keep clients out.
+ * stores. The last three are applied here, too, because users of earlier Blumfeld releases may rely
+ * on them to keep clients out.
  */
 const RECONFIGURABLE_NAMES = [
   'ssl.keystore.type',
@@ -39,17 +39,26 @@ const RECONFIGURABLE_NAMES = [
   'ssl.enabled.protocols',
 ] as const satisfies readonly BrokerConfigName[];
 
-/** The name may have the prefix of a listener. */
+/**
+ * Whether a change of this config applies without a restart. The name may have the prefix of a
+ * listener.
+ */
 export const isReconfigurable = (name: string): boolean =>
   RECONFIGURABLE_NAMES.some((baseName) => baseName === (getListenerConfigBaseName(name) ?? name));
 
-/** Text that changes whenever a TLS config changes. */
+/**
+ * Serializes the values of the reconfigurable TLS configs and of the host name check, so that a
+ * comparison detects a change.
+ */
 export function serializeTlsConfigs(configs: ListenerConfigReader): string {
   const names = [...RECONFIGURABLE_NAMES, 'ssl.endpoint.identification.algorithm'] as const;
   return JSON.stringify(names.map((name) => configs.optional(name)));
 }
 
-/** Text that changes whenever a config or the modification time of a store changes. */
+/**
+ * Text that changes with the configs of `serializeTlsConfigs`, and with the modification time of a
+ * store's file.
+ */
 export function computeTlsFingerprint(configs: ListenerConfigReader, files: Files): string {
   const paths = [
     configs.optional('ssl.keystore.location'),
@@ -86,7 +95,10 @@ interface WithStoreEntries {
 
 export type ListenerTlsOptions = TlsServerTerms & WithStoreEntries;
 
-/** Throws SettingsError. */
+/**
+ * Reads the TLS configs and stores of a listener. Throws SettingsError, for example if it has no
+ * private key.
+ */
 export function loadServerTlsOptions(
   configs: ListenerConfigReader,
   files: Files,
@@ -167,7 +179,10 @@ const INLINE_CONFIG_BY_KIND = {
 
 const CHAIN_CONFIG = 'ssl.keystore.certificate.chain';
 
-/** The store as error messages name it; undefined if none is configured. */
+/**
+ * Returns the setting that provides the store, and its path, for error messages. The path is null
+ * for inline PEM. Returns undefined if no store is configured.
+ */
 function findStoreSource(
   kind: StoreKind,
   configs: ListenerConfigReader,
@@ -251,8 +266,8 @@ function loadStore(
 const CIPHER_SUITE_PATTERN = /^(?:TLS|SSL)_([A-Z_]+)_WITH_([A-Z0-9_]+)$/;
 
 /**
- * Returns undefined to select the default suites. Returns an empty string if OpenSSL supports none
- * of the given suites.
+ * Converts Java's names of cipher suites to an OpenSSL cipher list. Returns undefined for an empty
+ * list, which selects the default suites, and '' if no name can be converted.
  */
 function toOpensslCiphers(suites: readonly string[]): string | undefined {
   if (suites.length === 0) return undefined;
@@ -260,8 +275,8 @@ function toOpensslCiphers(suites: readonly string[]): string | undefined {
 }
 
 /**
- * Undefined for pseudo-suites such as TLS_EMPTY_RENEGOTIATION_INFO_SCSV. TLS 1.3 suites have the
- * same name.
+ * Converts Java's name of a cipher suite to OpenSSL's; for TLS 1.3 they are the same. Returns
+ * undefined for pseudo-suites such as TLS_EMPTY_RENEGOTIATION_INFO_SCSV.
  */
 function toOpensslName(suite: string): string | undefined {
   const [, keyExchange = '', cipher = ''] = CIPHER_SUITE_PATTERN.exec(suite) ?? [];

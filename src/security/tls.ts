@@ -33,11 +33,17 @@ type ExplicitConfigs = Pick<BrokerConfigs, 'explicit'>;
 
 interface ListenerRole {
   readonly hasSasl?: boolean;
-  /** Set for the inter-broker listener. */
+  /**
+   * Set for the inter-broker listener. Returns why a broker with the `next` stores could not
+   * connect to one that still has the `current` ones.
+   */
   readonly findHandshakeProblem?:
     | ((current: TlsTerms, next: TlsTerms) => string | undefined)
     | undefined;
-  /** This node only calls the listener of other nodes, so it needs no certificate. */
+  /**
+   * True if this node does not listen under this name, but only connects to other nodes' listeners.
+   * It then needs no certificate.
+   */
   readonly isOutgoingOnly?: boolean;
 }
 
@@ -50,7 +56,7 @@ export class ListenerTls {
   readonly #mapPrincipal: (distinguishedName: string) => string;
   readonly #allowedChanges: AllowedKeyStoreChanges;
   #tlsOptions: ListenerTlsOptions;
-  /** The configs of `#tlsOptions`. */
+  /** The configs from which `#tlsOptions` was loaded. */
   #configs: ListenerConfigReader;
   #startupConfigs: ReadonlyMap<string, string>;
   #fingerprint: string;
@@ -64,7 +70,7 @@ export class ListenerTls {
     checkedAtMs: 0,
   };
 
-  /** Throws SettingsError. */
+  /** Loads the listener's TLS configs and stores. Throws SettingsError if they cannot be used. */
   constructor(
     listenerName: string,
     settings: BrokerConfigs,
@@ -90,14 +96,20 @@ export class ListenerTls {
     this.#configs = configs;
   }
 
-  /** KIP-684: with SASL, only the listener's own `ssl.client.auth` counts. */
+  /**
+   * Creates the reader of this listener's configs. With SASL, it ignores the broker-wide
+   * `ssl.client.auth`: only the listener's own counts (KIP-684).
+   */
   #readConfigs(entries: Iterable<readonly [string, string]>): ListenerConfigReader {
     const explicitConfigs = new Map(entries);
     if (this.#role.hasSasl) explicitConfigs.delete('ssl.client.auth');
     return createListenerConfigReader({ explicit: () => explicitConfigs }, this.#listenerName);
   }
 
-  /** The reconfigurable values of `brokerConfigs`, and all else as at the start. */
+  /**
+   * Combines the reconfigurable TLS configs of `brokerConfigs` with the startup values of all other
+   * configs.
+   */
   #readReconfigured(brokerConfigs: ExplicitConfigs): ListenerConfigReader {
     return this.#readConfigs([
       ...[...this.#startupConfigs].filter(([name]) => !isReconfigurable(name)),
@@ -121,7 +133,10 @@ export class ListenerTls {
     return (this.#configs.optional('ssl.endpoint.identification.algorithm') ?? '').trim() !== '';
   }
 
-  /** Applies all TLS configs, while the node starts. */
+  /**
+   * Applies the configs while the node starts. Unlike `configure`, also takes those that are not
+   * reconfigurable.
+   */
   restore(brokerConfigs: ExplicitConfigs): void {
     const explicitConfigs = brokerConfigs.explicit();
     const isApplied = this.#apply(this.#readConfigs(explicitConfigs), false);
@@ -131,13 +146,17 @@ export class ListenerTls {
   /** Applies the reconfigurable configs. Reads stores again if their files have changed. */
   configure(brokerConfigs: ExplicitConfigs): void {
     const configs = this.#readReconfigured(brokerConfigs);
-    // Checks the handshake only if the values are unchanged, so that only the files can be new. New
-    // values were already validated before they were stored.
+    // Checks that brokers can still connect to each other only if the config values are unchanged,
+    // so that just the files of the stores can be new. New values were already checked by
+    // `findConfigProblem` before they were stored.
     const hasSameValues = serializeTlsConfigs(configs) === serializeTlsConfigs(this.#configs);
     this.#apply(configs, hasSameValues);
   }
 
-  /** If the new stores cannot be used, the old ones stay, so that clients can still connect. */
+  /**
+   * Loads the stores if they or the configs have changed. If the new ones cannot be used, calls
+   * `onProblem` and returns false; the old ones stay, so that clients can still connect.
+   */
   #apply(configs: ListenerConfigReader, checksHandshake: boolean): boolean {
     let fingerprint = '';
     try {
@@ -166,8 +185,8 @@ export class ListenerTls {
   }
 
   /**
-   * Returns Kafka's exception if the stores of these configs cannot replace the current ones.
-   * Throws SettingsError.
+   * Validates a dynamic config change. Returns the text of Kafka's exception if the new stores must
+   * not replace the current ones. Throws SettingsError if they cannot be loaded.
    */
   findConfigProblem(brokerConfigs: ExplicitConfigs): string | undefined {
     const configs = this.#readReconfigured(brokerConfigs);

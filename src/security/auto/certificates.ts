@@ -222,7 +222,10 @@ function encodeTime(timeMs: number): Asn1Node {
     : encodePrimitive(Type.GENERALIZEDTIME, asn1.dateToGeneralizedTime(time));
 }
 
-/** Sets the first bits so that the number is positive and has no leading zero byte. */
+/**
+ * Derives a serial number from the hash of the key. Sets the first bits so that the number is
+ * positive and has no leading zero byte.
+ */
 function deriveSerialNumber(key: KeyObject): string {
   const serialBytes = createHash('sha256').update(exportSpki(key)).digest().subarray(0, 16);
   serialBytes[0] = ((serialBytes[0] ?? 0) & 0x3f) | 0x40;

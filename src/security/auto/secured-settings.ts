@@ -15,7 +15,10 @@ import type { StoredCertificates } from './stored-certificates.ts';
 export interface AutoSecurityOptions {
   readonly certificates: StoredCertificates | undefined;
   readonly users: ReadonlyMap<string, string>;
-  /** For messages: the name under which the user has written a setting, such as a variable. */
+  /**
+   * Returns the name under which the user has written a setting, such as an environment variable,
+   * for error messages.
+   */
   readonly findWrittenName?: (setting: string) => string | undefined;
 }
 
@@ -37,7 +40,10 @@ const CONFIGS_WITH_LISTENER_NAMES = [
   'security.inter.broker.protocol',
 ];
 
-/** Returns the settings that override `settings`. Throws SettingsError. */
+/**
+ * Returns the settings that add TLS and SASL to the listeners in `settings`, except those of
+ * controllers. Throws SettingsError, for example if a listener already has TLS or SASL.
+ */
 export function buildSecurityOverrides(
   settings: ReadonlyMap<string, string>,
   { certificates, users, findWrittenName }: AutoSecurityOptions,
@@ -54,7 +60,8 @@ export function buildSecurityOverrides(
     const name = listener.slice(0, Math.max(0, listener.indexOf(':'))).toUpperCase();
     if (name === '' || controllerListeners.has(name)) continue;
     const protocol = protocolByListener.get(name) ?? name;
-    // Unknown protocols are rejected later, together with other invalid settings.
+    // Leaves a listener with an unknown protocol unchanged. The later validation of the settings
+    // rejects it.
     if (!PROTOCOLS.has(protocol)) continue;
 
     const addsTls = certificates !== undefined;
@@ -73,7 +80,8 @@ export function buildSecurityOverrides(
     const listenerSettings = buildListenerSettings(newName, { certificates, users }, usesIam);
     for (const [setting, value] of listenerSettings) overrides.set(setting, value);
 
-    // KIP-684: with SASL_SSL, only the listener's own setting demands a certificate.
+    // Copies `ssl.client.auth` to the listener's prefix, because a SASL_SSL listener ignores the
+    // broker-wide setting (KIP-684).
     if (securedProtocol === 'SASL_SSL') {
       const clientAuth = findClientAuth(settings, name, protocol);
       if (clientAuth?.trim().toLowerCase().startsWith('requ') === true) {
@@ -82,7 +90,8 @@ export function buildSecurityOverrides(
     }
   }
 
-  // A renamed listener would otherwise lose the settings that have its old name as their prefix.
+  // Copies `listener.name.OLD.*` to the new name of a renamed listener, which would otherwise lose
+  // these settings.
   for (const [setting, value] of settings) {
     const [, name = '', suffix = ''] = /^listener\.name\.([^.]+)(\..+)$/.exec(setting) ?? [];
     const newName = newNameByOldName.get(name.toUpperCase())?.toLowerCase();

@@ -43,8 +43,9 @@ export interface StoredCertificates {
 }
 
 /**
- * `hosts`: the host names and addresses that clients use to connect to the broker. Throws
- * SettingsError.
+ * Loads the CA and the server certificate from `folder`, and creates those that are missing or
+ * about to expire. The server certificate is also replaced unless it covers `hosts`, the names and
+ * addresses that clients connect to. Throws SettingsError.
  */
 export async function loadOrCreateCertificates(
   files: Files,
@@ -57,7 +58,7 @@ export async function loadOrCreateCertificates(
   const writePrivateFile = (name: string, text: string): Promise<void> =>
     files.replaceFile(`${folder}/${name}`, text, 'owner');
 
-  // The CA is replaced as late as possible, because all clients must then trust the new one.
+  // Keeps the CA until its last day, because all clients would have to trust a new one.
   let ca = readCertificateWithKey(files, caFile, `${folder}/${CA_KEY_FILE}`);
   if (ca === undefined || readExpiryMs(ca) < nowMs + DAY_MS) {
     ca = createCertificate({
@@ -110,7 +111,10 @@ function coversHost(certificate: X509Certificate, host: string): boolean {
 const readExpiryMs = ({ certificate }: CertificateWithKey): number =>
   Date.parse(new X509Certificate(certificate).validTo);
 
-/** Returns undefined if neither file exists. */
+/**
+ * Reads a certificate and its key. Returns undefined if neither file exists. Throws SettingsError
+ * if only one does, or if they are no valid pair.
+ */
 function readCertificateWithKey(
   files: Files,
   certificateFile: string,

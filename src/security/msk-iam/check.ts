@@ -32,7 +32,7 @@ interface IamCheckContext {
   readonly random: Random;
 }
 
-/** The limit of Signature Version 4. */
+/** The longest validity that AWS Signature Version 4 allows for a signed URL: seven days. */
 const MAX_LIFETIME_SECONDS = 7 * 86_400;
 const MAX_CLOCK_SKEW_MS = 15 * 60_000;
 

@@ -52,8 +52,8 @@ export const encodeIamToken = (request: SignedRequest): string => {
 };
 
 /**
- * Returns the members that have a text, or undefined if the message is no JSON object of the known
- * version.
+ * Parses the JSON of AWS_MSK_IAM, and returns the members whose values are non-empty strings.
+ * Returns undefined unless it is an object with the version IAM_PAYLOAD_VERSION.
  */
 export function parseIamJsonMembers(message: Buffer): ReadonlyMap<string, string> | undefined {
   const value = tryParseJson(message.toString());

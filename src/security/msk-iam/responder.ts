@@ -9,7 +9,10 @@ import {
 } from './messages.ts';
 import { type AwsKeys, signRequest } from './signature.ts';
 
-/** `host`: the broker's name, without its port. */
+/**
+ * Signs a login with `keys`, and returns the responder that sends it as OAUTHBEARER or AWS_MSK_IAM.
+ * `host` is the broker's name, without its port.
+ */
 export function createIamResponder(
   mechanism: string,
   keys: AwsKeys,

@@ -12,7 +12,7 @@ export interface AwsKeys {
 
 export interface SignedRequest {
   readonly host: string;
-  /** The signed parameters, in AWS's spelling. */
+  /** The query parameters that the signature covers, with names such as `X-Amz-Date`. */
   readonly query: ReadonlyMap<string, string>;
   readonly signature: string;
 }

@@ -7,10 +7,16 @@ export interface BearerToken {
   readonly expiresAtMs: number;
 }
 
-/** Throws TokenRefused. */
+/**
+ * Validates a token, and returns its user name and expiry time. Throws TokenRefused if it is
+ * invalid.
+ */
 export type TokenCheck = (token: string, nowMs: number) => BearerToken | Promise<BearerToken>;
 
-/** `message` is only logged. The client receives only the status and the missing scope. */
+/**
+ * The error for an invalid token. `message` is only logged; the client learns only that the token
+ * is invalid, or which scope it lacks.
+ */
 export class TokenRefused extends Error {
   override readonly name = 'TokenRefused';
   readonly missingScope: string | undefined;

@@ -38,7 +38,10 @@ const GENERAL_REPLACEMENT: Replacement = {
   notes: [],
 };
 
-/** `prefix` is the prefix of the settings, such as `listener.name.external.oauthbearer.`. */
+/**
+ * Returns the error message for the handler `className`, with the settings that can replace it.
+ * `prefix` is the prefix of these settings, such as `listener.name.external.oauthbearer.`.
+ */
 export function explainCustomHandler(
   className: string,
   prefix: string,
@@ -87,7 +90,10 @@ const STRIMZI_TLS_OPTIONS = ['location', 'password', 'type', 'certificates'].map
 
 type OptionReader = (name: string) => string | undefined;
 
-/** Source: JaasServerOauthValidatorCallbackHandler of strimzi-kafka-oauth. */
+/**
+ * Translates Strimzi's `oauth.*` options to the settings of Apache Kafka's validator. Source:
+ * JaasServerOauthValidatorCallbackHandler of strimzi-kafka-oauth.
+ */
 function translateStrimziOptions(settings: MechanismSettings): Replacement {
   const read: OptionReader = (name) =>
     settings.getSystemProperty(name) ?? settings.loginModule?.options.get(name);

@@ -24,7 +24,10 @@ export interface KeySetOptions {
   readonly stopSignal?: AbortSignal | undefined;
 }
 
-/** For this long after a failed request, logins do not wait for the token server. */
+/**
+ * For this long after a failed refresh, logins use the old keys, if there are any, without waiting
+ * for the token server.
+ */
 const FAILURE_GRACE_MS = 60_000;
 const MIN_BACKGROUND_REFRESH_MS = 100;
 /**
@@ -41,7 +44,10 @@ export class KeySet {
   #lastAttemptMs = Number.NEGATIVE_INFINITY;
   #isRefreshingInBackground = false;
   #pendingRefresh: Promise<void> | undefined;
-  /** The first request of the latest refresh. Logins do not wait for its retries. */
+  /**
+   * The first attempt of the latest refresh. If there are old keys, logins wait only for this
+   * attempt, and not for the retries.
+   */
   #firstRequest: Promise<boolean> | undefined;
   /** Why the last request failed; undefined if it succeeded. */
   lastFetchProblem: string | undefined;
@@ -53,12 +59,13 @@ export class KeySet {
   }
 
   /**
-   * Keys that are older than the interval may have been revoked, so they are used only while the
-   * token server is unavailable.
+   * Returns the keys, and requests them again first if they are older than `refreshMs`. Such keys
+   * may have been revoked, so they are used only while the token server is unavailable.
    */
   async getKeys(): Promise<readonly JWK[]> {
     const { clock, refreshMs, url } = this.#options;
-    // As in Apache Kafka, a change of a file applies to the next login.
+    // Keys from a `file:` URL are read again for each login, so that a change applies at once, as
+    // in Apache Kafka.
     const isFile = /^file:/i.test(url);
     if (!isFile && !this.#isRefreshingInBackground) {
       this.#isRefreshingInBackground = true;

@@ -29,7 +29,10 @@ const UNSECURED_HANDLER_PATTERN = /\.OAuthBearerUnsecuredValidatorCallbackHandle
  */
 const ERROR_ACKNOWLEDGEMENT = '\x01';
 
-/** The first message of a client. KIP-342 adds extensions. */
+/**
+ * The parts of a client's first message that the broker uses. SASL extensions (KIP-342) are
+ * ignored.
+ */
 interface ClientMessage {
   readonly token: string;
   /** Empty unless the client requests a specific principal. It must be the token's principal. */
@@ -79,7 +82,10 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
   throw new SettingsError(explainCustomHandler(handler, prefix, settings));
 }
 
-/** All clients share one key set. The JWT library is loaded when the first client authenticates. */
+/**
+ * Sets up the check of signed tokens. All clients of the listener share one cache of the token
+ * server's keys. The JWT library is loaded when the first client authenticates.
+ */
 function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
   const tokenSettings = readSignedTokenSettings(settings);
   const { documentFetcher, stopSignal } = settings;

@@ -37,7 +37,10 @@ export const VALIDATOR_LIMITS =
 /** Whether a URL has a user or a query. */
 export const mayContainSecret = (url: string): boolean => /[@?]/.test(url);
 
-/** Throws SettingsError. */
+/**
+ * Reads what signed tokens are checked against, such as the expected issuer and audience. Throws
+ * SettingsError.
+ */
 export function readSignedTokenSettings(settings: MechanismSettings): SignedTokenSettings {
   const validator = readString(settings, VALIDATOR_CONFIG);
   const isCustomValidator = validator !== '' && !SUPPORTED_VALIDATOR_PATTERN.test(validator);
@@ -78,7 +81,7 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
   };
 }
 
-/** Throws SettingsError. */
+/** Reads the URL of the token server's keys, and how they are fetched. Throws SettingsError. */
 export function readKeySetSettings(settings: MechanismSettings): JwksSettings {
   const url = readString(settings, URL_CONFIG);
   if (url === '') {

@@ -22,7 +22,10 @@ export interface SignedTokenSettings {
 
 const MS_PER_SECOND = 1000;
 
-/** Throws TokenRefused. */
+/**
+ * Verifies the token's signature and claims, and returns its user name and expiry time. Throws
+ * TokenRefused.
+ */
 export async function checkSignedToken(
   token: string,
   nowMs: number,

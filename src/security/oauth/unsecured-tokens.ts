@@ -15,7 +15,10 @@ const OPTION_PREFIX = 'unsecuredValidator';
 const SCOPE_ITEM_PATTERN = /^[\x21\x23-\x5B\x5D-\x7E]+$/;
 const MS_PER_SECOND = 1000;
 
-/** Throws SettingsError. Error messages start with `origin`. */
+/**
+ * Creates the token check from the `unsecuredValidator…` options of the login module. Throws a
+ * SettingsError that starts with `origin` if one is invalid.
+ */
 export function createUnsecuredTokenCheck(
   options: ReadonlyMap<string, string>,
   origin: string,
@@ -118,7 +121,7 @@ function checkTimes(claims: Claims, nowMs: number, skewMs: number): void {
   }
 }
 
-/** A string is one scope, even if it contains spaces. */
+/** Returns the scopes in a claim. A string is one scope, even if it contains spaces. */
 function parseScope(claim: ReturnType<typeof toClaim> = []): ReadonlySet<string> {
   if (typeof claim === 'number') throw new TokenRefused('its scope is a number');
 

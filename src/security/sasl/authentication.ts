@@ -130,8 +130,8 @@ export class Authentication {
       );
     }
 
-    // The session ends with its credentials. Otherwise, an expired token would give access for as
-    // long as the connection stays open.
+    // The session ends when the credentials expire, or after `maxReauthMs` if that is sooner.
+    // Otherwise, an expired token would give access for as long as the connection stays open.
     const maxReauthMs = this.#offeredMechanisms.get(this.#mechanism)?.maxReauthMs ?? 0;
     const credentialLifetimeMs =
       step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();

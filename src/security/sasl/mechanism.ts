@@ -19,13 +19,16 @@ export interface SaslResources {
    * clock.
    */
   readonly machineClock: Pick<Clock, 'now'>;
-  /** Aborted when the node stops. Without it, nothing runs in the background. */
+  /**
+   * Aborted when the node stops, which ends the background refresh of OAuth keys. If it is
+   * undefined, that refresh does not run.
+   */
   readonly stopSignal?: AbortSignal | undefined;
 }
 
 /** The settings of a mechanism, which are read when the broker starts. */
 export interface MechanismSettings extends SaslResources {
-  /** The name in upper case. */
+  /** The listener's name in upper case. */
   readonly listenerName: string;
   /** In Kafka's spelling, such as SCRAM-SHA-256. */
   readonly mechanism: string;
@@ -43,7 +46,10 @@ export interface MechanismSettings extends SaslResources {
    * with the same name.
    */
   getSystemProperty(name: string): string | undefined;
-  /** Whether the broker imitates a release of Apache Kafka before this one. */
+  /**
+   * Whether the broker imitates an Apache Kafka release older than `major.minor`, as with `--like
+   * kafka:2.8`.
+   */
   imitatesReleaseBefore(major: number, minor: number): boolean;
 }
 
@@ -80,11 +86,17 @@ export type SaslStep =
     };
 
 export interface SaslExchange {
-  /** Returns a promise only if the step has to wait. */
+  /**
+   * Processes the client's next message, and returns a challenge, its principal or a refusal.
+   * Returns a promise only if the step has to wait.
+   */
   evaluateResponse(token: Buffer): SaslStep | Promise<SaslStep>;
 }
 
 export type SaslExchangeFactory = (services: AuthenticationServices) => SaslExchange;
 
-/** Throws SettingsError. */
+/**
+ * Reads and validates the settings of a mechanism, and returns the factory that starts its exchange
+ * with a client. Throws SettingsError.
+ */
 export type MechanismSetup = (settings: MechanismSettings) => SaslExchangeFactory;

@@ -17,8 +17,8 @@ export const setUpPlain: MechanismSetup = ({ listenerName, loginModule }) => {
 };
 
 /**
- * All digests have the same length, so that the comparison does not reveal the length of the
- * password.
+ * Passwords are compared as digests, which have equal lengths, so that the comparison does not
+ * reveal the length of the password.
  */
 const hashPassword = (text: string): Buffer => createHash('sha256').update(text).digest();
 

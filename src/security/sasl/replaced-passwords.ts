@@ -13,7 +13,10 @@ import {
 } from './scram-credentials.ts';
 import { getListenerConfig, readLoginModule } from './settings.ts';
 
-/** Returns one warning for each user. */
+/**
+ * Returns one warning for each user whose password in a login module differs from the SCRAM
+ * credential in the metadata, which takes precedence.
+ */
 export function describeReplacedPasswords(
   settings: BrokerConfigs,
   listenerNames: readonly string[],

@@ -34,7 +34,10 @@ export const SCRAM_HASH_BY_MECHANISM: ReadonlyMap<string, ScramHash> = new Map([
   ['SCRAM-SHA-512', { id: 2, name: 'sha512', sizeInBytes: 64 }],
 ]);
 
-/** The default of kafka-configs and kafka-storage. */
+/**
+ * The PBKDF2 iterations for credentials that are derived here from a password. kafka-configs and
+ * kafka-storage have the same default.
+ */
 const ITERATIONS = 4096;
 const SALT_BYTES = 26;
 
@@ -47,7 +50,8 @@ export type ScramCredentialLookup = (
 ) => ScramCredential | undefined | Promise<ScramCredential>;
 
 /**
- * `passwords`: the passwords of the users in the login module. `tokenSecret`: the key that signs
+ * Creates the lookup for one SCRAM mechanism. A credential in the metadata takes precedence over
+ * `passwords`, those of the users in the login module. `tokenSecret` is the key that signs
  * delegation tokens.
  */
 export function createScramCredentialLookup(

@@ -54,8 +54,8 @@ export function parseClientFinal(token: Buffer): ClientFinalMessage | undefined 
 }
 
 /**
- * Throws if the proof has the wrong length. The connection then closes without a response, as in
- * Apache Kafka.
+ * XORs the client's signature with its proof, which gives the client key. Throws if the proof has
+ * the wrong length; the connection then closes without a response, as in Apache Kafka.
  */
 export function xor(signature: Buffer, proof: Buffer): Buffer {
   if (signature.length !== proof.length) {

@@ -31,7 +31,7 @@ import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 const REFUSED_STEP: SaslStep = { kind: 'refused' };
 
-/** The server's first message, which the client signs. */
+/** What the server keeps from the first round, to verify the client's proof in the second. */
 interface Challenge {
   readonly credential: ScramCredential;
   readonly clientFirstMessage: ClientFirstMessage;
@@ -40,8 +40,9 @@ interface Challenge {
 }
 
 /**
- * The login module may define further users (`user_<name>`). A credential in the metadata takes
- * precedence, since it is the only one that Apache Kafka accepts.
+ * Sets up SCRAM with one hash. Besides the users in the metadata, the login module may define users
+ * (`user_<name>`). A credential in the metadata takes precedence, since it is the only one that
+ * Apache Kafka accepts.
  */
 export const createScramSetup =
   (hash: ScramHash): MechanismSetup =>

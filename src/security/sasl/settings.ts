@@ -26,7 +26,10 @@ export function getListenerConfig(
   );
 }
 
-/** Throws SettingsError if the JAAS text is invalid. */
+/**
+ * Collects the login module and the configs of one mechanism on one listener. Throws SettingsError
+ * if the JAAS text is invalid or the login module is unknown.
+ */
 export function readMechanismSettings(
   settings: BrokerConfigs,
   listenerName: string,
@@ -49,7 +52,10 @@ export function readMechanismSettings(
   };
 }
 
-/** Throws SettingsError if the JAAS text is invalid or the login module is unknown. */
+/**
+ * Parses `listener.name.<listener>.<mechanism>.sasl.jaas.config`; undefined if it is not set.
+ * Throws SettingsError if the JAAS text is invalid or the login module is unknown.
+ */
 export function readLoginModule(
   settings: BrokerConfigs,
   listenerName: string,

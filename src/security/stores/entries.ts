@@ -23,7 +23,10 @@ export interface StoreEntry {
 
 export interface KeyStoreContents {
   readonly keys: readonly KeyEntry[];
-  /** Complete only if the store was read as a key store. */
+  /**
+   * The certificate of each alias. If the private keys were not read, as for a trust store, their
+   * entries may be missing.
+   */
   readonly entries: readonly StoreEntry[];
   /** The trusted certificates and the certificate of each private key, in DER. */
   readonly trustedCertificates: readonly Buffer[];

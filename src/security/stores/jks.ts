@@ -25,7 +25,10 @@ const SALT = 'Mighty Aphrodite';
 export const isJks = (bytes: Buffer): boolean =>
   bytes.length > 12 && [JKS_MAGIC, JCEKS_MAGIC].includes(bytes.readUInt32BE(0));
 
-/** Throws StoreProblem, or RangeError if the bytes are damaged. */
+/**
+ * Reads the certificates of a JKS store, and with `shouldReadKeys` its private keys. Throws
+ * StoreProblem, or RangeError if the bytes are damaged.
+ */
 export function readJks(
   bytes: Buffer,
   { storePassword, keyPassword = storePassword }: StorePasswords,

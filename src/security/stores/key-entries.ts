@@ -21,8 +21,8 @@ export function parsePrivateKey(pkcs8: Buffer): KeyObject {
 }
 
 /**
- * Adds the certificates of the key and its issuers. Throws StoreProblem if the key has no
- * certificate.
+ * Finds the key's certificate and its issuers among `certificates`, and returns the key with this
+ * chain. Throws StoreProblem if no certificate matches the key.
  */
 export function buildKeyEntry(
   alias: string,

@@ -36,7 +36,10 @@ function parseBlocks(text: string): PemBlock[] {
   });
 }
 
-/** Throws StoreProblem. */
+/**
+ * Reads the certificates, and with `shouldReadKeys` the private keys, which `password` decrypts.
+ * Throws StoreProblem.
+ */
 export function readPem(
   text: string,
   password: string | undefined,

@@ -78,7 +78,9 @@ function decryptPbes2(
   return key && decipher(cipherName, key, readNodeBytes(iv), data);
 }
 
-/** PBES1 of RFC 8018, the default of `openssl pkcs8` before version 1.1. */
+/**
+ * Decrypts with MD5 and DES (PBES1 of RFC 8018), the default of `openssl pkcs8` before version 1.1.
+ */
 function decryptMd5Des(
   [salt, rounds]: readonly Asn1Node[],
   data: Buffer,

@@ -35,10 +35,15 @@ const HMAC_DIGEST_BY_OID: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.11': 'sha512',
 };
 
-/** Java has the same limit. More iterations would block the process for minutes. */
+/**
+ * The most iterations of a key derivation that a store may ask for. Java has the same limit. More
+ * would block the process for minutes.
+ */
 const MAX_ITERATIONS = 5_000_000;
 
-/** Throws RangeError if the number is above the limit. */
+/**
+ * Reads the iteration count of a key derivation. Throws RangeError if it is above MAX_ITERATIONS.
+ */
 export function readIterations(node: Asn1Node | undefined): number {
   const iterations = readSmallInteger(node);
   if (iterations > MAX_ITERATIONS) throw new RangeError();
@@ -95,8 +100,9 @@ function addToBlocks(input: Buffer, addend: Buffer): void {
 }
 
 /**
- * Derives a key with PBKDF2. Its AlgorithmIdentifier contains the parameters, and may also contain
- * the key size.
+ * Derives a key of `size` bytes with PBKDF2. The AlgorithmIdentifier `algorithm` gives the salt,
+ * the iterations and the digest. Returns undefined if it names another function or an unknown
+ * digest.
  */
 export function derivePbkdf2Key(
   algorithm: Asn1Node | undefined,

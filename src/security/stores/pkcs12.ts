@@ -44,7 +44,10 @@ interface SafeBag {
   readonly isTrusted: boolean;
 }
 
-/** Throws StoreProblem, or another error if the bytes are damaged. */
+/**
+ * Reads the certificates of a PKCS#12 store, and with `shouldReadKeys` its private keys. Throws
+ * StoreProblem, or another error if the bytes are damaged.
+ */
 export function readPkcs12(
   bytes: Buffer,
   { storePassword, keyPassword = storePassword }: StorePasswords,
@@ -165,7 +168,10 @@ function readPrivateKey({ type, value }: SafeBag, password: string | undefined):
   }
 }
 
-/** For a key in PKCS#8 whose cipher OpenSSL does not support. Throws StoreProblem. */
+/**
+ * Decrypts a PKCS#8 key with the ciphers implemented here, as a fallback for those that OpenSSL
+ * does not support. Throws StoreProblem.
+ */
 export function decryptPrivateKey(node: Asn1Node | undefined, password: string): KeyObject {
   const [algorithm, data] = getChildNodes(node);
   return parsePrivateKey(toDer(decryptNode(algorithm, data, password, 'key')));

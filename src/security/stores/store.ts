@@ -1,6 +1,6 @@
 /**
- * Detects the format from the bytes, since the configured type is unreliable: Java opens PKCS#12
- * stores as JKS, too.
+ * Reads a key store or trust store in JKS, PEM or PKCS#12. Detects the format from the bytes, since
+ * the configured type is unreliable: Java opens PKCS#12 stores as JKS, too.
  */
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { isJks, readJks } from './jks.ts';
@@ -9,8 +9,8 @@ import { readPkcs12 } from './pkcs12.ts';
 import { type KeyStoreContents, StoreProblem, type StorePasswords } from './entries.ts';
 
 /**
- * Throws StoreProblem. `shouldReadKeys`: false for a trust store, because its keys need not be
- * decrypted.
+ * Throws StoreProblem if the store cannot be read. Pass `shouldReadKeys` as false for a trust
+ * store, whose private keys need not be decrypted.
  */
 export function readKeyOrTrustStore(
   bytes: Buffer,
@@ -22,8 +22,8 @@ export function readKeyOrTrustStore(
   } catch (error) {
     if (passwords.storePassword !== undefined) throw error;
 
-    // Tries again with an empty password. A variable that is set to an empty password counts as not
-    // set, so it arrives as undefined.
+    // If no password is configured, tries again with an empty one. An environment variable with an
+    // empty value counts as not set, so an empty password arrives as undefined.
     const withEmptyPassword = { ...passwords, storePassword: '' };
     const contents = tryOrUndefined(() => readStore(bytes, withEmptyPassword, shouldReadKeys));
     if (contents === undefined) throw error;
