@@ -15,8 +15,8 @@ export interface GivenClock {
   /** Calls `run` once at the end of the current turn of the event loop. */
   endOfTurn(run: () => void): void;
   /**
-   * For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this
-   * clock.
+   * A clock that keeps running while a test holds or advances this one, for example for timeouts
+   * between nodes. If absent, this clock is used for them, too.
    */
   readonly steady?: GivenClock;
   /**

@@ -39,7 +39,10 @@ export class DiskReadTracker {
     return position < this.#loadedStart || position + size > this.#loadedEnd;
   }
 
-  /** Whether the disk has ended all its work on the file. */
+  /**
+   * Whether no read is running, and the system's read-ahead after the last one has had time to
+   * finish.
+   */
   isIdle(nowMs: number): boolean {
     return this.#activeReadCount === 0 && nowMs > this.#lastReadMs + OS_READ_AHEAD_GRACE_MS;
   }

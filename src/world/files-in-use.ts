@@ -17,8 +17,8 @@ function rethrowUnlessInUse(error: unknown): StorageFailure {
 }
 
 /**
- * Removes a file or tree that does no harm if it stays. Resolves to the system's refusal if it is
- * in use.
+ * Removes a file or tree that does no harm if it stays. If another program has it open, resolves to
+ * the StorageFailure instead of rejecting.
  */
 export const removeUnlessInUse = (
   files: Files,
@@ -26,7 +26,7 @@ export const removeUnlessInUse = (
 ): Promise<StorageFailure | undefined> =>
   files.removeLater(path).then(() => undefined, rethrowUnlessInUse);
 
-/** Works like `removeUnlessInUse`, but synchronously and for a single file. */
+/** Removes a single file synchronously. Ignores the failure if another program has it open. */
 export function removeFileUnlessInUse(files: Files, path: string): void {
   try {
     files.remove(path);

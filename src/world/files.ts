@@ -25,8 +25,8 @@ export interface GivenFiles {
   replaceFile(path: string, content: Buffer | string, readers?: 'owner'): Promise<void>;
   /**
    * Creates the directory and its parents. Returns false if the directory exists. If several
-   * processes create it at the same time, all but one get false. Implementations for earlier
-   * releases return nothing.
+   * processes create it at the same time, all but one get false. An implementation that was written
+   * for an earlier Blumfeld release may return nothing.
    */
   makeDirectory(path: string): boolean | void;
   rename(sourcePath: string, targetPath: string): void;
@@ -132,8 +132,8 @@ export interface HeldFile {
 export type Chunk = Buffer | FileRange;
 
 /**
- * The error of a failed disk operation. It takes the log directory that contains `path` offline,
- * and no other code catches it. `files-in-use.ts` has the exception.
+ * The error of a failed disk operation. If `path` is in a log directory, the failure normally takes
+ * that directory offline.
  */
 export class StorageFailure extends Error {
   override readonly name = 'StorageFailure';

@@ -1,6 +1,6 @@
 /**
- * Fills in the optional members of the files that a program passes, and converts their errors to
- * StorageFailures.
+ * Adapts the file system that a program passes to the broker as `world.files`: fills in its
+ * optional methods, and converts its errors to StorageFailures.
  */
 import { withoutFileManagerFiles } from '../basics/file-manager-files.ts';
 import {

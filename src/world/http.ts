@@ -22,7 +22,10 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Pieces are sent as they are produced, but no faster than the client reads them. */
+  /**
+   * The whole text, or its pieces. Pieces are sent as they are produced, but no faster than the
+   * client reads them.
+   */
   readonly body: string | AsyncIterable<string>;
 }
 
@@ -45,8 +48,11 @@ export type HttpClient = (request: HttpClientRequest) => Promise<{
   readonly body: AsyncIterable<string>;
 }>;
 
-/** Small documents at URLs from the settings, such as the keys of a token server. */
+/** Fetches small documents from URLs in the settings, such as the keys of a token server. */
 export interface DocumentFetcher {
-  /** Reads an http, https or file URL, or rejects with the reason. `TlsTerms` are TLS options. */
+  /**
+   * Reads an http, https or file URL, or rejects with the reason. `tls` has the trusted CAs and the
+   * client certificate for https.
+   */
   read(url: string, tls?: TlsTerms): Promise<string>;
 }

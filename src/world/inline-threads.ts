@@ -7,7 +7,10 @@ import type { Port, Threads } from './threads.ts';
 
 type Listener = (message: unknown) => void;
 
-/** Each thread runs `run`. */
+/**
+ * Each `start` calls `run`, the thread's main function, with the port to its parent. Messages are
+ * delivered at the end of the event loop's turn.
+ */
 export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): Threads => ({
   start: () => {
     let isEnded = false;

@@ -20,8 +20,8 @@ interface InFlightBytes {
 
 export class InterNodeTrafficTracker {
   /**
-   * The key is the pair of ports of a connection. Addresses would add nothing, since all nodes have
-   * the same one.
+   * The bytes in transit on each connection, by its two ports. Addresses would add nothing, since
+   * all nodes have the same one.
    */
   readonly #inFlightByPorts = new Map<string, InFlightBytes>();
 

@@ -143,8 +143,9 @@ export class KillableWorld implements GivenWorld {
   }
 
   /**
-   * Makes all methods throw once the node is killed, even between two steps of a method.
-   * `mapResult` gets their results.
+   * Wraps `target` so that its methods throw once the node is killed, including those that a
+   * running method calls on `this`. `mapResult` may replace each method's result, for example to
+   * wrap an opened file.
    */
   #failAfterKill<T extends object>(
     target: T,

@@ -27,7 +27,10 @@ export interface LockClaimant {
 
 export interface LockClaim extends LockClaimant {
   readonly id: string;
-  /** Changes each time the owner responds. Its length stays the same. */
+  /**
+   * A random token that the owner rewrites, always with the same length, to show a waiting broker
+   * that it is alive.
+   */
   readonly answer: string;
 }
 
@@ -40,8 +43,8 @@ export type LockStatus = 'free' | 'taken' | 'ownerMayBeAlive';
 export const formatLockClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
 
 /**
- * Parses the claim in the first line; undefined if there is none. Other releases may have written
- * fewer fields.
+ * Parses the claim in the first line; undefined if there is none. Other Blumfeld releases may have
+ * written fewer fields.
  */
 export function parseLockClaim(text: string): Partial<LockClaim> | undefined {
   const [line = ''] = text.split('\n');

@@ -53,7 +53,10 @@ export class MovableSystemClock extends VirtualClock {
     return this.#clock.wallClockOffsetMs;
   }
 
-  /** Concurrent moves run in turn. `onRealTime` gets the real time that passes during the move. */
+  /**
+   * Skips the clock ahead by `ms`, after any move that is still running. `onRealTime` is told how
+   * much real time passes during the move.
+   */
   protected override move(ms: number, onRealTime: (ms: number) => void): Promise<void> {
     const movePromise = this.#moveQueue.then(async () => {
       const { moveClock } = await import('./moved-clock.ts');

@@ -10,7 +10,10 @@
 import type { NodeClock } from './node/node-clock.ts';
 
 export interface ClockMoveOptions {
-  /** Whether the disk is at work. The clock does not move on while it is. */
+  /**
+   * Whether disk operations are in progress. The move waits for them between its steps, up to
+   * DISK_WAIT_TIMEOUT_MS.
+   */
   isBusy(): boolean;
   /** Holds client requests back until the returned function is called. */
   pauseRequests(): () => void;
@@ -22,8 +25,8 @@ const DISK_WAIT_TIMEOUT_MS = 30_000;
 /** All work is considered done after this many idle turns of the event loop. */
 const REQUIRED_IDLE_TURNS = 3;
 /**
- * `onRealTimeElapsed` is called only after at least this much real time, since each call visits all
- * members of consumer groups.
+ * `onRealTimeElapsed` is called only after at least this much real time, since each call may visit
+ * all members of consumer groups to extend their sessions.
  */
 const MIN_REPORT_INTERVAL_MS = 100;
 

@@ -1,6 +1,9 @@
 import type { Chunk, StorageFailure } from './files.ts';
 
-/** TCP for servers and between nodes, in the form in which a program gives it to a broker. */
+/**
+ * The TCP network with which a broker listens and connects to other nodes. A program may pass its
+ * own as `world.network`.
+ */
 export interface GivenNetwork {
   /**
    * Listens on `host`, which is an address, a name, or empty for all addresses of the machine. For
@@ -39,7 +42,10 @@ export interface GivenNetwork {
   addressOf(host: string): Promise<string>;
 }
 
-/** The result of `lookUp` is empty if `connectTo` looks the name up itself. */
+/**
+ * The network that the broker uses: a `GivenNetwork` with its optional methods filled in. If it had
+ * no `lookUp`, that method returns no addresses, and `connectTo` resolves the name itself.
+ */
 export type Network = Required<GivenNetwork> & {
   readonly udpStartupNotices?: PortNotices | undefined;
   /** The number of connections for which the process has file descriptors. */
@@ -53,7 +59,10 @@ export type Network = Required<GivenNetwork> & {
  * see them.
  */
 export interface PortNotices {
-  /** Shows the current `getText` to readers until the socket is closed. Rejects like `listen`. */
+  /**
+   * Answers `read` for this host and port with the current result of `getText`, until the returned
+   * socket is closed. Rejects with the operating system's error if it cannot bind.
+   */
   post(host: string, port: number, getText: () => string): Promise<ListeningSocket>;
   /** Resolves to undefined if the port has no notice, or if it cannot be read. */
   read(host: string, port: number): Promise<string | undefined>;
@@ -70,7 +79,7 @@ export interface TlsIdentity {
  * object.
  */
 export interface TlsTerms {
-  /** One identity for each type of key. */
+  /** This side's certificates and private keys, one for each type of key, such as RSA or EC. */
   readonly identities: readonly TlsIdentity[];
   /** CA certificates in PEM; undefined to trust the CAs of Node.js. */
   readonly trusted: readonly string[] | undefined;
@@ -90,7 +99,7 @@ export interface TlsServerTerms extends TlsTerms {
 
 /** How a node or a client secures its connections to nodes. */
 export interface TlsCaller {
-  /** This property is read for each new connection. */
+  /** The TLS settings. They are read for each new connection, so they can change at runtime. */
   readonly terms: TlsTerms;
   /** Whether the host name in the server's certificate is verified. */
   readonly checksHost: boolean;
@@ -111,11 +120,12 @@ export interface TlsCaller {
 }
 
 export interface TlsListener {
-  /** This property is read for each new connection. */
+  /** The TLS settings. They are read for each new connection, so they can change at runtime. */
   readonly terms: TlsServerTerms;
   /**
-   * `reason`: a sentence without its full stop; undefined if the client simply closed the
-   * connection. `isRejection` is false if the client may be only a probe or a health check.
+   * Called when a handshake fails. `reason` is a sentence without its full stop; undefined if the
+   * client simply closed the connection. `isRejection` is false if the client may be only a probe
+   * or a health check.
    */
   failed(
     client: Pick<Connection, 'remoteHost' | 'remotePort'>,
@@ -172,14 +182,17 @@ export interface ConnectionEvents {
 
 export interface Connection {
   /**
-   * The address at which the peer reaches this machine. This address is also advertised to the
-   * peer.
+   * The address at which the peer reaches this machine. The broker may advertise it to that peer as
+   * its own address.
    */
   readonly localHost: string;
   readonly localPort: number;
   readonly remoteHost: string;
   readonly remotePort: number;
-  /** Set for TLS connections from the first `data` event on. */
+  /**
+   * The certificates and SNI name that the peer has sent. Set for TLS connections from the first
+   * `data` event on.
+   */
   readonly tlsPeer?: TlsPeer | undefined;
   /** Starts to pass events. Must be called once. */
   start(events: ConnectionEvents): void;

@@ -8,7 +8,10 @@ export interface CancellableDelay {
   readonly end: () => void;
 }
 
-/** `delayMs` can be infinite. Aborting `signal` ends the delay, too. */
+/**
+ * Starts a delay that ends after `delayMs`, which may be infinite, or when `end` is called or
+ * `signal` is aborted.
+ */
 export function startDelay(
   clock: Pick<Clock, 'after'>,
   delayMs: number,

@@ -8,8 +8,8 @@ const RESERVED_PORT_TEXT =
   'is reserved by Windows or by another process (`netsh interface ipv4 show excludedportrange protocol=tcp` lists the reserved ranges)';
 
 /**
- * EACCES on Windows. It has no privileged ports, but reserves ranges of high ones for Hyper-V and
- * WSL.
+ * The error for a port that Windows refuses with EACCES. Windows has no privileged ports, but
+ * reserves ranges of high ones for Hyper-V and WSL.
  */
 export class ReservedPortError extends Error {
   readonly code = 'EACCES';
@@ -25,11 +25,14 @@ const HOST_FAILURES: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'cannot be resolved, since no name server answers at the moment',
 };
 
-/** Continues a sentence that begins with the host. Undefined if another port might help. */
+/**
+ * Describes why listening failed, as the rest of a sentence that begins with the host. Undefined if
+ * the host is not the cause.
+ */
 export const describeHostFailure = (error: unknown): string | undefined =>
   HOST_FAILURES[(error as { readonly code?: string } | undefined)?.code ?? ''];
 
-/** Continues a sentence that begins with the port. */
+/** Describes why listening failed, as the rest of a sentence that begins with the port. */
 export function describePortFailure(error: unknown): string {
   if (isPortInUse(error)) return 'is in use by another process';
   if (error instanceof ReservedPortError) return RESERVED_PORT_TEXT;

@@ -30,7 +30,10 @@ export interface TimeSlicer {
 
 export interface TimeSliceOptions {
   readonly sliceMs?: number;
-  /** True if a single item may take milliseconds. The time then counts from the first item. */
+  /**
+   * Set it if a single item may take milliseconds. The slice is then timed from its start, and not
+   * only after ITEMS_BEFORE_TIMING items.
+   */
   readonly mayItemsBeSlow?: boolean;
 }
 
@@ -40,7 +43,10 @@ const MAX_ITEMS_PER_SLICE = 2000;
 const ITEMS_BEFORE_TIMING = 16;
 const MAX_CONCURRENCY = 8;
 
-/** Whether one pass over this many items is a whole slice, however cheap each item is. */
+/**
+ * Whether this many items reach the limit of one slice, so that work on them has to yield even if
+ * it takes no time.
+ */
 export const hasEnoughItemsToYield = (clock: TimeSlicerClock, itemCount: number): boolean =>
   itemCount >= (clock.maxItemsPerSlice ?? MAX_ITEMS_PER_SLICE);
 
@@ -77,8 +83,8 @@ export class ClockTimeSlicer implements TimeSlicer {
 }
 
 /**
- * Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may
- * run at each `yield`.
+ * Runs the generator `work` to its end, and lets other work run between slices. The first slice
+ * runs synchronously, so the result is a promise only if more are needed.
  */
 export function runInTimeSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): T | Promise<T> {
   const step = runSlice(work, timeSlicer);

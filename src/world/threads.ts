@@ -12,7 +12,10 @@ export interface Port {
   post(message: object, transferList?: readonly ArrayBuffer[]): void;
   /** Sets the listener. It is called from the next turn of the event loop on. */
   onMessage(listener: (message: unknown) => void): void;
-  /** The memory of the calling thread, including its garbage. Only a real thread knows it. */
+  /**
+   * The bytes of memory that the calling thread uses, including its garbage. Only a real worker
+   * thread has this method.
+   */
   heldBytes?(): number;
 }
 

@@ -17,8 +17,8 @@ export interface Advanced {
 
 export interface AdvanceOptions {
   /**
-   * Members stay in their groups, as if they had been active all the time. By default, their
-   * sessions expire, as do always those of members whose clients have disconnected.
+   * If true, members of consumer groups stay in them, as if they had been active all the time,
+   * unless their clients have disconnected. By default, their sessions expire.
    */
   readonly keepMembers?: boolean | undefined;
 }
@@ -125,7 +125,10 @@ export class VirtualClock implements GivenClock {
     } satisfies Advanced;
   }
 
-  /** Calls `keepAlive` before each advance that keeps the members of groups. */
+  /**
+   * Registers `keepAlive`, which an advance with `keepMembers` calls with the milliseconds by which
+   * to extend the sessions of group members.
+   */
   beforeKeeping(keepAlive: (ms: number) => void): void {
     this.#keepAliveCallbacks.add(keepAlive);
   }

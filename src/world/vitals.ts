@@ -17,7 +17,7 @@ export interface ProcessMetrics {
   /** Memory of the JavaScript engine: the heap, and the buffers and code outside the heap. */
   readonly heapBytes: number;
   readonly outsideHeapBytes: number;
-  /** Garbage collection pauses by kind, since the first call. */
+  /** Garbage collection pauses by kind, since the collector was created. */
   readonly garbageCollections: readonly {
     readonly kind: string;
     readonly count: number;

@@ -13,7 +13,10 @@ import type { Port, Thread, Threads } from './threads.ts';
 
 const IDLE_TIMEOUT_MS = 60_000;
 const LARGE_THREAD_BYTES = 64 * 1024 * 1024;
-/** Long enough that a steady flow of large work does not start a thread for each computation. */
+/**
+ * The idle time after which a thread that holds more than LARGE_THREAD_BYTES is ended. Long enough
+ * that a steady flow of large work does not start a thread for each computation.
+ */
 const LARGE_THREAD_IDLE_MS = 500;
 
 /**
@@ -91,12 +94,19 @@ export class WorkThread<Work, Result> {
     return this.#isEnded || this.#failure === undefined ? 'it was stopped' : this.#failure.message;
   }
 
-  /** Resolves with undefined if the thread fails or is ended. */
+  /**
+   * Computes `work` in the thread, and resolves with the result, or with undefined if the thread
+   * fails or is ended.
+   */
   async run(work: Work): Promise<Result | undefined> {
     return (await this.runWithBuffers(work, []))?.result;
   }
 
-  /** As `run`. Copies the bytes before it returns, so the caller may reuse their memory. */
+  /**
+   * Computes `work` in the thread, with `bytes` as its input buffers. Copies them before it
+   * returns, so the caller may reuse their memory. Resolves with undefined if the thread fails or
+   * is ended.
+   */
   runWithBuffers(
     work: Work,
     bytes: readonly (Buffer | null)[],

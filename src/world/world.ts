@@ -6,8 +6,7 @@ import type { Threads } from './threads.ts';
 
 /**
  * The broker's access to the machine, as its caller gives it: the `Given…` types may lack optional
- * members. Only tests and the folders `broker`, `library`, `containers` and `cli` create
- * implementations.
+ * members. Tests and simulations pass their own implementations.
  */
 export interface GivenWorld {
   readonly clock: GivenClock;
@@ -19,8 +18,8 @@ export interface GivenWorld {
 }
 
 /**
- * A world whose optional members are filled in, by `given-*.ts`. All code after the broker's start
- * uses this one.
+ * The form of a `GivenWorld` that the broker works with: the optional members of its clock, files
+ * and network are filled in.
  */
 export interface World extends GivenWorld {
   readonly clock: Clock;

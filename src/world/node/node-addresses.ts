@@ -31,7 +31,10 @@ export function isWildcardHost(host: string): boolean {
   return isAllZeros && (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0);
 }
 
-/** Returns the first address of each family, IPv4 before IPv6. Rejects if the name is unknown. */
+/**
+ * Returns the addresses to listen on for `host`: the first of each family, IPv4 before IPv6.
+ * Rejects if the name is unknown.
+ */
 export async function resolveBindAddresses(host: string): Promise<readonly string[]> {
   if (isWildcardHost(host)) return WILDCARD_ADDRESSES;
   // `localhost` always means both loopback addresses. The resolver's answer would depend on this

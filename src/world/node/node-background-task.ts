@@ -14,7 +14,7 @@ const { clearInterval, setInterval } = timers;
 /** The tasks share one listener for `exit`, because Node.js warns about more than ten. */
 const runningTasks = new Set<BackgroundTask>();
 
-/** The returned function cancels the task. */
+/** Calls `onInterval` periodically, until the returned function cancels the task. */
 export function startBackgroundTask(task: BackgroundTask): () => void {
   const timer = setInterval(task.onInterval, task.intervalMs).unref();
   if (runningTasks.size === 0) process.on('exit', notifyTasksOfExit);

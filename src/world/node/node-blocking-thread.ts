@@ -11,8 +11,8 @@ import { asError } from '../../basics/thrown.ts';
 const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 
 /**
- * Ends the wait for a thread that has run out of memory, since such a thread cannot tell its
- * blocked parent.
+ * The longest wait for a reply. It ends the wait for a thread that has run out of memory, since
+ * such a thread cannot tell its blocked parent.
  */
 const REPLY_TIMEOUT_MS = 120_000;
 const EXIT_REQUEST = 'exit';
@@ -32,7 +32,10 @@ interface BlockingThreadListeners<Event> {
   onEnd(cause: Error): void;
 }
 
-/** The thread keeps the process alive only after `setKeepsProcessAlive(true)`. */
+/**
+ * Starts the file `path` as a worker thread. The thread does not keep the process alive, unless
+ * `setKeepsProcessAlive(true)` or `end` is called.
+ */
 export class BlockingThread<Request, Reply, Event> {
   readonly #worker: Worker;
   readonly #channel: ReplyChannel;
@@ -71,7 +74,10 @@ export class BlockingThread<Request, Reply, Event> {
     this.#worker.postMessage(request, []);
   }
 
-  /** Returns undefined if the thread has ended. */
+  /**
+   * Sends a request, and blocks this thread until the reply arrives. Returns undefined if the
+   * worker has ended, or does not reply in time.
+   */
   sendAndWait(request: Request): Reply | undefined {
     const { replyPort, replyCounter } = this.#channel;
     this.post(request);
@@ -122,7 +128,10 @@ export interface BlockingParent<Request, Reply, Event> {
   emit(event: Event): void;
 }
 
-/** Called in the thread. */
+/**
+ * Called in the worker thread. Returns its side of the channel, and makes a crash or an exit wake
+ * the blocked parent.
+ */
 export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent<
   Request,
   Reply,

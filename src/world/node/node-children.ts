@@ -1,7 +1,7 @@
 /**
- * Child processes of this program. They stop cleanly when the channel to this process closes, so
- * they never outlive this process. Signals that a terminal sends to this process's group do not
- * reach them.
+ * Child processes of this program. They stop cleanly when the IPC channel to this process closes,
+ * so they also end if this process dies. Outside Windows, signals that a terminal sends to this
+ * process's group do not reach them.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { type ChildProcess, fork } from 'node:child_process';
@@ -40,8 +40,9 @@ export const forkChild = (
   });
 
 /**
- * Once the child is ready, `onStderrLine` receives its lines of standard error: first the earlier
- * ones that `shouldForwardStartupLine` selects, then all later ones.
+ * Runs this program in a child process with `args`. The child is ready when it prints its first
+ * line to standard output. From then on, `onStderrLine` receives its lines of standard error: first
+ * the earlier ones that `shouldForwardStartupLine` selects, then all later ones.
  */
 export function startChild(
   args: readonly string[],

@@ -44,8 +44,8 @@ interface SocketInternals {
 }
 
 /**
- * Returns the socket `acceptedSocket`, changed to read into reused memory; undefined if this
- * release of Node.js does not support that.
+ * Moves the connection of `acceptedSocket` to a new socket that reads into the memory from
+ * `getReadBuffer`. Returns undefined if this release of Node.js does not support that.
  */
 function createZeroCopySocket(
   acceptedSocket: Socket,
@@ -84,13 +84,19 @@ const NOOP = (): void => undefined;
 const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Buffer[] =>
   chunks.every(Buffer.isBuffer);
 
-/** The addresses of both ends, in the form in which clients get them. */
+/**
+ * The addresses of both ends. The local one is the address that the broker advertises to this
+ * client.
+ */
 export type ConnectionAddresses = Pick<
   Connection,
   'localHost' | 'localPort' | 'remoteHost' | 'remotePort'
 >;
 
-/** How the listener that accepted a socket is reached. An outgoing socket has no listener. */
+/**
+ * Options that decide which address is advertised to the client of an accepted socket: whether the
+ * listener is bound to all addresses, and the published port of its container.
+ */
 interface ListenerAddressOptions {
   readonly isWildcardListener?: boolean;
   readonly publishedAddress?: PublishedAddress | undefined;
@@ -146,7 +152,7 @@ export class NodeConnection implements Connection {
    */
   #unsentBytes = 0;
   #needsDrain = false;
-  /** Set when the first response with a file range is written. */
+  /** Created by the first write that has a file range, or that is large and uses TLS. */
   #sendQueue: SocketSendQueue | undefined;
 
   constructor(acceptedSocket: Socket | EncryptedSocket, addresses: ConnectionAddresses) {

@@ -16,7 +16,10 @@ import { listenTcp } from './node-listening.ts';
  */
 const BRIDGE_NAME_PATTERN = /^(?:docker\d+|docker_gwbridge|br-[\da-f]{12}|(?:cni-)?podman\d+)$/;
 const BRIDGE_CHECK_INTERVAL_MS = 1000;
-/** Limits the warnings that a scan of the network can cause. */
+/**
+ * The number of refused client addresses for which a warning is logged, so that a scan of the
+ * network cannot flood the log.
+ */
 const MAX_REPORTED_CLIENTS = 10;
 
 interface Route {
@@ -36,7 +39,7 @@ function readNetworkTable(name: 'route' | 'fib_trie'): string {
   }
 }
 
-/** Addresses are in hex, and in the machine's byte order. */
+/** Parses /proc/net/route, whose addresses are in hex, and in the machine's byte order. */
 function parseRoutes(routeTable: string): Route[] {
   const parseHex = (text: string): number =>
     Buffer.from(text, 'hex')[endianness() === 'LE' ? 'readUInt32LE' : 'readUInt32BE']();
@@ -81,7 +84,10 @@ interface ContainerListenOptions {
   readonly warn: (message: string) => void;
 }
 
-/** Like `listenTcp`, but also on 127.0.0.1, and on every bridge that exists now or later. */
+/**
+ * Listens on `addresses`, on 127.0.0.1, and on the address of each container bridge that exists now
+ * or appears later. A wildcard address covers all of these by itself.
+ */
 export async function listenTcpForContainers(
   addresses: readonly string[],
   port: number,

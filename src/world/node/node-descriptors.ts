@@ -32,7 +32,10 @@ export interface SuspendableFile {
 const openFiles = new Set<SuspendableFile>();
 const openSockets = new Set<Socket>();
 let descriptorLimit: number | undefined;
-/** Lowered when other code in this process has used up the reserve. */
+/**
+ * An extra limit on the files with a descriptor. It is lowered after EMFILE or ENFILE, which mean
+ * that other code has used up the reserve.
+ */
 let maxOpenFiles = Number.POSITIVE_INFINITY;
 let shortageListener: ((message: string) => void) | undefined;
 
@@ -107,7 +110,10 @@ function suspendExcessFiles(): void {
   }
 }
 
-/** Call it as soon as the file has a descriptor. */
+/**
+ * Counts a file's new descriptor, and suspends older files if too many are open. Call it as soon as
+ * the file has a descriptor.
+ */
 export function trackFileDescriptor(file: SuspendableFile): void {
   suspendExcessFiles();
   openFiles.add(file);
@@ -167,8 +173,9 @@ export function tryFreeDescriptor(code: string | undefined): boolean {
 }
 
 /**
- * Jobs of the metadata log skip the queue of disk jobs, so that elections and metadata commits do
- * not wait behind partitions. They need no limit, since only a few run at once.
+ * Whether the path belongs to the KRaft metadata log. Its disk jobs skip the queue, so that
+ * elections and metadata commits do not wait behind partitions. They need no limit, since only a
+ * few run at once.
  */
 export const isMetadataLogPath = (path: string): boolean => path.includes('__cluster_metadata-0');
 

@@ -60,7 +60,7 @@ async function fetchText(
   if (statusCode >= 300 && statusCode < 400 && headers.location !== undefined) {
     response.destroy();
     const redirectUrl = new URL(headers.location, url);
-    // As in Java, redirects from https to http are refused.
+    // Refuses a redirect that changes the protocol, such as from https to http, as Java does.
     if (redirectUrl.protocol !== url.protocol || remainingRedirects === 0) {
       throw new Error(`${redactUrl(url)} leads to ${redactUrl(redirectUrl)}`);
     }

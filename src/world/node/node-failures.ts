@@ -5,8 +5,8 @@ import { StorageFailure } from '../files.ts';
 import { tryFreeDescriptor } from './node-descriptors.ts';
 
 /**
- * Does not use `instanceof Error`, which is false for system errors when a test runner loads this
- * module in its own VM context.
+ * Returns the `code` of an error, such as ENOENT. Does not use `instanceof Error`, which is false
+ * for system errors when a test runner loads this module in its own VM context.
  */
 export function getSystemErrorCode(error: unknown): string | undefined {
   const hasCode =
@@ -29,8 +29,9 @@ export function createStorageFailure(
 }
 
 /**
- * Names both users if the path, or else its nearest visible parent, belongs to another user. The
- * advice for Compose includes group 0, which the Docker image needs.
+ * Returns a hint for an EACCES message, with both user ids, if the path or else its nearest visible
+ * parent belongs to another user; otherwise ''. The advice for Compose includes group 0, which the
+ * Docker image needs.
  */
 function describeOwnerMismatch(path: string): string {
   const processUid = process.geteuid?.();
@@ -46,7 +47,8 @@ function describeOwnerMismatch(path: string): string {
 }
 
 /**
- * A lack of file descriptors is no failure of the disk: `run` is repeated when one has been freed.
+ * Runs a synchronous call of node:fs, and throws its error as a StorageFailure. If file descriptors
+ * have run out, which is no failure of the disk, frees one and calls `run` again.
  */
 export function runFsOperation<T>(operation: string, path: string, run: () => T): T {
   for (;;) {

@@ -1,6 +1,6 @@
 /**
  * The files as a process in a container sees them: copies in a folder of this machine, and mounts.
- * No path or link leads to any other file of this machine.
+ * Reading a path or following a symbolic link cannot reach other files of this machine.
  */
 import { lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -14,7 +14,10 @@ export interface Mount {
   readonly target: string;
 }
 
-/** Plain JSON, so that a child process can get it. */
+/**
+ * Describes where a container's files are on this machine. It is plain JSON, so that it can be
+ * passed to a child process.
+ */
 export interface FileView {
   /**
    * The folder with the files that were copied into the container. A copy hides a mounted file with
@@ -117,7 +120,7 @@ export class ViewedFiles extends NodeFiles {
 }
 
 /**
- * Also returns undefined for a path below a file, or in a folder that cannot be read. The later
+ * `lstatSync` that returns undefined for any error, such as a folder that cannot be read. The later
  * access to that path reports the error.
  */
 function lstat(path: string): ReturnType<typeof lstatSync> {

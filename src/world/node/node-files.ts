@@ -56,7 +56,10 @@ const OPEN_FLAGS_BY_MODE: Readonly<Record<OpenMode, number>> = {
 /** The maximum number of chunks in one writev call (IOV_MAX). */
 const CHUNKS_PER_WRITE = 1024;
 
-/** Works like `runFsOperation`, for operations that change the disk. */
+/**
+ * Runs an operation that changes the disk. First checks that no other broker has taken over the
+ * directory's lock.
+ */
 function runMutatingFsOperation<T>(operation: string, path: string, run: () => T): T {
   assertDirectoryLockStillHeld(operation, path);
   return runFsOperation(operation, path, run);
@@ -95,7 +98,10 @@ export class NodeFile implements OpenFile, SuspendableFile {
   private readonly unproxiedSelf: NodeFile = this;
   private readonly flags: number;
   private openDescriptor: number | undefined;
-  /** Identifies the file while it has no descriptor. */
+  /**
+   * The inode when the descriptor was last given up. Reopening compares it, to detect that the file
+   * was replaced.
+   */
   private inode = 0;
   /**
    * The descriptor stays open while this is above 0. Each running disk job counts, and so does the
@@ -103,7 +109,10 @@ export class NodeFile implements OpenFile, SuspendableFile {
    */
   private pinCount = 0;
   private isClosed = false;
-  /** Set while the file is being read from the disk. */
+  /**
+   * Tracks which bytes asynchronous reads may still be loading into the page cache. Dropped once
+   * the disk is idle.
+   */
   private readTracker: DiskReadTracker | undefined;
 
   constructor(path: string, descriptor: number, mode: OpenMode = 'write') {
@@ -156,7 +165,10 @@ export class NodeFile implements OpenFile, SuspendableFile {
     return descriptor;
   }
 
-  /** Keeps the descriptor until the file is closed. Call it before the file loses its name. */
+  /**
+   * Keeps the descriptor until the file is closed. Call it before the file is removed or replaced,
+   * after which it could not be reopened.
+   */
   pin(): void {
     if (this.openDescriptor === undefined) this.resume();
     this.pinCount++;
@@ -395,8 +407,8 @@ const MAX_ATTEMPTS = 20;
 const RETRY_DELAY_MS = 10;
 
 /**
- * On Windows, a program that reads a file prevents its renaming or removal, usually only for a
- * moment.
+ * Whether to try a failed renaming or removal again. On Windows, a program that reads a file
+ * prevents both, usually only for a moment.
  */
 const shouldRetry = (error: unknown, attemptCount: number): boolean =>
   process.platform === 'win32' &&
@@ -416,8 +428,8 @@ function retryWhileInUse(run: () => void): void {
 }
 
 /**
- * Retries here instead of with the option `maxRetries` of Node.js, which would multiply the
- * attempts with each level of the tree.
+ * Removes a file or tree, with retries while it is in use on Windows. Does not use the option
+ * `maxRetries` of Node.js, which would multiply the attempts with each level of the tree.
  */
 function removeTree(
   path: string,
@@ -483,8 +495,8 @@ interface DirectorySync {
 
 export class NodeFiles implements Files {
   /**
-   * Thousands of new partitions sync the same directory, so all requests that arrive during a sync
-   * share the next sync.
+   * The running sync of each directory. Thousands of new partitions sync the same directory, so all
+   * requests that arrive during a sync share the next sync.
    */
   private readonly directorySyncs = new Map<string, DirectorySync>();
   private activeReplacementCount = 0;

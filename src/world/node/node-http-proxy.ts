@@ -19,11 +19,17 @@ export interface ProxyResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
-  /** Replaces `body`. If the client has asked for an upgrade, it gets these bytes unframed. */
+  /**
+   * A streamed body, instead of `body`. If the client has asked for an upgrade, it gets status 101
+   * and then these bytes without HTTP framing.
+   */
   readonly stream?: AsyncIterable<Uint8Array>;
 }
 
-/** Resolves to undefined after it has forwarded the request. */
+/**
+ * Resolves to the response to send, or to undefined if it has forwarded the request, which also
+ * sends the response.
+ */
 export type ProxyHandler = (request: ProxyRequest) => Promise<ProxyResponse | undefined>;
 
 const MAX_READ_RESPONSE_BYTES = 64 * 1024 * 1024;
@@ -88,7 +94,7 @@ export class ProxyRequest {
   }
 
   /**
-   * Resolves to undefined if the body is longer than `maxBytes`. After the body has been read, the
+   * Reads the body; undefined if it is longer than `maxBytes`. The body is kept, so that the
    * request can still be forwarded, unless it is an upgrade.
    */
   async readBody(maxBytes: number): Promise<Buffer | undefined> {
@@ -111,7 +117,10 @@ export class ProxyRequest {
     return undefined;
   }
 
-  /** Forwards the request, but leaves the response to the caller. */
+  /**
+   * Sends the request to `upstream`, and returns its response instead of passing it on to the
+   * client.
+   */
   async exchange(upstream: UpstreamAddress): Promise<TextResponse> {
     return readResponse(await this.#send(upstream));
   }
@@ -169,7 +178,10 @@ async function readBodyFromSocket(
   throw new Error('the connection has ended within the body of its request');
 }
 
-/** Undefined until the last chunk has arrived. */
+/**
+ * Decodes a body with chunked transfer encoding. Returns undefined until its last chunk has
+ * arrived.
+ */
 function joinChunks(bytes: Buffer): Buffer | undefined {
   const chunks: Buffer[] = [];
 

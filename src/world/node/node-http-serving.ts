@@ -34,8 +34,8 @@ export class HttpConnectionServer {
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
       assertNeverRejects(serveRequest(handler, request, response, tls));
     this.#server = createServer(SERVER_LIMITS, onRequest);
-    // For a large body, clients wait for "100 Continue", which is sent only if the handler reads
-    // the body.
+    // Handles `Expect: 100-continue` as a normal request, so that "100 Continue" is sent only if
+    // the handler reads the body.
     this.#server.on('checkContinue', onRequest);
     // This event starts the timeout checks. A server that has no listening socket of its own never
     // emits the event itself.
@@ -58,7 +58,10 @@ export class HttpConnectionServer {
   }
 }
 
-/** Computes only what the handler uses, since most requests are short. */
+/**
+ * Adapts a request of node:http. Its members are computed on access, since most handlers use few of
+ * them.
+ */
 class NodeHttpRequest implements HttpRequest {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
@@ -130,8 +133,9 @@ async function serveRequest(
 }
 
 /**
- * Reads even an oversized body to its end, since most clients read no response before they have
- * sent all of it.
+ * Reads the body; undefined if it is longer than `maxBytes`. Even such a body is read to its end,
+ * since most clients read no response before they have sent all of it. A client that waits for "100
+ * Continue" is refused without sending it.
  */
 async function readBody(
   request: IncomingMessage,

@@ -16,12 +16,16 @@ export interface HttpListenOptions {
   readonly openPort?: typeof listenTcp | undefined;
 }
 
-/** The limit is high, because each client may keep several connections. */
+/**
+ * The most connections on one listening address. The limit is high, because each client may keep
+ * several connections.
+ */
 const MAX_CONNECTIONS = 4096;
 
 /**
- * Listens on `host` and `port`, which work as in `Network.listen`. `loadHandler` runs with the
- * first connection, so an unused interface costs only a socket. Closing also closes connections.
+ * Serves HTTP on `host`, which is an address, a name, or empty for all addresses. Port 0 selects a
+ * free port. `loadHandler` runs with the first connection, so an unused server costs only a socket.
+ * Closing also closes connections.
  */
 export async function listenHttp(
   host: string,

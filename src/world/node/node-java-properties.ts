@@ -33,7 +33,10 @@ const READER_BY_PROPERTY = new Map<string, () => string | undefined>([
   ['os.version', release],
 ]);
 
-/** The given properties, from `-D` options, take precedence. */
+/**
+ * Returns a lookup of system properties: those in `properties`, from `-D` options, or else the ones
+ * that Java defines by itself.
+ */
 export const withJavaProperties = (properties: ReadonlyMap<string, string>) => ({
   get: (name: string): string | undefined => properties.get(name) ?? readJavaProperty(name),
 });

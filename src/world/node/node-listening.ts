@@ -1,4 +1,4 @@
-/** Opens every TCP port of the product, with node:net. */
+/** Opens listening TCP ports with node:net. */
 import type { AddressInfo, Server } from 'node:net';
 import { listenOnAllAddresses, type OptionalAddress } from '../joint-listening.ts';
 import type { ListeningSocket } from '../network.ts';
@@ -14,7 +14,10 @@ interface TcpListenOptions {
   readonly optionalAddress?: OptionalAddress | undefined;
 }
 
-/** Opens the same port on all addresses, by the rules of `listenOnAllAddresses`. */
+/**
+ * Opens the same port on all `addresses`. Skips those that the machine does not have, but fails if
+ * the port is in use on one, except on `optionalAddress`.
+ */
 export function listenTcp(
   addresses: readonly string[],
   port: number,

@@ -28,8 +28,8 @@ const PROBING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
 export interface LockProbe {
   readonly isHeld: boolean;
   /**
-   * The claim in the file, which may be that of an earlier holder. On Windows, the claim of a held
-   * file cannot be read.
+   * The claim in the file, which names the process that locked it and may be that of an earlier
+   * holder. On Windows, the claim of a held file cannot be read.
    */
   readonly claim?: Partial<LockClaim> | undefined;
 }

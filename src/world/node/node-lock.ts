@@ -82,8 +82,8 @@ export const DEFAULT_LOCK_FUNCTIONS = {
   open: openLocked,
   bindAbstractSocket,
   /**
-   * How often the owner is checked for a response. Counted, not timed, since both brokers may be
-   * paused together.
+   * How many times a broker reads the claim while it waits for the owner's response. Counted, not
+   * timed, since both brokers may be paused together.
    */
   maxOwnerPolls: 60,
 };
@@ -93,8 +93,8 @@ export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
 
-// Ignores errors, like all operations on the lock file that only help other brokers. A failed disk
-// also causes errors in this broker's own writes.
+// Reads the lock file; undefined after any error. The error need not be reported, since a failed
+// disk also makes this broker's own writes fail.
 const readText = (path: string): string | undefined =>
   tryOrUndefined(() => fs.readFileSync(path, 'latin1'));
 
@@ -129,7 +129,8 @@ class HeldLock {
     this.#claim = { ...this.#claim, answer: generateRandomToken() };
     this.#claimText = formatLockClaim(this.#claim);
     fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');
-    // Cuts off the questions of other brokers, and the rest of a longer claim.
+    // Cuts off the `?` lines with which other brokers have asked whether this one is alive, and the
+    // rest of a longer claim.
     fs.ftruncateSync(this.#descriptor, this.#claimText.length);
     this.#recordCheckTime();
   }
@@ -140,8 +141,9 @@ class HeldLock {
   }
 
   /**
-   * Responds to questions from other brokers. A missing or unreadable file is no sign of another
-   * broker.
+   * Reads the lock file. If it has another broker's claim, marks the lock as lost. If it has
+   * changed otherwise, as when a broker asks whether this one is alive, rewrites the claim. A
+   * missing or unreadable file changes nothing.
    */
   checkClaim(): void {
     const text = readText(this.path);
@@ -159,6 +161,7 @@ class HeldLock {
   }
 
   /**
+   * Whether the lock is lost, or the claim has not been read for longer than CLAIM_VALIDITY_MS.
    * Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock
    * can be changed.
    */
@@ -198,7 +201,10 @@ export function assertDirectoryLockStillHeld(operation: string, path: string): v
   for (const lock of heldLocks) lock.assertOwned(operation, path);
 }
 
-/** Whether `path` is a lock file in use. If so, the file is removed when it is unlocked. */
+/**
+ * If this process holds the lock file `path`, marks it to be removed when it is unlocked, and
+ * returns true.
+ */
 export function tryScheduleRemovalOnUnlock(path: string): boolean {
   const lock = [...heldLocks].find((heldLock) => heldLock.path === path);
   if (lock !== undefined) lock.shouldRemoveOnUnlock = true;
@@ -283,8 +289,8 @@ export async function tryLockFile(
 }
 
 /**
- * No other broker is configured to use a temporary directory, so this lock needs no claim in the
- * file.
+ * Locks a file in a temporary directory by binding an abstract socket, which has an effect only on
+ * Linux. No other broker is configured to use such a directory, so no claim is written.
  */
 async function lockWithAbstractSocket(path: string): Promise<(() => void) | undefined> {
   const descriptor = runFsOperation('open', path, () => fs.openSync(path, 'a+', 0o644));
@@ -329,7 +335,10 @@ async function tryClaim(
   return undefined;
 }
 
-/** Whether the owner of the claim responds, which means that it is alive. */
+/**
+ * Appends a `?` line to the lock file, and returns whether the claim then changes, which means that
+ * its owner is alive.
+ */
 export async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
   const readClaimLine = (): string | undefined => readText(path)?.split('\n')[0];
   const initialClaimLine = readClaimLine();

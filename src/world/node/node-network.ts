@@ -80,7 +80,10 @@ export interface NodeNetworkOptions {
   readonly publishedAddress?: PublishedAddress | undefined;
   /** If it is set, a port of 127.0.0.1 is opened on ::1 as well, where that is possible. */
   readonly ipv6Loopback?: Pick<OptionalAddress, 'onPortInUse'> | undefined;
-  /** Gets the problems of the ports for containers. */
+  /**
+   * Receives the warnings of `listenForContainers`, such as a refused client or a bridge address
+   * that cannot be opened.
+   */
   readonly warn?: (message: string) => void;
 }
 

@@ -13,7 +13,10 @@ import type { ListeningSocket } from '../network.ts';
 import { resolveBindAddresses, isWildcardHost, LOOPBACK_ADDRESSES } from './node-addresses.ts';
 
 const MESSAGE_PREFIX = 'blumfeld-notice-1\n';
-/** Fits into one packet on every network that carries IPv6. */
+/**
+ * A query, padded so that any response is shorter. It fits into one packet on every network that
+ * carries IPv6.
+ */
 const QUERY_PACKET = Buffer.from(MESSAGE_PREFIX.padEnd(1200));
 /**
  * This timeout is reached only if a firewall drops the query. A machine reports a closed UDP port

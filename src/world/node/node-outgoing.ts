@@ -22,15 +22,18 @@ import {
 import { NodeFile } from './node-files.ts';
 import { getSystemCalls } from './node-system-calls.ts';
 
-/** The number of bytes that are read from the page cache and written through a full socket. */
+/**
+ * When the socket is full, this many bytes of the file are written through the `Socket` object,
+ * whose callback tells when there is room again.
+ */
 const DRAIN_PROBE_BYTES = 16 * 1024;
 /** The largest piece that is checked for being in the page cache and then sent by a single call. */
 const MAX_SENDFILE_BYTES = 1024 * 1024;
 /**
- * The size of all other reads. A slow reader costs the process no more memory than two pieces: one
- * for the socket, and the next one. Node.js passes ten buffers of 16 KiB at a time from TLS to the
- * socket. A piece of this size fills them with ten records, including the bytes that encryption
- * adds to each record.
+ * The size of a piece that is read into a buffer. A slow reader costs the process no more memory
+ * than two pieces: one for the socket, and the next one. Node.js passes ten buffers of 16 KiB at a
+ * time from TLS to the socket. A piece of this size fills them with ten TLS records, including the
+ * bytes that encryption adds to each record.
  */
 const READ_CHUNK_BYTES = 10 * (16 * 1024 - 32);
 /**
@@ -38,7 +41,10 @@ const READ_CHUNK_BYTES = 10 * (16 * 1024 - 32);
  * immediately, so all connections share it.
  */
 let sharedPlaintextBuffer: Buffer | undefined;
-/** The largest buffer that is copied to the front of a piece. */
+/**
+ * With TLS, a buffer up to this size that precedes a file range is encrypted together with the
+ * range's first piece.
+ */
 const MAX_PREFIX_BYTES = 8 * 1024;
 /**
  * The number of pieces that are kept for reuse. If each piece were allocated, the garbage collector
@@ -71,7 +77,10 @@ interface FileTransfer {
    * them.
    */
   cachedEndPosition: number;
-  /** Keeps the file open until the end of the connection, since the log may be closed before. */
+  /**
+   * Set by `end` when the connection is being closed. Keeps the file open until the range is sent,
+   * since the log may be closed before.
+   */
   pinnedFile: HeldFile | undefined;
 }
 
@@ -120,7 +129,8 @@ export class SocketSendQueue {
   readonly #socket: Socket;
   readonly #onDrain: () => void;
   /**
-   * True for TLS. The socket then has to process all bytes, and copies the bytes that it is given.
+   * True for TLS. Files can then not be sent directly from the page cache, and the socket copies
+   * the bytes that it is given.
    */
   readonly #isEncrypted: boolean;
   readonly #queuedItems: QueuedItem[] = [];
@@ -157,8 +167,8 @@ export class SocketSendQueue {
   }
 
   /**
-   * Returns whether the operating system has accepted all bytes. `onWritten` runs once it has
-   * accepted these chunks.
+   * Queues the chunks and sends as much as possible. Returns whether the operating system has
+   * accepted all queued bytes. `onWritten` runs once it has accepted these chunks.
    */
   add(chunks: readonly Chunk[], onWritten: () => void): boolean {
     this.#runOrDestroySocket(() => {
@@ -222,7 +232,10 @@ export class SocketSendQueue {
     if (this.isEmpty) this.#onDrain();
   }
 
-  /** Returns false if the queue had no item left. */
+  /**
+   * Begins one queued item: calls a callback, writes a buffer, or makes a file range the current
+   * transfer. Returns false if there is no item.
+   */
   #startItem(nextItem: QueuedItem | undefined): boolean {
     if (nextItem === undefined) return false;
 

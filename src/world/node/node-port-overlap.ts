@@ -23,7 +23,10 @@ import {
  */
 const CONNECT_TIMEOUT_MS = 3000;
 
-/** Rejects like a `listen` on Linux. */
+/**
+ * Rejects with EADDRINUSE, as `listen` would on Linux, if another socket has the port on an
+ * overlapping address.
+ */
 export async function assertNoOverlap(address: string, port: number): Promise<void> {
   const hasSameFamily = (ownAddress: string): boolean => isIP(ownAddress) === isIP(address);
   const hasOverlap = WILDCARD_ADDRESSES.includes(address)
@@ -35,14 +38,17 @@ export async function assertNoOverlap(address: string, port: number): Promise<vo
   throw Object.assign(error, { code: 'EADDRINUSE', address, port });
 }
 
-/** Leaves out link-local addresses, of which a Mac has a dozen that no client uses. */
+/**
+ * The addresses of this machine's interfaces. Leaves out link-local ones, of which a Mac has a
+ * dozen that no client uses.
+ */
 function listOwnAddresses(): readonly string[] {
   try {
     return Object.values(networkInterfaces())
       .flatMap((addressInfos) => addressInfos ?? [])
       .flatMap(({ address, scopeid }) => (scopeid ? [] : [address]));
   } catch {
-    // A sandbox may hide the interfaces.
+    // Falls back to loopback, because a sandbox may forbid listing the interfaces.
     return LOOPBACK_ADDRESSES;
   }
 }
@@ -71,8 +77,9 @@ async function isBoundOnAny(addresses: readonly string[], port: number): Promise
 }
 
 /**
- * Resolves to the connection's error, once the socket has released its port. A timeout counts as
- * success: a process that accepts no connections still holds its port.
+ * Connects and closes again. Resolves to the error, or to undefined on success, once the socket has
+ * released its port. A timeout counts as success: a process that accepts no connections still holds
+ * its port.
  */
 function tryConnect(options: TcpSocketConnectOpts): Promise<Error | undefined> {
   return new Promise((resolve) => {

@@ -23,7 +23,10 @@ export interface RunningProgram {
 }
 
 export interface BackgroundProgram extends RunningProgram {
-  /** Returns the signal that the program has really got. Windows can only kill it. */
+  /**
+   * Sends a signal, and returns the one that was really sent, or undefined if none was. On Windows,
+   * the program can only be killed.
+   */
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }
 
@@ -40,8 +43,8 @@ const UNSTARTED_PROGRAM: BackgroundProgram = {
 };
 
 /**
- * `onSpawnError` gets the operating system's error code, or another reason, if the program cannot
- * be started.
+ * Runs a program with this process's terminal. `onSpawnError` gets the operating system's error
+ * code, or another reason, if the program cannot be started.
  */
 export function runProgram(
   command: readonly string[],
@@ -160,7 +163,10 @@ export function runInBackground(
   return { exitCodePromise: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
 }
 
-/** Returns the signal if a process has got it. */
+/**
+ * Sends the signal to the process group `pid`. Returns the signal, or undefined if no process got
+ * it.
+ */
 function signalGroup(
   pid: number,
   signal: NodeJS.Signals,

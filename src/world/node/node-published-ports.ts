@@ -20,7 +20,10 @@ export interface ContainerNetworks {
  */
 const DOCKER_DESKTOP_GATEWAY = '192.168.65.1';
 
-/** Besides the private ranges, these are loopback, link-local, and the range of carrier-grade NAT. */
+/**
+ * The address ranges that are not public: the private ones, carrier-grade NAT, loopback and
+ * link-local.
+ */
 const NON_PUBLIC_RANGES = [
   '10.0.0.0/8',
   '172.16.0.0/12',
@@ -92,7 +95,10 @@ function toBits(text: string): string {
     .join('');
 }
 
-/** Called for each connection, because a running container can join further networks. */
+/**
+ * Reads this container's addresses and default gateway. The result is not cached, because a running
+ * container can join further networks.
+ */
 function readContainerNetworks(): ContainerNetworks {
   const ownAddresses = Object.values(networkInterfaces()).flatMap((addresses = []) =>
     addresses.flatMap(({ cidr }) => cidr ?? []),

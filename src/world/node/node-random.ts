@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import type { Random } from '../random.ts';
 
 const RANDOM_DEVICE_PATH = '/dev/urandom';
-/** 48 bits make the modulo bias negligible. */
+/** The random bytes that `below` uses for one integer. 48 bits make the modulo bias negligible. */
 const RANDOM_INTEGER_BYTES = 6;
 /**
  * Bytes are read in advance, because each read takes three system calls, and each new or deleted

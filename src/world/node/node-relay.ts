@@ -21,7 +21,10 @@ export function linkLifetimes(first: Duplex, second: Duplex): void {
 }
 
 export class PortRelay {
-  /** Without a target, the relay closes each new connection. */
+  /**
+   * The port on 127.0.0.1 to which new connections are forwarded. While it is undefined, they are
+   * closed.
+   */
   targetPort: number | undefined;
   #listeningSocket: ListeningSocket | undefined;
   #isPaused = false;

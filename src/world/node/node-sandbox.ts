@@ -17,7 +17,10 @@ const MS_PER_SECOND = 1000;
 export const getRealProcess = (): NodeJS.Process =>
   process.getBuiltinModule('node:vm').runInThisContext('process') as NodeJS.Process;
 
-/** Fake timers that advance by themselves count as working. */
+/**
+ * Checks whether a test runner has removed `setImmediate`, or replaced it by a fake. Fake timers
+ * that advance by themselves count as working.
+ */
 export async function probeTimers(): Promise<'working' | 'missing' | 'fake'> {
   if (typeof setImmediate !== 'function') return 'missing';
   if (!('clock' in setImmediate || 'mock' in setImmediate)) return 'working';

@@ -36,7 +36,10 @@ export class SharedDirectory {
     return fs.readFileSync(join(this.path, name), 'utf8');
   }
 
-  /** A reader gets the former text or the new one, even if this process is killed. */
+  /**
+   * Replaces a file atomically: a reader gets the former text or the new one, even if this process
+   * is killed.
+   */
   replaceFile(name: string, text = ''): void {
     const path = join(this.path, name);
     fs.writeFileSync(`${path}.tmp`, text);

@@ -43,7 +43,8 @@ export interface SystemCalls {
     size: number,
   ): number;
   /**
-   * Returns the number of bytes accepted. The system may delay them until the next bytes are sent.
+   * Sends with MSG_MORE, so the system may hold the bytes back until the next ones are sent.
+   * Returns the number of bytes accepted.
    */
   sendWithMoreFlag(socketDescriptor: number, bytes: Buffer): number;
   /**
@@ -53,7 +54,10 @@ export interface SystemCalls {
   reserve(fileDescriptor: number, position: number, size: number): void;
 }
 
-/** `unknown`: locks are not supported here. */
+/**
+ * The result of trying to lock a file. `unknown` means that this system or file system does not
+ * support the lock.
+ */
 export type SystemLockState = 'acquired' | 'heldByOther' | 'unknown';
 
 type NativeArgument = number | Buffer | null;
@@ -82,7 +86,10 @@ const MSG_MORE = 0x8000;
 
 let cachedSystemCalls: SystemCalls | null | undefined;
 
-/** The calls are declared with sizes and positions of 64 bits. */
+/**
+ * The 64-bit architectures. Others are not supported, because the calls are declared with sizes and
+ * positions of 64 bits.
+ */
 const SUPPORTED_ARCHITECTURES = ['x64', 'arm64', 'ppc64', 'riscv64'];
 
 /** Returns null on systems other than 64-bit Linux, and if the package is not installed. */
@@ -157,7 +164,10 @@ const EACCES = 13;
 
 let cachedKoffi: Koffi | null | undefined;
 
-/** Returns null on systems other than Linux, and if the package is not installed. */
+/**
+ * Loads koffi once. Returns null on systems other than 64-bit Linux, and if the package is not
+ * installed.
+ */
 function getKoffi(): Koffi | null {
   if (cachedKoffi !== undefined) return cachedKoffi;
 
@@ -253,9 +263,10 @@ function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
 }
 
 /**
- * Sends the bytes to /dev/null, which copies nothing. Unlike posix_fadvise(WILLNEED), this tells
- * when the bytes have arrived and whether the disk has failed. It also fills the page cache with
- * large pages, which takes a sixth of the CPU time.
+ * Loads a file range into the page cache by sending it to /dev/null with `sendfile`, which copies
+ * nothing. Unlike posix_fadvise(WILLNEED), this tells when the bytes have arrived and whether the
+ * disk has failed. It also fills the page cache with large pages, which takes a sixth of the CPU
+ * time.
  */
 function createPageCacheLoader(
   koffiModule: Koffi,

@@ -41,7 +41,10 @@ export function reserveTemporaryPath(name: string): string {
   return path;
 }
 
-/** For a file that other processes find by its name. */
+/**
+ * Returns the path of `name` in the system's temporary directory, without a prefix or a later
+ * removal, so that other processes can find the file.
+ */
 export const getTemporaryFilePath = (name: string): string => join(tmpdir(), name);
 
 /**
@@ -50,7 +53,10 @@ export const getTemporaryFilePath = (name: string): string => join(tmpdir(), nam
  */
 export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
 
-/** Names a temporary directory of the parent process, which removes it. */
+/**
+ * The environment variable that tells a child process which temporary directory its parent has
+ * created and will remove.
+ */
 export const PARENT_TEMPORARY_DIR_VARIABLE = 'BLUMFELD_TEMPORARY_DIR_OF_CLUSTER';
 
 /** Whether this process or its parent is going to remove the directory. */
@@ -62,7 +68,10 @@ export function untrackTemporaryPath(path: string): void {
   if (temporaryPaths.size === 0) process.removeListener('exit', removeAll);
 }
 
-/** If the directory is in use, its removal is tried again when the process exits. */
+/**
+ * Removes a temporary directory. If another program has its files open, the removal is tried again
+ * when the process exits.
+ */
 export async function removeTemporaryDirectory(files: Files, path: string): Promise<void> {
   const inUseFailure = await removeUnlessInUse(files, path);
   if (inUseFailure === undefined) untrackTemporaryPath(path);

@@ -8,8 +8,8 @@ import { EstablishedTlsConnection } from './node-tls-connection.ts';
 import { readTlsPeer } from './node-tls-peer.ts';
 
 /**
- * Secures the connection `rawSocket`. If that fails, rejects with the reason and also passes the
- * reason to `clientConfig`.
+ * Performs the client's TLS handshake on `rawSocket`. If it fails, rejects with the reason, and
+ * also reports it to `clientConfig.failed` unless `signal` was aborted.
  */
 export async function connectTls(
   rawSocket: Socket,
@@ -103,8 +103,8 @@ const UNTRUSTED_CERTIFICATE_PATTERN =
 const NOT_TLS_PATTERN = /^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/;
 const CERTIFICATE_REJECTED_PATTERN = /_ALERT_(?:\w*CERTIFICATE\w*|UNKNOWN_CA)$/;
 /**
- * With TLS 1.2, brokers refuse a client without a certificate in these ways, which have other
- * causes too.
+ * The errors with which TLS 1.2 brokers refuse a client that has no certificate. They can have
+ * other causes, too.
  */
 const GENERIC_FAILURE_PATTERN = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
 

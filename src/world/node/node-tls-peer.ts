@@ -8,13 +8,16 @@ import type { TlsPeer, TlsServerTerms } from '../network.ts';
 import { BAD_CERTIFICATE_ALERT, CERTIFICATE_UNKNOWN_ALERT } from './node-tls-alert.ts';
 
 /**
- * The message mentions the CA, because Java clients send no certificate if the server does not list
- * its CA as trusted.
+ * The reason that is reported for a client without a certificate. It mentions the CA, because Java
+ * clients send no certificate if the server does not list its CA as trusted.
  */
 const NO_CERTIFICATE_MESSAGE =
   'the client sends no certificate, but ssl.client.auth=required; set ssl.keystore.location in it, with a certificate of a CA that this server trusts';
 
-/** Names are cut in messages, because the client chooses the names in its certificate. */
+/**
+ * The longest subject or issuer that a message quotes, since the client chooses the names in its
+ * certificate.
+ */
 const MAX_NAME_LENGTH = 200;
 
 /**
@@ -54,7 +57,10 @@ export function findClientCertificateProblem(
   return { reason, alert: CERTIFICATE_UNKNOWN_ALERT };
 }
 
-/** Node.js returns undefined for an empty name. */
+/**
+ * Formats a certificate's subject or issuer on one line. Node.js passes undefined for an empty
+ * name.
+ */
 const formatName = (name: string | undefined): string =>
   truncateText((name ?? '').replaceAll('\n', ', '), MAX_NAME_LENGTH);
 
@@ -85,7 +91,7 @@ function explainVerifyError(code: string, message: string, certificate: X509Cert
   if (code === 'CERT_NOT_YET_VALID') return `${message}; check the clocks of both machines`;
   if (code === 'INVALID_PURPOSE') return `${message}; issue it for the authentication of clients`;
 
-  // Node.js has no codes for these errors.
+  // Recognizes these errors by their message, because Node.js has no codes for them.
   if (message.includes('digest algorithm too weak')) {
     return 'it or a CA in its chain is signed with SHA-1 or MD5; sign it with SHA-256';
   }

@@ -62,8 +62,9 @@ const contextBySettings = new WeakMap<TlsTerms, SecureContext>();
 const WEAK_CERTIFICATE_PATTERN = /_TOO_(?:WEAK|SMALL)$/;
 
 /**
- * Throws OpenSSL's error for invalid certificates or ciphers. As in Java, weak certificates are
- * used; `onWeakCertificate` gets the reason.
+ * Returns the secure context for these settings, cached for each object. Throws OpenSSL's error for
+ * invalid certificates or ciphers. As in Java, weak certificates are used; `onWeakCertificate` gets
+ * the reason.
  */
 export function getSecureContext(
   tlsSettings: TlsTerms,
@@ -111,7 +112,8 @@ function createContext(
     if (!WEAK_CERTIFICATE_PATTERN.test(code)) throw error;
 
     const { ciphers = DEFAULT_CIPHERS } = options;
-    // The security level can only be set together with a TLS 1.2 cipher suite.
+    // Adds `HIGH` to a list that has only TLS 1.3 suites, because the security level can be set
+    // only together with a TLS 1.2 cipher suite.
     const isTls13Only = ciphers.split(':').every((name) => name.startsWith('TLS_'));
     const extraCiphers = isTls13Only ? ':HIGH' : '';
     const context = createSecureContext({
@@ -126,8 +128,8 @@ function createContext(
 }
 
 /**
- * Returns a function that secures accepted sockets. Throws OpenSSL's error if OpenSSL does not
- * accept the current terms.
+ * Returns a function that secures accepted sockets. Throws OpenSSL's error at once if the
+ * listener's certificates or ciphers are invalid.
  */
 export function createTlsAcceptor(
   listener: TlsListener,

@@ -31,8 +31,9 @@ export function createNodeEventLoopMeter(): EventLoopMeter {
 }
 
 /**
- * Linux counts the CPU time of each thread. The file stays open, so that no shortage of descriptors
- * matters.
+ * Returns a function that reads this thread's CPU time in milliseconds from /proc, or undefined if
+ * the system does not provide it. The file stays open, so that a shortage of descriptors cannot
+ * make a read fail.
  */
 function createThreadCpuTimeReader(): (() => number) | undefined {
   try {

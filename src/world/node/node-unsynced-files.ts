@@ -11,7 +11,9 @@ export class NodeUnsyncedFiles extends NodeFiles {
     return file;
   }
 
-  /** Readers still see the file change atomically. */
+  /**
+   * Writes a temporary file and renames it, without a sync. Readers see the file change atomically.
+   */
   override async replaceFile(
     path: string,
     content: Buffer | string,

@@ -84,7 +84,7 @@ const readProcFile = (name: string): Promise<string> =>
 
 const countOpenFiles = (): Promise<number | undefined> =>
   readdir(process.platform === 'darwin' ? '/dev/fd' : '/proc/self/fd').then(
-    // One of the descriptors belongs to the folder that is being listed.
+    // Subtracts the descriptor with which `readdir` itself lists the folder.
     (names) => names.length - 1,
     () => undefined,
   );
