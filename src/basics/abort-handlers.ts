@@ -1,4 +1,7 @@
-/** Each signal has one listener, because Node.js prints a warning for more than ten. */
+/**
+ * The handlers of each signal share one listener, because Node.js prints a warning for more than
+ * ten listeners.
+ */
 const abortHandlersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 
 /** The functions that are called when the signal aborts. Callers add and delete their own. */

@@ -7,7 +7,7 @@ export function base64ToBytes(base64: string): Uint8Array<ArrayBuffer> {
 
 export function bytesToBase64(bytes: Uint8Array): string {
   let binaryString = '';
-  // In chunks, because a call can take only a limited number of arguments.
+  // Convert the bytes in chunks, because a call can take only a limited number of arguments.
   for (let chunkStart = 0; chunkStart < bytes.length; chunkStart += 0x8000) {
     binaryString += String.fromCharCode(...bytes.subarray(chunkStart, chunkStart + 0x8000));
   }

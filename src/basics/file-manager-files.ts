@@ -5,7 +5,10 @@
 export const isFileManagerFile = (name: string): boolean =>
   /^(?:\._|(?:\.DS_Store|Thumbs\.db|desktop\.ini)$)/i.test(name);
 
-/** Keeps folders whatever their name, because a topic may be named `._orders`. */
+/**
+ * Drops the files that Finder and Explorer leave. Keeps folders whatever their name, because a
+ * topic may be named `._orders`.
+ */
 export const withoutFileManagerFiles = <
   Entry extends { readonly name: string; readonly directory: boolean },
 >(

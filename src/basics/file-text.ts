@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 /** The surrogate U+D800, encoded like any other character. Valid UTF-8 never has these bytes. */
 const LONE_SURROGATE_BYTES = Buffer.from([0xed, 0xa0, 0x80]);
 
-/** Completes a sentence that begins with `Line 7`. */
+/** Says why a line is not valid UTF-8. The text completes a sentence that begins with `Line 7`. */
 export const describeEncodingProblem = (line: Buffer): string =>
   line.includes(LONE_SURROGATE_BYTES)
     ? 'has half of a UTF-16 character; the file is damaged'
@@ -24,7 +24,10 @@ export function detectUtf16Encoding(bytes: Buffer): 'utf-16le' | 'utf-16be' | un
   return undefined;
 }
 
-/** `encoding` applies unless the file is UTF-16. Java reads properties files as `latin1`. */
+/**
+ * Decodes a file and drops its byte-order mark. `encoding` applies unless the file is UTF-16. Java
+ * reads properties files as `latin1`.
+ */
 export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const utf16Encoding = detectUtf16Encoding(bytes);
   if (utf16Encoding !== undefined) {

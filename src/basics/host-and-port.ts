@@ -24,7 +24,10 @@ export function splitAddress(text: string) {
   return { protocol, host: host || 'localhost', port: Number(portText) };
 }
 
-/** Returns undefined unless a client can connect to such a host and port. */
+/**
+ * Parses `HOST[:PORT]`. Returns undefined if the host is malformed, or if the port is missing or
+ * outside 1 to 65535.
+ */
 export function parseAddress(
   text: string,
   defaultPort?: number,

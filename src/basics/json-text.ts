@@ -47,7 +47,7 @@ export const MAX_DEPTH = 1000;
 const MAX_DIGITS = 1000;
 
 export interface JsonParseOptions {
-  /** Comments as in JavaScript, which Avro allows. */
+  /** Whether to skip JavaScript-style comments, which Avro allows in schemas. */
   readonly allowsComments?: boolean;
   readonly allowsTrailingCommas?: boolean;
   /** Called with the path of each member and item, and with its position in the text. */
@@ -77,7 +77,7 @@ class Scanner {
   readonly #onDuplicate: JsonParseOptions['onDuplicate'];
   readonly #onMember: JsonParseOptions['onMember'];
   readonly #allowsTrailingCommas: boolean;
-  /** The name or index at each depth. */
+  /** The path to the value being read: the member's name or the item's index at each depth. */
   readonly #path: (string | number)[] = [];
   #position = 0;
 
@@ -262,7 +262,7 @@ export function printJson(json: Json, options: JsonPrintOptions = {}): string {
   return `{${memberTexts.join(',')}}`;
 }
 
-/** As Jackson prints it: with uppercase digits in `\u001F`. */
+/** Quotes a string like Jackson, Java's JSON library: with uppercase hex digits, as in `\u001F`. */
 export function printString(text: string): string {
   const literal = JSON.stringify(text);
   if (!literal.includes('\\u00')) return literal;

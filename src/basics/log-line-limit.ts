@@ -1,6 +1,6 @@
 /**
- * Bounds the log lines about a problem that repeats. Each key gets one line in a period. Clients
- * can cause any number of keys, so these are bounded, too.
+ * Bounds the log lines about a problem that repeats. Each key gets at most one line in a period.
+ * Clients can cause any number of keys, so the total number of lines in a period is bounded, too.
  */
 const MAX_LINES_PER_PERIOD = 20;
 

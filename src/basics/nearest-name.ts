@@ -2,7 +2,7 @@
 
 /**
  * The known name with the smallest edit distance, ignoring case. If no known name is close enough,
- * a known name that starts with `name`.
+ * the first one that extends `name` by further words, after a hyphen or a dot.
  */
 export function findClosestName(name: string, knownNames: Iterable<string>): string | undefined {
   const lowerCaseName = name.toLowerCase();

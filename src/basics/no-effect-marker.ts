@@ -1,5 +1,6 @@
 /**
- * Ends the documentation of a config without an effect, for which DescribeConfigs has no field.
- * Consoles of other releases look for this text, so it must not change.
+ * The last sentence in the documentation of a config that has no effect. DescribeConfigs has no
+ * field for that fact, so the web console looks for this text. It must not change, because the
+ * console may be of another Blumfeld release.
  */
 export const NO_EFFECT_MARKER = 'Blumfeld checks and shows this config and does not act on it.';

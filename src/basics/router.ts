@@ -1,5 +1,6 @@
 /**
- * Finds the route of an HTTP request. Each server splits its own paths, and words its own errors.
+ * Finds the route of an HTTP request. The HTTP servers that use it split the path into segments and
+ * create the errors themselves.
  */
 
 export interface RouteMatch<R> {
@@ -13,7 +14,10 @@ export interface RouterOptions<R> {
   readonly getPathTemplate: (route: R) => readonly string[];
   /** The value of a parameter, or undefined if the part cannot be one. */
   readonly parseParameter: (segment: string) => string | undefined;
-  /** `allowedMethods`: the methods that the path supports, or none if the path is unknown. */
+  /**
+   * Creates the error for a request that matches no route. `allowedMethods` are the methods that
+   * the path supports; empty if the path is unknown.
+   */
   readonly createError: (
     allowedMethods: readonly string[],
     method: string,
@@ -68,7 +72,10 @@ function matchTemplate<R>(
   return parameters;
 }
 
-/** `createError` creates the server's error for invalid input. */
+/**
+ * Decodes the percent escapes of a path segment. For an invalid escape, throws the error from
+ * `createError`.
+ */
 export function decodePathSegment(
   segment: string,
   createError: (message: string) => Error,

@@ -1,6 +1,6 @@
 /**
- * Writes commands for people to copy into a shell. Names of groups and users can contain any
- * characters.
+ * Writes commands for people to copy into a shell. Quotes the arguments that need it, because names
+ * of groups and users can contain any characters.
  */
 
 export const formatShellCommand = (...args: readonly string[]): string =>

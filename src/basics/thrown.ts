@@ -16,7 +16,7 @@ export const asError = (thrownValue: unknown): Error =>
 export const getErrorMessage = (thrownValue: unknown): string =>
   isError(thrownValue) ? thrownValue.message : String(thrownValue);
 
-/** For work that may fail without harm. */
+/** Returns the result of `run`, or undefined if it throws. */
 export function tryOrUndefined<T>(run: () => T): T | undefined {
   try {
     return run();

@@ -134,7 +134,8 @@ function avalanche64(value: bigint): bigint {
 
 /** Upper word of the product of two unsigned words. */
 function multiplyHigh32(multiplicand: number, multiplier: number): number {
-  // In two halves of 16 bits, because the whole product is too large for an exact double.
+  // Multiply by each 16-bit half of the multiplier, because the whole product is too large for an
+  // exact double.
   const factor = multiplicand >>> 0;
   const upperProduct = factor * (multiplier >>> 16);
   const lowerProduct = factor * (multiplier & 0xffff);
@@ -191,7 +192,10 @@ class Accumulator64 {
   }
 }
 
-/** The eight sums of a long input. Each sum adds every eighth 64-bit number. */
+/**
+ * Computes XXH3's eight 64-bit accumulators ("lanes") for an input of more than 240 bytes, which is
+ * read in stripes of 64 bytes.
+ */
 function accumulateLanes(input: DataView): DataView {
   const lanes = new DataView(new ArrayBuffer(STRIPE_BYTES));
   for (const [i, value] of INITIAL_ACCUMULATORS.entries()) lanes.setBigUint64(8 * i, value, true);
