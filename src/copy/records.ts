@@ -43,7 +43,7 @@ export interface CopiedRecord {
   readonly partition?: number;
 }
 
-/** A key or value that names a schema, or seems to. */
+/** A key or value that carries a schema id, or whose bytes look as if it did. */
 interface PartWithSchemaId extends SchemaIdAndData {
   readonly part: RecordPart;
   /** The whole key or value, including the schema id unless that is in a header. */
@@ -91,15 +91,17 @@ export interface CopyOptions {
   readonly schemas: SourceSchemas;
   /** Asks the registry of the source whether a subject has the schema with an id. */
   readonly isSchemaOfSubject?: SubjectMatcher;
-  /** Undefined if the source has no schemas. */
+  /**
+   * Returns the lookup of schema ids in the target cluster; undefined if the source has no schemas.
+   */
   getTargetSchemas(): Promise<TargetSchemas | undefined>;
 }
 
 export class RecordCopier {
   readonly #options: CopyOptions;
   /**
-   * The number of keys and values whose schema was not copied, and that name it by the same id as
-   * in the source.
+   * The number of keys and values whose schema was not copied, so that they keep the source's
+   * schema id.
    */
   unmappedSchemaIdCount = 0;
   /** The number of keys and values that only seem to begin with the id of a known schema. */
@@ -109,7 +111,10 @@ export class RecordCopier {
     this.#options = options;
   }
 
-  /** Throws Unmaskable. */
+  /**
+   * Masks a record, and replaces its schema ids with those of the target. Throws Unmaskable if it
+   * cannot be masked.
+   */
   async copyRecord(sourceRecord: SourceRecord): Promise<CopyResult> {
     const { partition, record } = sourceRecord;
     const masker = new RecordMasker(this.#options.fields, this.#options.valueMasker);
@@ -185,7 +190,10 @@ export class RecordCopier {
     return copy.bytes;
   }
 
-  /** Throws Unmaskable. */
+  /**
+   * Decodes the data with its schema, masks it, and encodes it again. Throws Unmaskable if the
+   * schema is unknown or does not fit.
+   */
   async #maskData(
     { part, subject, id, data }: PartWithSchemaId,
     masker: RecordMasker,
@@ -228,8 +236,8 @@ export class RecordCopier {
     try {
       schema = await schemas.findSchema(id, subject);
     } catch (error) {
-      // The registry can hold schemas that no codec can use. Without masks, and with a certain id,
-      // the data can be copied without one.
+      // The registry can hold schemas that no codec can use. If nothing is masked and the bytes
+      // certainly carry an id, the data can be copied without decoding it.
       if (fields.length > 0 || !(await isIdCertain())) throw error;
       return data;
     }
@@ -243,7 +251,8 @@ export class RecordCopier {
       return undefined;
     }
 
-    // The masker changes nothing here, but the report has to see what stays readable.
+    // Run the masker although it changes nothing here, because the report has to see what stays
+    // readable.
     if (fields.length > 0) {
       const json = tryDecodeWithSchema(schema, data);
       if (json === undefined) masker.maskSchemalessPart(part, bytes);
@@ -297,7 +306,10 @@ async function resemblesSchemaData(
   return tryDecodeWithSchema(schema, data) !== undefined;
 }
 
-/** Returns undefined for other formats, which do not need this code. */
+/**
+ * Imports the functions that check Protobuf's message indexes. Returns undefined for other schema
+ * types.
+ */
 const loadProtobufFraming = async ({ schema }: SourceSchema) =>
   schema.schemaType === 'PROTOBUF' ? import('../registry/records/protobuf-framing.ts') : undefined;
 
@@ -340,8 +352,8 @@ function maskWithFormat(
 }
 
 /**
- * Replaces the id and the data of a key or value. The id is before the data, or in a header that
- * belongs before the data.
+ * Replaces the schema id and the data of a key or value. The id is either at the start of its
+ * bytes, or in a record header. An undefined `id` keeps the old one.
  */
 export function replaceSchemaIdAndData(
   record: Pick<KafkaRecord, RecordPart | 'headers'>,
@@ -364,8 +376,8 @@ export function replaceSchemaIdAndData(
 }
 
 /**
- * Returns undefined if the data does not match the schema. The error is dropped, because it could
- * contain values that have to be masked.
+ * Decodes the data to JSON, or returns undefined if it does not match the schema. The error is
+ * dropped, because it could contain values that have to be masked.
  */
 export function tryDecodeWithSchema(
   { codec }: Pick<SourceSchema, 'codec'>,

@@ -33,7 +33,10 @@ export interface TargetSchemas {
   resolveTargetId(id: number | string, subject: string): Promise<number | string | undefined>;
 }
 
-/** All versions that have this schema. `subject` selects the context of an id. */
+/**
+ * Lists the subject versions that have this schema. `subject` selects the registry context in which
+ * an id is looked up.
+ */
 async function listSchemaVersions(
   registry: SchemaRegistry,
   id: number | string,
@@ -70,13 +73,16 @@ export class SchemaCopier implements TargetSchemas {
   readonly #sourceRegistry: SchemaRegistry;
   readonly #targetRegistry: SchemaRegistry;
   /**
-   * The ids and GUIDs in the target by those in the source, and by the subject, which selects the
-   * context.
+   * Caches `resolveTargetId`. The key is the source's id or GUID together with the subject, because
+   * an id is unique only within a registry context.
    */
   readonly #targetIdBySourceKey = new Map<string, Promise<number | string | undefined>>();
-  /** By subject and version in the source. */
+  /**
+   * The id and version that each copied version has in the target, by its subject and version in
+   * the source.
+   */
   readonly #copyByVersionKey = new Map<string, Promise<RegisteredVersion>>();
-  /** The live versions of each subject in the source. */
+  /** The versions of each subject in the source that are not soft-deleted ("live"). */
   readonly #liveVersionsBySubject = new Map<string, Promise<readonly number[]>>();
   /** Subjects that the target did not have before. */
   readonly #createdSubjects: CopiedSubject[] = [];
@@ -93,7 +99,10 @@ export class SchemaCopier implements TargetSchemas {
     this.#targetRegistry = targetRegistry;
   }
 
-  /** Copies all versions of the schema's subject, because producers use the latest one. */
+  /**
+   * Copies the schema to the target, and returns its id there. Also copies all live versions of its
+   * subject, because producers use the latest one.
+   */
   resolveTargetId(id: number | string, subject: string): Promise<number | string | undefined> {
     const sourceKey = `${id} ${subject}`;
     const targetId = this.#targetIdBySourceKey.get(sourceKey) ?? this.#copy(id, subject);
@@ -154,7 +163,10 @@ export class SchemaCopier implements TargetSchemas {
     return registration;
   }
 
-  /** Registers the earlier versions and the references first. */
+  /**
+   * Registers one version in the target, after the earlier live versions and the schemas that it
+   * references.
+   */
   async #register(subject: CopiedSubject, version: number): Promise<RegisteredVersion> {
     const liveVersions = await this.#getLiveVersions(subject);
     const previousVersion = liveVersions.findLast((candidate) => candidate < version);

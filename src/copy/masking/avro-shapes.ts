@@ -1,4 +1,7 @@
-/** The shapes of values in Avro's JSON encoding. */
+/**
+ * Tells the masking code, from an Avro schema, what each value in Avro's JSON encoding is and which
+ * masks are valid for it (its `ValueShape`).
+ */
 import { JsonNumber } from '../../basics/json-text.ts';
 import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
 import { parseAvroType } from '../../registry/records/avro.ts';
@@ -17,8 +20,8 @@ import {
 } from './value-shape.ts';
 
 /**
- * The date types whose masks must stay within the years 1 to 9999, because Python cannot read a
- * later date. Timestamps in nanoseconds cannot reach that far.
+ * The units per day of each date type whose masks must be kept within the years 1 to 9999, because
+ * Python cannot read a later date. Timestamps in nanoseconds cannot reach that far.
  */
 const UNITS_PER_DAY = new Map([
   ['date', 1n],

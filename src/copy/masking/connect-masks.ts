@@ -29,7 +29,10 @@ const RANGE_BY_TYPE = new Map<string, IntegerRange>([
   ['io.debezium.time.Year', [1901n, 2155n]],
 ]);
 
-/** Masks the digits, because other bytes of the same length could exceed a column's precision. */
+/**
+ * Masks a decimal by its digits, because other bytes of the same length could exceed a column's
+ * precision.
+ */
 export const DECIMAL_SHAPE: ValueShape = {
   mask(text, valueMasker) {
     const bytes = Buffer.from(text, 'base64');
@@ -44,8 +47,8 @@ export const DECIMAL_SHAPE: ValueShape = {
 };
 
 /**
- * Text that is no date, such as `infinity`, gets the mask of `substitute`, so that the result is a
- * valid date.
+ * Masks a date in text. Text that is no date, such as `infinity`, gets the mask of `substitute`, so
+ * that the result is a valid date.
  */
 const buildDateShape = (substitute: string): ValueShape => ({
   mask: (text, valueMasker) =>

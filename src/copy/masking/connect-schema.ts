@@ -21,16 +21,22 @@ export const DECIMAL_NAME = 'org.apache.kafka.connect.data.Decimal';
 
 const PRIMITIVE_TYPE_PATTERN = /^(?:int(?:8|16|32|64)|float|double|boolean|string|bytes)$/;
 /**
- * Matches e-mail addresses. A schema that was inferred from data can have one as a field's name,
- * and is then not kept readable as a schema.
+ * Matches e-mail addresses. A schema that was inferred from data can have one as a field's name.
+ * Such a schema is not recognized, so that it is masked as plain JSON.
  */
 const ADDRESS_PATTERN = /.@.+\./;
 
-/** Whether a reader could take the object for an envelope. */
+/**
+ * Whether the object has the members `schema` and `payload`, like the envelope that JsonConverter
+ * writes.
+ */
 export const resemblesConnectEnvelope = (object: JsonObject): boolean =>
   isObject(object.get('schema')) && object.has('payload');
 
-/** Returns undefined if the object only looks like an envelope, so that its `schema` may be data. */
+/**
+ * Returns the schema of an envelope. Returns undefined if it is invalid, if the payload does not
+ * fit it, or if there are further members; `schema` may then be user data.
+ */
 export function parseEnvelopeSchema(envelope: JsonObject): ConnectSchema | undefined {
   const schema = envelope.size === 2 ? parseSchema(envelope.get('schema')) : undefined;
   return fitsSchema(envelope.get('payload'), schema) ? schema : undefined;

@@ -1,6 +1,6 @@
 /**
- * Decides which parts of a Kafka Connect envelope are data to mask, and which stay readable because
- * a sink needs them.
+ * Decides which parts of a Kafka Connect envelope (JSON with `schema` and `payload`) are data to
+ * mask, and which stay readable because a sink connector needs them.
  */
 import { isObject, type Json, printJson } from '../../basics/json-text.ts';
 import { buildPrimitiveShape, DECIMAL_SHAPE, listEnumSymbols } from './connect-masks.ts';
@@ -110,7 +110,10 @@ const findSpecialFieldShape = (struct: ConnectSchema, name: string): ValueShape 
       field === name && struct.children.get(name)?.type === type && pattern.test(struct.name),
   )?.[3];
 
-/** `dataPath`: where the envelope has the values of this schema. */
+/**
+ * Decides how each member of a Connect schema is masked. `dataPath` is the path of the values that
+ * it describes, beginning with `payload`.
+ */
 function buildSchemaShape(
   schema: ConnectSchema | undefined,
   dataPath: readonly string[],

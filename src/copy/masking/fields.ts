@@ -30,11 +30,14 @@ export interface MaskedField {
   readonly pathText: string;
   readonly part: MaskablePart;
   readonly pathSegments: readonly string[];
-  /** Whether all other fields are masked instead. */
+  /**
+   * True for `--mask-all-except`: this field stays readable, and all fields without such a flag are
+   * masked.
+   */
   readonly staysReadable: boolean;
 }
 
-/** Throws an Error. */
+/** Parses a path such as `value.customer.email`. Throws an Error if it names no field. */
 export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string): MaskedField {
   const [partName, ...pathSegments] = text.split('.');
   const part = MASKABLE_PARTS.find((candidate) => candidate === partName);
@@ -97,13 +100,19 @@ export class MaskingFindings {
   /** The values before they were masked. */
   readonly maskedTexts = new TextsByPath();
   readonly readableTexts = new TextsByPath();
-  /** Names of members and headers that stay readable, although they could be data. */
+  /**
+   * The names of JSON members and headers that stay readable although they could be data, by their
+   * location.
+   */
   readonly readableFieldNames = new TextsByPath();
   /** Masked fields that contain readable names which could be the keys of a map. */
   readonly pathsWithReadableNames = new Set<string>();
-  /** The parts that are envelopes of Kafka Connect. */
+  /**
+   * The parts (`key`, `value`) that are envelopes of Kafka Connect: JSON with `schema` and
+   * `payload`.
+   */
   readonly envelopeParts = new Set<string>();
-  /** The names in their schemas, in lower case. */
+  /** The names that stay readable in the schemas of these envelopes, in lower case. */
   readonly readableSchemaNames = new Set<string>();
   /** What the user has to know about these envelopes, above all what stays readable. */
   readonly envelopeNotes = new Set<string>();
@@ -123,9 +132,12 @@ interface ValueLocation {
   readonly part: MaskablePart;
   readonly path: string;
   readonly searches: readonly FieldSearch[];
-  /** The `--mask` that covers this place. */
+  /** The `--mask` that names this value or one that contains it. */
   readonly coveringMask: MaskedField | undefined;
-  /** Whether the place stays readable unless a `--mask` covers it. */
+  /**
+   * Whether the value stays readable in the absence of a `coveringMask`. False if
+   * `--mask-all-except` is used and does not keep it.
+   */
   readonly staysReadable: boolean;
 }
 
@@ -157,7 +169,7 @@ export class RecordMasker {
 
   maskHeader(name: string, value: Buffer | null): Buffer | null {
     if (this.#fields.length === 0) return value;
-    // With a masked schema id, nobody could decode the record.
+    // Never mask a header that holds a schema id, or nobody could decode the record.
     if (value !== null && isSchemaIdHeader(name, value)) return value;
 
     this.maskingFindings.readableFieldNames.add('the names of headers', name);
@@ -179,7 +191,9 @@ export class RecordMasker {
     return this.#trackKeyMasking(part, () => this.#maskBytes(bytes, location));
   }
 
-  /** Whether a mask names a field of the part, which is not JSON with fields. */
+  /**
+   * Whether a `--mask` names a field within the part, although its text is not JSON with fields.
+   */
   hasFieldMaskButNoFields(part: RecordPart, getText: () => string | undefined): boolean {
     return (
       !isMasked(this.#createRootLocation(part)) &&
@@ -292,7 +306,8 @@ export class RecordMasker {
       ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE))
       : this.#maskText(text, location);
 
-    // Unchanged JSON keeps its spaces, because a key with other bytes is another key.
+    // Keep the original bytes unless masking has changed something. Printing JSON again would
+    // remove its spaces, and a key with other bytes is another key.
     const isRewritten =
       this.#maskedCount > maskedCountBefore ||
       (isJson && location.searches.length > 0 && maskedValue !== printJson(json ?? null)) ||
@@ -397,7 +412,10 @@ export class RecordMasker {
     return this.#maskedCount > maskedCountBefore ? printJson(maskedValue) : text;
   }
 
-  /** The shape of a key or value that no schema of a registry describes. */
+  /**
+   * For a key or value without a registry schema: returns the shape of a Kafka Connect envelope if
+   * the object is one, and otherwise `ANY_SHAPE`.
+   */
   #detectEnvelopeShape(object: JsonObject, part: MaskablePart): ValueShape {
     if (!resemblesConnectEnvelope(object)) return ANY_SHAPE;
 
@@ -516,7 +534,10 @@ export class RecordMasker {
     return maskedObject;
   }
 
-  /** The user has written this name, so messages can show it. */
+  /**
+   * Whether the name occurs in a flag. The user has then written it, so messages can show it
+   * without leaking data.
+   */
   #isNamedByUser(name: string): boolean {
     return this.#fields.some(({ pathSegments }) =>
       pathSegments.some((candidate) => isSameFieldName(candidate, name)),
@@ -525,8 +546,9 @@ export class RecordMasker {
 }
 
 /**
- * The shape of a child that its parent's shape does not describe. Without a schema, names are still
- * guessed. Under a schema, all names in the unexpected child count as data.
+ * The shape of a child that its parent's shape does not describe. Without a schema,
+ * `FIELD_NAME_PATTERN` decides which of its member names are data. Under a schema, all of them
+ * count as data.
  */
 const getUndescribedShape = (parentShape: ValueShape): ValueShape =>
   parentShape === ANY_SHAPE ? ANY_SHAPE : OPEN_SHAPE;

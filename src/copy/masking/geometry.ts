@@ -23,8 +23,8 @@ const DIMENSION_COUNTS = [2, 3, 3, 4];
 const DEGREE_LIMITS = [90, 180];
 
 /**
- * Equal coordinates get equal masks, so rings stay closed. Bytes that are not a valid geometry are
- * masked as plain bytes.
+ * Masks each coordinate of a geometry. Equal coordinates get equal masks, so the rings of polygons
+ * stay closed. Bytes that are not a valid geometry are masked as plain bytes.
  */
 export function maskGeometry(bytes: Buffer, valueMasker: ValueMasker): Buffer {
   const view = new DataView(Uint8Array.from(bytes).buffer);

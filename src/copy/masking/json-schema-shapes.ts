@@ -1,4 +1,7 @@
-/** The shapes of values with a JSON schema. A name is data, unless the schema declares it. */
+/**
+ * Tells the masking code, from a JSON Schema, what each value is and which masks are valid for it
+ * (its `ValueShape`). A member's name counts as data and is masked, unless the schema declares it.
+ */
 import { NextStack, Resolve, Stack, type XStack } from 'typebox/schema';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { IGNORED_SCHEMA_KEYWORD } from '../../registry/records/json-drafts.ts';
@@ -13,7 +16,7 @@ interface Subschema {
   readonly keywords: Keywords;
   /** The validator's state at this place, with which it resolves references. */
   readonly stack: XStack;
-  /** Whether it is one of several choices for the value. */
+  /** Whether the subschema applies only in some cases, as within `anyOf`, `oneOf` or `then`. */
   readonly isChoice: boolean;
 }
 
@@ -143,12 +146,16 @@ function resolveReferences({ keywords, stack, isChoice }: Subschema): readonly S
       ...enterSchemas({ ...stack, pendingResource: true }, dynamicTargets, isChoice),
     ];
   } catch {
-    // A malformed reference declares no names, so all of them are masked.
+    // Ignore a malformed reference. The member names that it would declare then count as data, and
+    // are masked.
     return [];
   }
 }
 
-/** Leaves out `true` and `false`, which declare nothing. */
+/**
+ * Wraps nested schemas as `Subschema`s. Leaves out what is no object, such as the schemas `true`
+ * and `false`, which declare nothing.
+ */
 const enterSchemas = (stack: XStack, schemas: readonly unknown[], isChoice = false): Subschema[] =>
   schemas
     .filter(isKeywords)

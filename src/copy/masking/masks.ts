@@ -1,7 +1,7 @@
 /**
  * Replaces values by others of the same form. Equal values get equal masks, whichever field
- * contains them, so that records can still be joined. Different values of the same form get
- * different masks, because the values are shuffled with a secret key.
+ * contains them, so that records can still be joined. The values are permuted with a secret key, so
+ * different values almost always get different masks.
  */
 import { createHash } from 'node:crypto';
 
@@ -64,7 +64,10 @@ export class ValueMasker {
   readonly #key: Buffer;
   readonly #integerLimits: readonly bigint[];
 
-  /** `hasShorts`: whether a number that fits into a Short needs a mask that does, too. */
+  /**
+   * `key` is the secret that determines the masks. With `hasShorts`, a number that fits into 16
+   * bits gets a mask that does, too.
+   */
   constructor(key: Buffer, hasShorts = false) {
     this.#key = key;
     this.#integerLimits = hasShorts ? [SHORT_LIMIT, ...INTEGER_TYPE_LIMITS] : INTEGER_TYPE_LIMITS;
@@ -87,8 +90,9 @@ export class ValueMasker {
   }
 
   /**
-   * An Integer or a Long gets the mask of its digits. Other numbers in two's complement keep their
-   * sign and their size.
+   * Masks binary data, and keeps its length. Four or eight bytes are read as an Integer or a Long,
+   * and get the mask of its digits. Other lengths are masked so that, as a number in two's
+   * complement, they keep their sign and size.
    */
   maskBytes(bytes: Uint8Array): Buffer {
     const maskedBytes = Buffer.from(bytes);
@@ -132,7 +136,7 @@ export class ValueMasker {
     return '0';
   }
 
-  /** Returns another item of the list. */
+  /** Masks an enum's symbol with another of its symbols (`items`). */
   maskEnumSymbol(item: string, items: readonly string[]): string {
     const [index = 0] = this.#permuteSymbols([items.indexOf(item)], [items.length]);
     return items[index] ?? item;
@@ -165,11 +169,14 @@ export class ValueMasker {
   #maskEmailAddress(address: string): string {
     const hash = this.#computeKeyedHash(0, address, EMAIL_LOCAL_PART_LENGTH);
     const letters = [...hash].map((byte) => LOWERCASE_LETTERS[byte % LOWERCASE_LETTERS.length]);
-    // Nobody receives mail at example.com.
+    // Use example.com, so that mail to a masked address reaches nobody.
     return `${letters.join('')}@example.com`;
   }
 
-  /** Permutes until the result is in the same range. Unlike clamping, this keeps masks distinct. */
+  /**
+   * Masks the digits, and masks the result again until it lies between the same two integer limits
+   * as the original. Unlike clamping, this keeps masks distinct.
+   */
   #maskInteger(digits: string): string {
     const limitIndex = findLimitIndex(digits, this.#integerLimits);
     let maskedDigits = digits;
@@ -225,8 +232,9 @@ export class ValueMasker {
   }
 
   /**
-   * A Feistel network: each half is shifted by a hash of the other half, so that no two inputs have
-   * the same output. Each symbol stays below its size.
+   * Permutes a sequence of numbers with a Feistel network: in each round, one half is shifted by a
+   * keyed hash of the other, so that no two inputs have the same output. Each number stays below
+   * its entry in `alphabetSizes`.
    */
   #permuteSymbols(symbols: readonly number[], alphabetSizes: readonly number[]): number[] {
     if (symbols.length === 1) {
@@ -295,7 +303,10 @@ function selectUuidAlphabet(character: string, index: number): string {
   return index === UUID_VARIANT_INDEX ? '89ab' : HEX_DIGITS;
 }
 
-/** Spaces and punctuation stay. */
+/**
+ * Digits are replaced by digits, capitals by capitals, and other characters by small letters. ASCII
+ * spaces and punctuation stay.
+ */
 function selectTextAlphabet(character: string): string {
   if (/\d/.test(character)) return DIGITS;
   if (/[A-Z]/.test(character)) return UPPERCASE_LETTERS;

@@ -1,4 +1,7 @@
-/** The shapes of Protobuf messages in Protobuf's JSON format. */
+/**
+ * Tells the masking code, from a Protobuf schema, what each value in Protobuf's JSON format is and
+ * which masks are valid for it (its `ValueShape`).
+ */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import type { Json } from '../../basics/json-text.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
@@ -15,7 +18,10 @@ import {
   type ValueShape,
 } from './value-shape.ts';
 
-/** JSON has integers of 64 bits as strings. */
+/**
+ * The shape of all integer types. It has `mask` because Protobuf's JSON writes 64-bit integers as
+ * strings.
+ */
 const INTEGER_SHAPE: ValueShape = {
   mask: (text, valueMasker) => valueMasker.maskText(text),
   textOfUnsetField: '0',

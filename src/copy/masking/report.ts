@@ -28,10 +28,16 @@ export class MaskReport {
   readonly #topic: string;
   /** The number of records in which each field was found. */
   readonly #recordCountByField: Map<MaskedField, number>;
-  /** The number of records for each finding. */
+  /**
+   * The number of records for each finding, which is the text of a warning about data that stays
+   * readable.
+   */
   readonly #recordCountByFinding = new Map<string, number>();
   readonly #envelopeParts = new Set<string>();
-  /** The number of records for each note about envelopes. `MAX_FINDINGS` does not limit these. */
+  /**
+   * The number of records for each note about Kafka Connect's envelopes. `MAX_FINDINGS` does not
+   * limit these.
+   */
   readonly #recordCountByNote = new Map<string, number>();
   #hasMoreFindings = false;
   #recordCount = 0;
@@ -70,7 +76,7 @@ export class MaskReport {
     }
   }
 
-  /** For `--json`. */
+  /** Returns the fields for `--json`: in how many records each field was masked or kept. */
   toJsonCounts(): object {
     const listCounts = (isKept: boolean) =>
       [...this.#recordCountByField]
@@ -97,7 +103,10 @@ export class MaskReport {
       : countLines;
   }
 
-  /** The warnings name only paths, because a value in a warning would leak it. */
+  /**
+   * Returns the warnings about fields that were not found, and about data that stays readable. They
+   * name only paths, because a value in a warning would leak it.
+   */
   formatWarnings(): readonly string[] {
     const unmatchedFields = [...this.#recordCountByField].filter(
       ([, count]) => count === 0 && this.#recordCount > 0,

@@ -1,6 +1,7 @@
 /**
- * What a schema says about a value that is masked: which names in it are data, and which masks its
- * type allows. The shapes follow the types of the codecs, so that both read a schema alike.
+ * Loads the shape of a value: what its schema says about which names in it are data, and which
+ * masks its type allows. The shapes are built from the same parsed types as the codecs use, so that
+ * both read a schema alike.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
@@ -18,7 +19,7 @@ type ShapeByMessage = Map<string | undefined, Promise<ValueShape>>;
 
 const shapesBySchema = new WeakMap<SchemaWithReferences, ShapeByMessage>();
 
-/** `message`: the name of a Protobuf message. */
+/** Returns the cached shape for a schema. For Protobuf, `message` selects the message type. */
 export function getSchemaShape(
   schema: SchemaWithReferences,
   message?: string,
@@ -27,7 +28,7 @@ export function getSchemaShape(
   return getOrAdd(shapeByMessage, message, () => loadSchemaShape(schema, message));
 }
 
-/** Loads only the code for this format. */
+/** Builds the shape, and imports only the code for this schema type. */
 async function loadSchemaShape(
   schema: SchemaWithReferences,
   message: string | undefined,

@@ -4,18 +4,19 @@ import { NON_FINITE_NUMBER_NAMES } from '../../registry/records/numbers.ts';
 import type { ValueMasker } from './masks.ts';
 
 /**
- * The name of a member. `field`: a part of the schema. `key`: data, as in a map. `unknown`: no
- * schema tells. `branch`: the type of a union's value, which is no part of a path.
+ * What the name of a JSON member is. `field`: declared by the schema. `key`: data, as in a map.
+ * `unknown`: no schema tells. `branch`: the type of a union's value, which the paths of `--mask`
+ * skip.
  */
 type NameKind = 'field' | 'key' | 'unknown' | 'branch';
 
 /** What a schema says about a value. */
 export interface ValueShape {
-  /** For a shape that depends on the value. */
+  /** If set, the masker uses the shape that this returns for the actual value. */
   selectShape?(json: Json): ValueShape;
   describeMember?(name: string, object: JsonObject): readonly [NameKind, ValueShape];
   getItemShape?(index: number): ValueShape;
-  /** For an array whose items have different meanings. */
+  /** The shape of each item by position, for an array whose items have different meanings. */
   readonly tupleShapes?: readonly ValueShape[];
   /** Masks a string whose type would not accept the mask of plain text. */
   mask?(text: string, valueMasker: ValueMasker): Json;
@@ -35,10 +36,14 @@ export interface ValueShape {
   readonly encoding?: 'latin1' | 'base64';
   /** For bytes: whether the type allows only one length. */
   readonly hasFixedLength?: boolean;
-  /** The value says how to read other values, so only a mask with its own path changes it. */
+  /**
+   * Set for a value that says how to read other values, such as a type tag. It is masked only by a
+   * `--mask` with exactly its path, and not by one for its parent.
+   */
   readonly isMaskedOnlyByOwnPath?: boolean;
   /**
-   * The text that the decoder prints for a field that is not set. It is no data, so it cannot leak.
+   * The text that the decoder prints for a field that is not set. It is no data, so the search for
+   * leaked values ignores it.
    */
   readonly textOfUnsetField?: string | undefined;
   /**
@@ -47,7 +52,10 @@ export interface ValueShape {
   readonly unaddressableDescription?: string;
 }
 
-/** For a value without a schema, whose names can only be guessed. */
+/**
+ * The shape without any rules. The value is masked as plain JSON, and whether a member's name is
+ * data is guessed from its spelling.
+ */
 export const ANY_SHAPE: ValueShape = {};
 export const BASE64_SHAPE: ValueShape = { encoding: 'base64' };
 export const FIXED_SHAPE: ValueShape = { isMaskedOnlyByOwnPath: true };
@@ -72,7 +80,7 @@ export type IntegerRange = readonly [min: bigint, max: bigint];
 
 export const DAY_MS = 86_400_000n;
 
-/** The years 1 to 9999, which databases store. */
+/** The range of the years 1 to 9999, which databases can store, in units since 1970. */
 export const dateRangeOf = (unitsPerDay: bigint): IntegerRange => [
   -719_162n * unitsPerDay,
   2_932_897n * unitsPerDay - 1n,
