@@ -7,11 +7,14 @@ import type { Flags, FlagValues } from './flags.ts';
 
 /** What a command takes and does. Its name is in `commands.ts`. */
 export interface CommandSyntax<F extends Flags = Flags> {
-  /** The words that may stand at each of the first positions, beginning with the subcommands. */
+  /**
+   * The allowed words for each of the first positional arguments, such as the subcommands at index
+   * 0.
+   */
   readonly positionalChoices?: readonly (readonly string[])[];
-  /** The other arguments, as the help shows them. */
+  /** The synopsis that follows the command's name in the help, such as `[options] -- COMMAND`. */
   readonly usage: string;
-  /** One sentence in Markdown. */
+  /** What the command does, as one sentence in Markdown. */
   readonly description: string;
   /** A paragraph at the end of the help. */
   readonly note?: string;
@@ -25,7 +28,10 @@ export interface CommandSyntax<F extends Flags = Flags> {
     args: readonly string[],
     flags: Flags,
   ): { readonly argsToParse: readonly string[]; readonly positionals?: readonly string[] };
-  /** Finds what replaces a flag of another tool. `flag` has its dashes. */
+  /**
+   * Suggests what to write instead of an unknown flag, such as one of another tool. `flag` includes
+   * its dashes.
+   */
   suggestForUnknownFlag?(
     command: string,
     flag: string,
@@ -40,7 +46,10 @@ export interface ParsedArguments<F extends Flags> {
   readonly givenFlags: readonly { readonly name: string; readonly value: string | undefined }[];
 }
 
-/** Throws an Error whose message is one sentence. */
+/**
+ * Parses `args` by the command's syntax. For invalid arguments, throws an Error with a one-line
+ * message for the user.
+ */
 export function parseArguments<F extends Flags>(
   command: string,
   syntax: CommandSyntax<F>,

@@ -25,9 +25,9 @@ export const KAFKA_TOOL_NAMES = [
 ];
 
 /**
- * Adds the name of the tool to the arguments if the command was started through a link with that
- * name: `kafka-topics --list` becomes `blumfeld kafka-topics --list`. `argv` starts with the
- * program and the script. An executable without a script has its name in `argv0`.
+ * Adds the name of the tool to the arguments if the command was started through a symbolic link
+ * with that name: `kafka-topics --list` becomes `blumfeld kafka-topics --list`. `argv` starts with
+ * the program and the script. An executable without a script has its name in `argv0`.
  */
 export function getArgsWithKafkaToolName(
   argv: readonly string[],
@@ -49,7 +49,10 @@ export function getArgsWithKafkaToolName(
  */
 export const CLUSTER_NODE_COMMAND = 'cluster-node';
 
-/** The internal command with which `--testcontainers` runs a tool or a registry of a container. */
+/**
+ * The internal command with which `--testcontainers` runs, as a local process, a Kafka tool or a
+ * schema registry that tests expect in a container.
+ */
 export const CONTAINER_PROCESS_COMMAND = 'container-process';
 
 /**

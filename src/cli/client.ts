@@ -1,6 +1,6 @@
 /**
- * The commands for any Kafka cluster. They are in a separate bundle, which other commands do not
- * load.
+ * The commands that work as clients of any Kafka cluster. They are in a separate bundle, which
+ * other commands do not load.
  */
 import { KAFKA_BROKER_API_VERSIONS } from './kafka-tools/kafka-broker-api-versions.ts';
 import { KAFKA_CONFIGS } from './kafka-tools/kafka-configs.ts';

@@ -29,7 +29,10 @@ const describeErrorWithPrefix = (error: unknown) => ({
   exitCode: 1,
 });
 
-/** The commands that work on files print only the message. */
+/**
+ * A `describeError` without the prefix `blumfeld: `, for commands that work on files, such as
+ * `dump`.
+ */
 export const describeErrorAsMessageOnly = (error: unknown) => ({
   line: getErrorMessage(error),
   exitCode: 1,

@@ -47,8 +47,9 @@ function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): 
 }
 
 /**
- * Branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at position 1.
- * Only a word that begins with a dash is a flag, so that the shell completes values as files.
+ * Formats the branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at
+ * position 1. Flags are offered only for a word that begins with a dash, so that the shell
+ * completes values as files.
  */
 function formatCaseBranches(
   commandCompletions: readonly Completion[],
@@ -72,7 +73,10 @@ function formatCaseBranches(
   return lines.map((line) => `    ${line}\n`).join('');
 }
 
-/** The advice uses `eval`, because `source <(...)` reads nothing in the Bash 3.2 of macOS. */
+/**
+ * The script's first line recommends `eval`, because `source <(...)` reads nothing in the Bash 3.2
+ * of macOS.
+ */
 const buildBashScript = (
   commandCompletions: readonly Completion[],
 ): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"

@@ -60,8 +60,8 @@ export const CONSUME_COMMAND = defineClientCommand({
     partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', {
       defaultDescription: 'all',
     }),
-    // `default` is only for the help. The flag itself reads as undefined if it is left out, because
-    // several topics change the default.
+    // `default` is only for the help. If the flag is left out, it reads as undefined, because the
+    // real default differs when there are several topics.
     format: { ...valueFlag('FORMAT', FORMAT_HELP_TEXT), default: DEFAULT_FORMAT },
     group: valueFlag(
       'NAME',
@@ -203,7 +203,7 @@ const buildIgnoredConsumerConfigs = (
 });
 
 interface RecordSelection {
-  /** Counts only the records that match the filter. */
+  /** The limit of `--max`. Only records that match the filter count. */
   readonly maxRecords: number;
   readonly filter: ConsumeFilter | undefined;
   /**
@@ -213,7 +213,7 @@ interface RecordSelection {
   readonly isEndless: boolean;
 }
 
-/** Prints records, up to the last one that the user wants. */
+/** Filters and prints records, until the limit of `--max` is reached. */
 class Printer {
   readonly #output: CommandOutput;
   readonly #selection: RecordSelection;
@@ -236,16 +236,16 @@ class Printer {
   }
 
   /**
-   * Calls `onHandled` with the number of records that were printed or filtered out, also if a later
-   * record cannot be decoded. Records after the last printed one of `--max` are not handled, so that
-   * a group reads them the next time.
+   * Prints the records that match the filter. Calls `onHandled` with the number of records that
+   * were printed or filtered out, also if a later record cannot be decoded. Records beyond the
+   * limit of `--max` do not count, so that a group reads them the next time.
    */
   async print(records: readonly TopicRecord[], onHandled?: (count: number) => void): Promise<void> {
     const { filter, isEndless } = this.#selection;
     const chunks: Buffer[] = [];
     let handledCount = 0;
     try {
-      // One after another, so that only the first record requests its schema.
+      // Format the records one after another, so that only the first record requests its schema.
       for (const record of records) {
         if (chunks.length === this.#remainingRecords) break;
         if (filter === undefined || (await filter.matches(record))) {

@@ -1,6 +1,7 @@
 /**
  * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works
- * with any cluster, and a control interface for details about clients that only Blumfeld records.
+ * with any cluster. If available, it asks a Blumfeld broker's HTTP control API, which has more
+ * details about clients.
  */
 import { escapeJsonControlCharacters, escapeMultilineText } from '../basics/control-characters.ts';
 import {

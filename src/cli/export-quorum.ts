@@ -197,7 +197,8 @@ async function exportToControllers(
     );
   }
 
-  // This is the last step, so that the old controller stays usable if an earlier step fails.
+  // Change the source directory last, so that the old controller stays usable if an earlier step
+  // fails.
   await replaceMetadata(files, source, metadataCopy, voters, nowMs);
 
   for (const { path } of newControllers) {

@@ -19,7 +19,10 @@ function hasKnownMagic(bytes: Buffer, position: number): boolean {
   return magic >= 0 && magic <= 2;
 }
 
-/** Each batch is valid until the next one is requested. */
+/**
+ * Yields each batch with its position in the file. A batch's bytes are valid until the next one is
+ * requested.
+ */
 export function* readFileBatches(file: OpenFile): Generator<PositionedBatch> {
   const fileSize = file.size();
   let position = 0;

@@ -1,9 +1,11 @@
 /**
- * The internal command with which the libraries for Java and Python use the Kafka in
- * BLUMFELD_KAFKA. Its arguments are the id of the calling thread, and the command that would start
- * their broker. Each line of its output is a JSON object: a `notice` for people, the addresses as
- * soon as it is the turn of this fixture, or an `error` with its `code`, `need` (the feature that
- * only Blumfeld has) and `settings`.
+ * The internal command through which Blumfeld's test libraries for Java and Python use the external
+ * Kafka that BLUMFELD_KAFKA names. Its arguments are the id of the calling thread, and the command
+ * that would otherwise start their broker.
+ *
+ * Test fixtures take turns to use that Kafka. Each line of output is a JSON object: a `notice` for
+ * people, the addresses as soon as it is this fixture's turn, or an `error` with its `code`, `need`
+ * (the feature that only Blumfeld has) and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';

@@ -9,14 +9,14 @@ import type { Flags } from './flags.ts';
 type GivenFlags = ParsedArguments<Flags>['givenFlags'];
 
 /**
- * Repeating these flags causes no warning. The libraries and the container image pass them first,
- * so that users can override them.
+ * Repeating these flags causes no warning. Blumfeld's test libraries and its container image pass
+ * them first, so that users can override them.
  */
 const REPLACEABLE_FLAGS = ['host', 'port', 'control', 'schema-registry'];
 
 /**
- * Returns warnings. Throws an Error if an output flag would overwrite an input file before it is
- * read.
+ * Returns warnings about flags that are probably mistakes. Throws an Error if an output flag would
+ * overwrite an input file before it is read.
  */
 export function findFlagMistakes(flags: Flags, givenFlags: GivenFlags): ReadonlySet<string> {
   const warnings = new Set<string>();
@@ -67,7 +67,10 @@ function findPathMistake(
   return `overwrites ${conflict}`;
 }
 
-/** Returns undefined if the flag takes no path. */
+/**
+ * Returns the path within a flag's value. Undefined if its placeholder shows that the flag takes no
+ * path.
+ */
 function extractPath(placeholder = '', value = ''): string | undefined {
   if (placeholder.endsWith('=FILE')) return /=(.+)/.exec(value)?.[1];
   return ['FILE', 'DIR', 'FOLDER'].includes(placeholder) ? value : undefined;

@@ -1,10 +1,13 @@
 /**
- * Declares flags. The parser, the types of the values, the help, the completion and the manual's
- * tables come from them.
+ * Declares command-line flags. The parser, the types of the values, the help, the shell completion
+ * and the manual's tables are derived from these declarations.
  */
 import { SettingsError } from '../config/settings-error.ts';
 
-/** Throws an Error whose message is one sentence. `flag` is the name with its dashes. */
+/**
+ * Converts the text of a flag to its value, or throws an Error whose message is one sentence.
+ * `flag` is the name with its dashes.
+ */
 type FlagParser<T> = (text: string, flag: string) => T;
 
 interface FlagDetails {
@@ -34,15 +37,15 @@ export interface Flag<T = unknown> extends FlagDetails {
   readonly optionalValuePlaceholder?: string;
   readonly default?: string | undefined;
   readonly isRepeatable?: boolean;
-  /** `rawValues` has one item for each time that the flag is given. */
+  /** Computes the flag's value. `rawValues` has one item for each time that the flag is given. */
   read(rawValues: readonly string[], flag: string): T;
 }
 
 export type Flags = Readonly<Record<string, Flag>>;
 
 /**
- * A value is parsed when the command reads it. So an invalid value is no error if the flag has no
- * effect.
+ * The parsed values by flag name. A value is parsed only when the command reads it, so an invalid
+ * value of an unused flag is no error.
  */
 export type FlagValues<F extends Flags> = {
   readonly [Name in keyof F]: ReturnType<F[Name]['read']>;
@@ -105,7 +108,7 @@ export function repeatableFlag<T = string>(
   };
 }
 
-/** Parses a whole number within these limits. */
+/** Returns a parser for whole numbers from `min` to `max`. */
 export function createIntegerParser(min = 1, max = Number.MAX_SAFE_INTEGER): FlagParser<number> {
   return (text, flag) => {
     const count = /^\d+$/.test(text) ? Number(text) : -1;
@@ -131,7 +134,7 @@ export function parsePort(text: string, flag = '--port'): number {
   return port;
 }
 
-/** Returns the host without the brackets of an IPv6 address. */
+/** Validates the value of `--host`, and returns it without the brackets of an IPv6 address. */
 export function parseHost(host: string): string {
   const unbracketedHost = host.replace(/^\[(.*)\]$/, '$1');
   const hasValidCharacters = /^[\w.%:-]+$/.test(unbracketedHost);

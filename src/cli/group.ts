@@ -200,7 +200,9 @@ function createResetAction(
   };
 }
 
-/** Prints the offsets before the reset, so that a mistaken reset can be undone. */
+/**
+ * Prints the offsets that the group had before the reset, so that a mistaken reset can be undone.
+ */
 function printFormerOffsets(group: string, offsets: readonly NewOffset[]): void {
   const formerOffsets = offsets
     .filter(

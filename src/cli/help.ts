@@ -2,7 +2,7 @@
 import type { CommandSyntax } from './arguments.ts';
 import type { Flag, Flags } from './flags.ts';
 
-/** Sentences begin in this column. */
+/** The indentation of the descriptions of commands and flags. */
 const INDENT = ' '.repeat(32);
 const MAX_LINE_WIDTH = 130;
 
@@ -43,7 +43,10 @@ function wrapWords(words: readonly string[], indent: string): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The sentence begins on the line of the term if there is room. */
+/**
+ * Formats a command or flag (`term`) with its description, which begins on the same line if there
+ * is room.
+ */
 function formatHelpEntry(term: string, markdown: string): string {
   const plainText = markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1');
   const wrappedText = wrapWords(plainText.split(' '), INDENT);

@@ -214,7 +214,10 @@ export const PRODUCE_COMMAND = defineClientCommand({
   },
 });
 
-/** Returns no keys if standard input has them. */
+/**
+ * Returns the keys for `--tombstone` from `--key` or the arguments. Empty if they are to be read
+ * from standard input.
+ */
 function selectTombstoneKeys(
   values: FlagValues<typeof FLAGS>,
   args: readonly string[],
@@ -365,7 +368,10 @@ async function produce(
 const hasChosenPartitions = ({ partition, partitioner }: SenderOptions): boolean =>
   partition !== undefined || partitioner !== undefined;
 
-/** Reads the whole input first, so that one pass through the topic finds all keys. */
+/**
+ * Writes the tombstones of `--tombstone`. Reads the whole input first, so that one pass through the
+ * topic finds the partitions of all keys.
+ */
 async function produceTombstones(
   { client }: CommandSession,
   options: SenderOptions,
@@ -408,7 +414,10 @@ async function produceTombstones(
   await warnUnlessCompacted(client, options.topic);
 }
 
-/** Suggests a similar topic, because most brokers create a topic even for a misspelt name. */
+/**
+ * Warns that the topic will be created, and suggests a similar existing one, because the name may
+ * be misspelt.
+ */
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
   const topicNames = (await fetchTopics(client)).map(({ name }) => name);
   const suggestion = findClosestName(topic, topicNames);
@@ -489,7 +498,7 @@ function resolveFormat(
   return { ...format, message };
 }
 
-/** `prefix` begins the sentence of an error. */
+/** Runs `action`, and puts `prefix` before the message of its error. */
 function withErrorPrefix<T>(prefix: string, action: () => T): T {
   try {
     return action();

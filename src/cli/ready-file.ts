@@ -33,7 +33,10 @@ export function isEarlierReadyFile(files: NodeFiles, path: string): boolean {
   }
 }
 
-/** Never throws, or the server would not be closed, and the process would never end. */
+/**
+ * Removes the file, and only warns if that fails. An exception would keep the caller from closing
+ * its server, and the process would never end.
+ */
 export function removeReadyFile(path: string | undefined): void {
   try {
     if (path !== undefined) new NodeFiles().remove(path);

@@ -60,9 +60,9 @@ const FLAGS = {
 };
 
 /**
- * These flags are errors with `alter`, `clear` and `delete` if they do not belong there. Ignoring
- * `--partitions` would let `clear` or `delete` remove more than the user meant, and ignoring the
- * others would let `alter` change less.
+ * `alter`, `clear` and `delete` reject these flags instead of warning, except `alter --partitions`.
+ * Ignoring `--partitions` would let `clear` or `delete` remove more than the user meant, and
+ * ignoring the others would let `alter` change less.
  */
 const TOPIC_SHAPE_FLAGS: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
 
@@ -253,7 +253,8 @@ async function runClear(
   { client, output, isJson }: CommandSession,
   names: readonly string[],
 ): Promise<void> {
-  // A deletion cannot be undone, so a wrong name must fail before the first one.
+  // Look up all topics first. A deletion cannot be undone, so a wrong name must fail before any
+  // topic is cleared.
   const topics = await fetchTopics(client, [...new Set(names)]);
   const internalTopic = topics.find(({ isInternal }) => isInternal);
   if (internalTopic !== undefined) {
@@ -338,7 +339,7 @@ function resolveNamesToDelete(
   return [...new Set(names)];
 }
 
-/** Throws a Failure unless the user agrees. */
+/** Lists the topics and asks whether to delete them. Throws a Failure unless the user agrees. */
 async function confirmDeletion(
   { client }: CommandSession,
   names: readonly string[],

@@ -1,4 +1,7 @@
-/** Removes the ready file of a killed console or schema registry, which have no lock. */
+/**
+ * Removes the ready file of a killed console or schema registry. These servers lock no directory,
+ * so their port shows whether they still run.
+ */
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { isPortInUse } from '../../world/port-failures.ts';

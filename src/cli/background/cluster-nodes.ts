@@ -1,4 +1,7 @@
-/** The process of a cluster outlives its nodes, so each node's own lock decides whether it runs. */
+/**
+ * Finds out which nodes of a cluster run. The cluster's process may outlive a node, so the lock on
+ * the node's own directory decides.
+ */
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { findOccupant } from './occupant.ts';
 import type { ClusterNode, ProcessState } from './state-file.ts';
@@ -13,7 +16,7 @@ export interface DownNode extends Pick<NodeStatus, 'name' | 'address' | 'state'>
   readonly startCommand: string;
 }
 
-/** Empty for a single broker. */
+/** Returns the current status of each node of a cluster; empty for a single broker. */
 export function findNodeStatuses(dataDir: string, { ready }: ProcessState): Promise<NodeStatus[]> {
   return Promise.all(
     (ready?.nodes ?? []).map(async (node) => {

@@ -1,4 +1,6 @@
-/** `blumfeld stop --delete`: removes a broker's files, and no others. It follows no link. */
+/**
+ * `blumfeld stop --delete`: removes a broker's files, and no others. It follows no symbolic link.
+ */
 import { basename } from 'node:path';
 import { isFileManagerFile } from '../../basics/file-manager-files.ts';
 import {
@@ -31,7 +33,10 @@ function isFormatted(path: string): boolean {
 export const hasBrokerData = (path: string): boolean =>
   [path, ...listNodeFolders(path)].some(isFormatted);
 
-/** Returns the lines to print. Deletes nothing if one of the directories is not a broker's. */
+/**
+ * Deletes the brokers' data in the directories, and returns the lines to print. Throws before
+ * deleting anything if one of them is neither a broker's nor unused.
+ */
 export async function deleteData(dataDirs: readonly string[]): Promise<string[]> {
   const existingDirs = dataDirs.filter((path) => files.stat(path) !== undefined);
   const otherPath = existingDirs.find((path) => !hasBrokerData(path) && !isUnused(path));
@@ -88,8 +93,8 @@ async function deleteDirectory(path: string): Promise<void> {
 
     hasOwnGitignore = ownNames.includes(GITIGNORE_FILE);
 
-    // Delete these entries last. They mark the directory as a broker's, so an interrupted deletion
-    // can be repeated.
+    // Delete the entries in `lastNames` last. They mark the directory as a broker's, so an
+    // interrupted deletion can be repeated.
     const lastNames = [METADATA_DIRECTORY, META_PROPERTIES_FILE, LOCK_FILE];
     const names = ownNames
       .filter((name) => name !== GITIGNORE_FILE)

@@ -1,4 +1,7 @@
-/** The flag `--detach` of `start` and `cluster`. Its code is loaded only if it is given. */
+/**
+ * The flag `--detach` of `start` and `cluster`. It has its own file, so that `detach.ts` need not
+ * be loaded to parse it.
+ */
 import { booleanFlag } from '../flags.ts';
 
 export const DETACH_FLAGS = {

@@ -39,7 +39,10 @@ import type { OptionSummary } from './option-summary.ts';
 import { formatStopCommand, listDataDirs } from './selection.ts';
 import { getStatePath, type ProcessState, type ReadyState } from './state-file.ts';
 
-/** Names the log, and tells the new process that it is the detached one. */
+/**
+ * The environment variable that gives the new process the path of its log, and so tells it that it
+ * is the detached one.
+ */
 const LOG_VARIABLE = 'BLUMFELD_DETACHED_LOG';
 const MAX_LOG_BYTES = 5 * 1024 * 1024;
 const STARTUP_TEXT = 'starts in the background';
@@ -58,14 +61,18 @@ const CONFLICT_BY_FLAG: Readonly<Record<string, string>> = {
 
 interface DetachRequest extends OptionSummary {
   readonly kind: ProcessState['kind'];
-  /** The log file is written to the first directory. */
+  /** The data directories of the broker or cluster. The log file is written to the first one. */
   readonly dataDirs: readonly string[];
   readonly givenFlags: readonly { readonly name: string }[];
 }
 
 const files = new NodeFiles();
 
-/** Resolves to the exit code in the user's process, and to the log's path in the detached one. */
+/**
+ * Runs in both processes. In the user's process, starts the detached one unless a broker or cluster
+ * already runs, and resolves to the exit code. In the detached process, resolves to the path of its
+ * log.
+ */
 export async function detach(request: DetachRequest): Promise<number | string> {
   const logFile = process.env[LOG_VARIABLE];
   if (logFile !== undefined) {
@@ -238,8 +245,8 @@ function printReadyMessage(
 }
 
 /**
- * Resolves to the exit code, or to undefined if another command is starting a process in the
- * directory, or has just done so.
+ * Starts the detached process under the launch lock, and resolves to the exit code. Resolves to
+ * undefined if another command is starting a process in the directory, or has just done so.
  */
 async function launchUnlessOtherDoes({
   kind,

@@ -1,6 +1,7 @@
 /**
- * Finds out who uses a data directory. The lock decides that, and the state file only describes the
- * holder. Nothing here takes a lock, because a broker that starts at that moment would fail.
+ * Finds out which process uses a data directory. The directory's lock shows whether it is in use,
+ * and the state file describes the process. Nothing here keeps a lock, because a broker that starts
+ * at that moment would fail.
  */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -15,13 +16,16 @@ import { getStatePath, type ProcessState } from './state-file.ts';
 
 const POLL_INTERVAL_MS = 20;
 /**
- * How often to poll for a state past `starting`. A process writes its state file only just after it
- * has got the lock, and again just after its ready line.
+ * How many times to poll for a phase after `starting`. A process writes its state file only just
+ * after it has got the lock, and again just after its ready line.
  */
 const MAX_STATE_POLLS = 50;
 
 export const getLogPath = (dataDir: string): string => `${dataDir}/blumfeld.log`;
-/** `--detach` holds this lock until its broker is ready, so that two of them start only one. */
+/**
+ * `--detach` holds this lock until its broker is ready, so that two concurrent commands start only
+ * one broker.
+ */
 export const getLaunchLockPath = (dataDir: string): string => `${getLogPath(dataDir)}.lock`;
 
 export interface Occupant {
@@ -37,7 +41,10 @@ export interface Occupant {
 
 export const waitForNextPoll = (): Promise<void> => sleep(new NodeClock(), POLL_INTERVAL_MS);
 
-/** Returns undefined for a file that is missing, unreadable, unfinished, or of another directory. */
+/**
+ * Reads the last complete state from the directory's state file. Returns undefined for a file that
+ * is missing, unreadable, unfinished, or copied from another directory.
+ */
 export function readState(dataDir: string): ProcessState | undefined {
   const files = new NodeFiles();
   try {
@@ -93,7 +100,10 @@ async function probeDirectory(dataDir: string): Promise<Occupant | undefined> {
   return { dataDir, state: undefined, localPid: isClaimantAlive ? claim.pid : undefined };
 }
 
-/** Lists the brokers' folders first, because brokers need the controllers for their shutdown. */
+/**
+ * Lists the folders of a cluster's nodes. The brokers' folders sort first, so that brokers are
+ * stopped while the controllers that they need still run.
+ */
 export function listNodeFolders(dataDir: string): string[] {
   const files = new NodeFiles();
   if (files.stat(dataDir)?.directory !== true) return [];

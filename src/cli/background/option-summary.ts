@@ -17,14 +17,18 @@ export interface OptionSummary {
    * the checksum of a value that is not shown.
    */
   readonly options: Readonly<Record<string, string | number>>;
-  /** For the options that come from a variable: its name. */
+  /**
+   * The names of the environment variables from which options came, by the same keys as `options`.
+   */
   readonly variables?: Readonly<Record<string, string>>;
 }
 
 export const DEFAULT_PORT = 9092;
 const DEFAULT_RELEASE = 'kafka:4.4';
 
-/** These have an effect, although they are no settings of Apache Kafka 4.4. */
+/**
+ * Matches settings that have an effect, although they are no broker settings of Apache Kafka 4.4.
+ */
 const OTHER_SETTING_PATTERN = /^org\.apache\.kafka\.|^log\.message\.timestamp\.difference\./;
 
 const VARIABLE_BY_FLAG: Readonly<Record<string, string>> = {
@@ -115,7 +119,10 @@ function hasEffect(name: string): boolean {
     : definition.effectIndex !== undefined;
 }
 
-/** The variables that stand in for flags. */
+/**
+ * Maps each flag that was not given, but whose environment variable is set, to that variable's
+ * name.
+ */
 const listFlagVariables = (flags: GivenFlags): Map<string, string> =>
   new Map(
     Object.entries(VARIABLE_BY_FLAG)
@@ -141,7 +148,8 @@ function summarizeOptions(
   }: CommonOptions & Record<string, unknown>,
 ): OptionSummary['options'] {
   const summary: Record<string, string | number> = {};
-  // A checksum of 32 bits shows a change, but is too short to contain a password.
+  // Store only a 32-bit checksum of a value that may be secret. It shows a change, but is too short
+  // to contain a password.
   const addHidden = (label: string, value: unknown): void => {
     if (value !== undefined) summary[label] = crc32c(Buffer.from(JSON.stringify(value)));
   };

@@ -1,4 +1,7 @@
-/** Finds the Blumfeld that has a port, by the note that it keeps in the temporary folder. */
+/**
+ * Finds the Blumfeld process that listens on a port, by the note file that it writes for the port
+ * to the temporary folder.
+ */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { isProcessRunning } from '../../world/node/node-claimant.ts';
@@ -11,7 +14,10 @@ import { getPortNotePath, type PortNote } from './state-file.ts';
 
 const MAX_END_WAIT_MS = 15_000;
 
-/** Returns undefined if the process of the note has ended. */
+/**
+ * Reads the port's note file. Returns undefined if there is none, or if the process that wrote it
+ * does not run on this machine.
+ */
 function readPortNote(port: number | string): PortNote | undefined {
   const text = tryOrUndefined(() => new NodeFiles().readFile(getPortNotePath(port)).toString());
   const note: Partial<PortNote> | undefined = tryParseJsonObjectOrArray(text ?? '');

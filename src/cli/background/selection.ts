@@ -29,7 +29,10 @@ export interface Selection {
   readonly isNamed: boolean;
 }
 
-/** Absolute paths, beginning with that of the metadata log. Empty if the sources name none. */
+/**
+ * Returns the data directories that the settings name, as absolute paths, beginning with that of
+ * the metadata log. Empty if they name none.
+ */
 export function listDataDirs(sources: readonly SettingsSource[]): string[] {
   if (!sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return [];
 
@@ -73,8 +76,9 @@ export function selectDataDirs({
 }
 
 /**
- * `ending` is appended to the first line. If the user has named no directory, a second line says
- * where the Blumfeld on the default port runs.
+ * Builds the message that no broker or cluster runs in the selected directories. `ending` is
+ * appended to the first line. If the user has named no directory and a Blumfeld has the default
+ * port, a second line names its directory.
  */
 export async function formatNothingRuns(
   { candidates, isNamed }: Selection,

@@ -1,7 +1,7 @@
 /**
- * The file in a data directory that describes the process which uses it. Each change adds a line
- * of JSON, and the last one counts. The file outlives a killed process, so it means nothing without
- * the lock: see `occupant.ts`.
+ * The file in a data directory that describes the process which uses it. Each change adds a line of
+ * JSON, and the last one counts. The file outlives a killed process, so readers also check the
+ * directory's lock and the process (`occupant.ts`).
  */
 import { dirname } from 'node:path';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
@@ -31,7 +31,7 @@ export interface ClusterNode {
   readonly address: string;
   /** The id of the node's process at the cluster's start, as in the ready message. */
   readonly pid: number | undefined;
-  /** The arguments of `blumfeld start`. */
+  /** The arguments with which `blumfeld start` starts this node again. */
   readonly startArgs: readonly string[];
 }
 
@@ -39,7 +39,10 @@ export interface ReadyState extends OptionSummary {
   readonly addresses: {
     readonly bootstrapServers: string;
     readonly containerBootstrapServers?: string | undefined;
-    /** As in the ready line, with the token. */
+    /**
+     * The URL of the control API and the console. It includes the access token, unless the user has
+     * set that.
+     */
     readonly controlUrl: string | undefined;
     readonly schemaRegistryUrl: string | undefined;
   };
@@ -48,7 +51,10 @@ export interface ReadyState extends OptionSummary {
   readonly nodes?: readonly ClusterNode[];
 }
 
-/** Other releases read it, too, so add fields but change none. */
+/**
+ * One line of the state file. Other releases of Blumfeld read it, too, so add fields but change
+ * none.
+ */
 export interface ProcessState {
   readonly kind: 'broker' | 'cluster';
   readonly phase: 'starting' | 'ready' | 'stopping';
@@ -69,7 +75,10 @@ export interface ProcessState {
 /** Keeps the state of this process in each of its data directories. */
 export class StateRecorder {
   readonly #files = new NodeFiles();
-  /** The files that this process has created. */
+  /**
+   * The first line of each file that this process has created. It shows whether the file at that
+   * path is still this process's own.
+   */
   readonly #firstLineByPath = new Map<string, string>();
   #state: ProcessState;
 
@@ -82,7 +91,8 @@ export class StateRecorder {
         this.#log(exitCode === 0 ? 'has stopped cleanly' : `has failed with exit code ${exitCode}`);
       }
 
-      // The state file that remains tells `stop` and `status` that the shutdown was not clean.
+      // After a failure, keep the state files. They tell `stop` and `status` that the shutdown was
+      // not clean.
       this.#removeFiles(wasReady && exitCode !== 0 ? this.dataDirs.map(getStatePath) : []);
     });
   }
@@ -110,8 +120,8 @@ export class StateRecorder {
   }
 
   /**
-   * With `hasFixedPorts`, also writes a `PortNote` for each port, because another start may ask for
-   * the same ports.
+   * Writes the phase `ready` to the state files. With `hasFixedPorts`, also writes a `PortNote` for
+   * each port, because another start may ask for the same ports.
    */
   recordReady(ready: ReadyState, hasFixedPorts: boolean): void {
     if (this.#state.phase !== 'starting') return;
@@ -158,7 +168,10 @@ export class StateRecorder {
     }
   }
 
-  /** Returns an error message instead of throwing, because a broker can run without these files. */
+  /**
+   * Appends a line to the file, or creates the file on the first call for `path`. Returns an error
+   * message instead of throwing, because a broker can run without these files.
+   */
   #tryAddLine(path: string, line: string): string | undefined {
     try {
       if (this.#firstLineByPath.has(path)) {

@@ -56,7 +56,10 @@ export const STOP_COMMAND = defineCommand({
   },
 });
 
-/** Empty if no default directory has a broker or its data. */
+/**
+ * Returns the data directories to act on: those that the user has named, or else the default
+ * directory that is in use or, with `willDelete`, holds data. Empty if there is none.
+ */
 async function chooseCandidate(
   selection: Selection,
   willDelete: boolean,
@@ -93,7 +96,10 @@ async function stopOccupants(dataDirs: readonly string[]): Promise<ProcessState[
   }
 }
 
-/** Rejects unless the shutdown is clean. It never kills: a slow shutdown may be saving data. */
+/**
+ * Asks the process to stop and waits for its end. Rejects unless the shutdown is clean. It never
+ * kills the process, because a slow shutdown may be saving data.
+ */
 async function stopOccupant(occupant: Occupant): Promise<ProcessState> {
   const { dataDir, state, localPid: pid } = occupant;
   if (state === undefined || pid === undefined) {

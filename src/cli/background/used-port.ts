@@ -9,7 +9,10 @@ import { formatStopCommand } from './selection.ts';
 const USED_PORT_PATTERN =
   /^(Port (\d+) \([^)]*\) is in use by another process); stop that one or (choose .*)/;
 
-/** Returns other errors unchanged. `portOption` is how the user sets the port. */
+/**
+ * Adds the port's owner and advice to an error about a port in use; returns other errors unchanged.
+ * `portOption` is the flag or setting with which the user chooses the port.
+ */
 export async function explainUsedPort(failure: unknown, portOption = '--port'): Promise<unknown> {
   const [, problem, port = '', choice = ''] =
     USED_PORT_PATTERN.exec(getErrorMessage(failure)) ?? [];

@@ -1,7 +1,8 @@
 /**
- * `blumfeld check`: runs tests like `blumfeld run --worst-case`, on brokers that do not enforce the
- * rights of the profile. After the tests, it compares the topics and rights that they have used
- * with those of production.
+ * `blumfeld check`: runs tests like `blumfeld run --worst-case`, on brokers that imitate a
+ * production cluster but do not enforce its rights. The profile, a file given with `--like`,
+ * describes that cluster. After the tests, the command compares the topics and rights that they
+ * have used with the profile.
  */
 import { basename, join } from 'node:path';
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
@@ -41,8 +42,8 @@ import { formatVerdict } from './verdict-text.ts';
 import { buildVerdict, type Verdict } from './verdict.ts';
 
 /**
- * All delays except those of cold coordinators, because production has had its coordinators since
- * its first group and its first transaction.
+ * The default for `--worst-case`: all delays except those of a coordinator's first use. In
+ * production, the coordinators have long been running.
  */
 const DEFAULT_DELAYS = '-coordinators';
 
@@ -112,8 +113,9 @@ export const CHECK_COMMAND = defineCommand({
       'worst-case': delays,
     };
 
-    // Unless the user has asked for the rebalance delay, containers keep their own initial
-    // rebalance delay, because the timeouts of the tests are sized for it.
+    // Unless the user has asked for the rebalance delay, the brokers that replace the tests' Kafka
+    // containers keep the initial rebalance delay of those containers, because the timeouts of the
+    // tests are sized for it.
     const hasGivenRebalanceDelay = isOn(givenDelays) && givenDelays?.delays.has('rebalance');
     const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories, {
       keepsRebalanceDelayOfContainers: !hasGivenRebalanceDelay,
@@ -168,9 +170,9 @@ async function loadProduction(like: string | undefined, values: FlagValues<typeo
 }
 
 /**
- * Writes the copy of the profile that the brokers of this run use, and returns its path. Fixtures
- * get that path in BLUMFELD_LIKE. A fixture that names the original profile still enforces its
- * rights.
+ * Writes the copy of the profile that the brokers of this run use, and returns its path. Brokers
+ * that the tests start themselves get that path in BLUMFELD_LIKE. One that is given the original
+ * profile still enforces its rights.
  */
 function writeCheckedProfile(
   path: string,
@@ -232,8 +234,8 @@ function isRefusal(harm: Harm): boolean {
 }
 
 /**
- * After passed tests, keeps only the refusals in the report. Tests may pass although a limit of
- * production has refused a record.
+ * If the tests have passed, drops all client problems (`harms`) from the report except refused
+ * requests and records. Tests may pass although a limit of production has refused a record.
  */
 const selectHarms = (report: RunReport, exitCode: number): RunReport =>
   exitCode === 0 ? { ...report, harms: report.harms.filter(isRefusal) } : report;

@@ -1,4 +1,7 @@
-/** Compares what the clients of a run have used with what production gives. */
+/**
+ * Compares the topics and rights that the clients of a test run have used with those in the
+ * profile, the file that describes the production cluster.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { RequestedTopic } from '../../lab/needs-and-risks/client-requests.ts';
 import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
@@ -12,7 +15,10 @@ export interface Usage {
   readonly rights: readonly UsedRight[];
   /** The topics that flags, variables or the options of fixtures have created. */
   readonly configuredTopics: readonly string[];
-  /** What clients and options have asked for when they created topics. */
+  /**
+   * The topics that clients and options have created, with the partitions and configs that they
+   * asked for.
+   */
   readonly requestedTopics: readonly RequestedTopic[];
   /** The clients that have asked for the list of all topics. */
   readonly listingClientIds: ReadonlySet<string>;
@@ -40,7 +46,7 @@ export interface Comparison {
   readonly rightsOfTests: readonly UsedRight[];
   /** The rights with which clients have created or deleted topics that `--test-name` maps. */
   readonly setUpRights: readonly UsedRight[];
-  /** What production would lack without `--test-only`. */
+  /** The missing topics and refused rights that `--test-only` has left out of the comparison. */
   readonly testOnlyLacks: readonly ResourceUse[];
   /** The refused rights of groups that `--test-only` names, but that read the application's input. */
   readonly testOnlyInputReaders: readonly UsedRight[];
@@ -183,7 +189,7 @@ function comesFromListOfTopics(right: UsedRight, usage: Usage, production: Produ
   return isDescription && production.decide({ ...right, operation: 'DESCRIBE' }) !== 'allowed';
 }
 
-/** Leaves out the rights that come with another one of the list. */
+/** Leaves out the rights that another right in the list implies, as READ implies DESCRIBE. */
 function withoutImpliedRights(rights: readonly UsedRight[], production: Production): UsedRight[] {
   const rightsByResource = groupBy(rights, (right) =>
     JSON.stringify([production.findPrincipal(right), right.resourceType, right.resourceName]),

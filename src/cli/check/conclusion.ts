@@ -22,12 +22,15 @@ export interface Conclusion {
 export interface CheckedRun {
   readonly exitCode: number;
   readonly usage: RunUsage;
-  /** Undefined unless `--like` names a profile. */
+  /** Undefined unless `--like` names a profile, the file that describes the production cluster. */
   readonly production: Production | undefined;
   /** The Kafka release of production, if `--like` or its profile names one. */
   readonly release: string | undefined;
   readonly hasWorstCase: boolean;
-  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  /**
+   * The initial rebalance delays that the tests' Kafka containers have set and `check` has not
+   * overridden, as `name=value`.
+   */
   readonly containerDelays: readonly string[];
   /** The refusals of records that production's limits would cause. Empty without `--strict`. */
   readonly refusedRecords: readonly Harm[];
@@ -107,7 +110,11 @@ function listLackReasons(lacks: readonly Lack[]): string[] {
     : ['they used what production lacks'];
 }
 
-/** With `--strict`, a green result needs a topic and a principal to compare. */
+/**
+ * Decides the result of a run whose tests passed and used nothing that production lacks. With
+ * `--strict`, it is `unchecked` if no topic of production was used, or if there are ACLs but no
+ * principal to check them for.
+ */
 function concludeWithoutFailure(
   run: CheckedRun,
   { presentTopics, unknownRights }: Comparison,

@@ -19,8 +19,9 @@ const MAX_LISTED_NAMES = 3;
 const MAX_LISTED_USES = 12;
 
 /**
- * Gaps of the profile that need no line of their own, because `listUnchecked` has specific phrases
- * for them, as far as they concern what the tests have used.
+ * Matches the gaps (parts that the profile of production lacks) that get no generic line in
+ * `listUnchecked`. It has specific phrases for them, as far as they concern what the tests have
+ * used.
  */
 const COVERED_GAP_PATTERN =
   /^(?:(?:acls|topics|settings|groups)$|acls\.uncovered|rights|topics\.|groups\.|settings\.(?:super|allow)\.)/;
@@ -77,7 +78,8 @@ export function* listHiddenByFlags(
     yield `whether the application itself needs ${formatUses(refusedRights)}, which production refuses (to check it, start the application in one test with production's names, and let that test create no topic)`;
   }
 
-  // The pattern for the tests' random groups may also fit the application's random group.
+  // Report the groups that only a wildcard of `--test-only` matches. A pattern for the tests'
+  // random group ids may also fit the application's.
   const isSpelledOut = createTestOnlyMatcher(testOnlyPatterns.filter((text) => !/[*?]/.test(text)));
   const inputReaders = testOnlyInputReaders.filter(
     ({ resourceName, operation }) => !isSpelledOut(resourceName, operation, 'GROUP'),

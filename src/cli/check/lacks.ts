@@ -23,22 +23,25 @@ import {
 export interface Lack {
   readonly resourceType: Right['resourceType'];
   readonly name: string;
-  /** The names that the tests have used for it, by `--test-name`. */
+  /** The names in the tests that `--test-name` maps to `name`. */
   readonly testNames: readonly string[];
   /** Null for a missing topic. */
   readonly operation: Right['operation'] | null;
   readonly text: string;
   readonly clientIds: readonly string[];
   readonly command: string;
-  /** The value of `--test-only` that leaves it out. */
+  /** The value for `--test-only` that would exclude this lack from the comparison. */
   readonly testOnly: string;
-  /** Only true with `--strict`: usually the tests need this right, and not the application. */
+  /**
+   * Whether this right is typically needed by tests and not by the application. Only `--strict`
+   * reports such rights as lacks.
+   */
   readonly isProbablyOfTests: boolean;
 }
 
 /**
- * Stands for the principal in suggested commands, because a profile does not name the login that
- * has read it.
+ * Stands for an unknown principal in suggested commands. A profile, the file that describes
+ * production, does not name the login with which it was made.
  */
 export const PLACEHOLDER_PRINCIPAL = 'User:NAME';
 
@@ -127,9 +130,9 @@ export function listLacks(
 }
 
 /**
- * Repeats the partitions and configs that the client has asked for, because an application may
- * refuse a topic with others, as Kafka Streams does. Leaves out the replication factor, because
- * tests ask for one replica.
+ * Builds the `kafka-topics` command that creates a missing topic. Repeats the partitions and
+ * configs that the client has asked for, because an application may refuse a topic with others, as
+ * Kafka Streams does. Leaves out the replication factor, because tests ask for one replica.
  */
 function formatCreateCommand(name: string, request: RequestedTopic | undefined): string {
   const { partitions = -1, configs = {} } = request ?? {};

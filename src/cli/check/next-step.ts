@@ -10,7 +10,7 @@ import type { CheckedRun } from './conclusion.ts';
 
 const MAX_LISTED_CHANGES = 8;
 
-/** The brokers' settings that apply to each topic, with Apache Kafka's defaults. */
+/** Maps the names of the broker settings that affect every topic to Apache Kafka's defaults. */
 function mapTopicSettingDefaults(): ReadonlyMap<string, string | null | undefined> {
   const entries = TOPIC_CONFIGS.flatMap(({ broker, default: value }) => {
     const name = typeof broker === 'string' ? broker : broker?.[0]?.name;
@@ -61,8 +61,8 @@ function listProfileChanges(
 }
 
 /**
- * Lists how the profile's topic differs from what the tests would get without a profile: what its
- * creator asks for, or else one partition.
+ * Lists how a topic in the profile of production differs from what the tests would get without a
+ * profile: what its creator asks for, or else one partition.
  */
 function listTopicChanges(topic: ProfileTopic, request: RequestedTopic | undefined): string[] {
   const { partitions: requestedCount = -1, configs: requestedConfigs = {} } = request ?? {};

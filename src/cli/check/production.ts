@@ -1,4 +1,7 @@
-/** What a profile says about production: whether a topic exists, and whether a login has a right. */
+/**
+ * Answers from a profile, the file that describes the production cluster, whether a topic exists
+ * and whether a login has a right.
+ */
 import { toNumericAcl } from '../../admin/acls.ts';
 import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
 import { createRightsLookup, isNamePrefix } from '../../profile/login-rights.ts';
@@ -40,11 +43,17 @@ export interface Production {
   readonly visibleTopics: Profile['topics'];
   readonly createsTopicsAutomatically: boolean;
   findTopic(name: string): 'present' | 'missing' | 'unknown';
-  /** Undefined if neither `--principal` nor the client's login names one. */
+  /**
+   * Returns the principal whose ACLs decide the right: that of `--principal`, else the client's
+   * login. Undefined if there is neither.
+   */
   findPrincipal(right: Right): string | undefined;
   decide(right: Right): Decision;
   findDenyAcl(right: Right): Acl | undefined;
-  /** The names on which `--principal`, or the login that has read the profile, has its own rights. */
+  /**
+   * The topics or groups on which `--principal`, or the login with which the profile was made, has
+   * rights by their exact name, not by a prefix.
+   */
   listLoginNames(resourceType: 'TOPIC' | 'GROUP'): readonly string[];
 }
 

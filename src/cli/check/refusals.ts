@@ -1,4 +1,7 @@
-/** What production refuses although it lacks nothing: records, and versions of requests. */
+/**
+ * Finds what production would refuse although no topic or right is missing: records that break a
+ * topic's limits, and unsupported versions of requests.
+ */
 import type { Harm } from '../../lab/harm/harm.ts';
 import type { RefusedVersion } from '../../lab/needs-and-risks/client-requests.ts';
 import type { ErrorName } from '../../wire/generated/errors.ts';
@@ -24,8 +27,8 @@ export const isRefusedRecord = ({ kind, error, isInjected }: Harm): boolean =>
   kind === 'lost-write' && ERRORS_OF_TOPIC_CONFIGS.has(error) && isInjected !== true;
 
 /**
- * Counts only the brokers that use the checked profile, because the others do not have production's
- * limits.
+ * Lists the records that a topic's configs have refused. Counts only the brokers that use the
+ * profile of `check --like`, because the others do not have production's limits.
  */
 export const listRefusedRecords = (directories: RunDirectories): readonly Harm[] =>
   buildRunReport(directories, undefined, ({ setup }) => setup?.profile === 'checked').harms.filter(

@@ -89,8 +89,8 @@ interface Guess {
 }
 
 /**
- * Guesses the topic of production for each name of the tests. Avoids guesses that would merge two
- * topics of the tests into one, because production may lack the second.
+ * Guesses for each topic name of the tests which topic of production it stands for. Avoids guesses
+ * that would merge two topics of the tests into one, because production may lack the second.
  */
 function guessMappings(
   names: readonly string[],
@@ -159,7 +159,10 @@ function deriveGuess(baseGuess: Guess, derivation: Derivation): Guess {
   return { ...baseGuess, mapping, topic };
 }
 
-/** Prefers the longest of production's names. */
+/**
+ * Finds a topic of production with which `name` ends, apart from a random suffix. Prefers the
+ * longest such topic name.
+ */
 function guessMapping(name: string, topics: Production['visibleTopics']): Guess | undefined {
   const pattern = toPattern(name);
   const stem = pattern.replace(/[._-]?\*[*._-]*$/, '');

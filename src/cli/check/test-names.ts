@@ -19,7 +19,7 @@ export interface Renaming {
   /** The usage of the run, with the tests' names replaced by production's. */
   readonly usage: RunUsage;
   readonly unusedMappings: readonly NameMapping[];
-  /** Such as `test-sink for reports`. */
+  /** One phrase for each renamed resource, such as `test-sink for reports`. */
   readonly descriptions: readonly string[];
   /**
    * Names from which a pattern has dropped a part that is not random. Each may be a separate
@@ -32,7 +32,10 @@ export interface Renaming {
    */
   readonly derivedTopics: ReadonlyMap<string, NameMapping>;
   toProductionName(topic: string): string;
-  /** Empty if the tests have used only production's name. */
+  /**
+   * Returns the tests' names that were mapped to production's `name`. Empty if the tests have used
+   * only `name` itself.
+   */
   listTestNames(resourceType: ResourceType, name: string): readonly string[];
 }
 
@@ -61,7 +64,10 @@ export function parseTestName(text: string): NameMapping {
 export const formatTestNameFlag = ({ from, to }: NameMapping): string =>
   formatFlag('--test-name', `${from}=${to}`);
 
-/** The first mapping that matches applies, so the narrower ones come first. */
+/**
+ * Formats the mappings as flags, with the longest pattern first, because the first mapping that
+ * matches applies.
+ */
 export function formatTestNameFlags(mappings: readonly NameMapping[]): string {
   const sortedMappings = mappings.toSorted((a, b) => b.from.length - a.from.length);
   return [...new Set(sortedMappings.map(formatTestNameFlag))].join(' ');
@@ -69,7 +75,10 @@ export function formatTestNameFlags(mappings: readonly NameMapping[]): string {
 
 export const toPattern = (name: string): string => replaceRandomParts(name, () => '*');
 
-/** The names of topics, groups and transactional ids that a profile has in full. */
+/**
+ * The exact names, without prefixes, of the topics, groups and other resources in the profile, the
+ * file that describes production.
+ */
 export const listProfileNames = ({ topics, groups, acls = [], rights }: Profile): string[] => [
   ...topics.keys(),
   ...(groups?.keys() ?? []),
@@ -128,7 +137,10 @@ interface RunName {
   readonly name: string;
   readonly mapping: NameMapping;
   readonly isDoubtful: boolean;
-  /** Set if the name extends another one of the run. */
+  /**
+   * Set if the name extends another topic of the run, such as `weather-17.DLT`: the mapping that
+   * would name it explicitly.
+   */
   readonly derivedMapping?: NameMapping;
 }
 
@@ -150,7 +162,8 @@ function createRunNameLookup(usage: RunUsage, mappings: readonly NameMapping[]) 
 
     const { name, mapping } = match;
     if (!match.droppedTexts.some(hasFixedWord)) return { name, mapping, isDoubtful: false };
-    // A group that extends another's name is usually a reader of the tests, so it is only named.
+    // A group whose name extends another's is usually a reader of the tests. So it gets no derived
+    // name, and is only reported as doubtful.
     if (resourceType !== 'TOPIC') return { name, mapping, isDoubtful: true };
 
     for (const derivation of listDerivations(testName, topics)) {

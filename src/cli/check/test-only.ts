@@ -7,7 +7,10 @@ import type { Right } from './production.ts';
 
 type ResourceType = Right['resourceType'];
 
-/** Without an operation, it stands for the resource itself. */
+/**
+ * A resource and the operation used on it. Without `operation`, it stands for the resource as a
+ * whole.
+ */
 export interface ResourceUse extends Pick<Right, 'resourceType' | 'resourceName'> {
   readonly operation?: Right['operation'];
 }
@@ -65,7 +68,10 @@ function selectMatchingUses(pattern: string, uses: readonly ResourceUse[]): Reso
   return uses.filter((use) => matches(use.resourceName, use.operation, use.resourceType));
 }
 
-/** Adds the type to a suggestion that could otherwise hide a resource of another type. */
+/**
+ * Adds a prefix such as `group:` to a suggested pattern that could otherwise also hide a resource
+ * of another type.
+ */
 export function limitToType(
   pattern: string,
   type: ResourceType,
@@ -136,7 +142,10 @@ export const toTypableName = (name: string): string => name.replaceAll(/[,*:\s\p
 export const fitsAnyName = (pattern: string): boolean =>
   /[*?]/.test(pattern) && !/[a-z]/i.test(pattern);
 
-/** Returns a pattern that also fits the next run, and hides none of production's names. */
+/**
+ * Returns a pattern with wildcards for the random parts of `name`, so that it also fits the next
+ * run. It uses `?` instead of `*` if `*` would match any name, or one of production's.
+ */
 export function suggestPattern(name: string, productionNames: readonly string[]): string {
   const typableName = toTypableName(name);
   const widePattern = replaceRandomParts(typableName, () => '*');

@@ -1,4 +1,7 @@
-/** Collects from the summaries of all nodes what the clients of a run have used. */
+/**
+ * Collects what the clients of a `blumfeld check` run have used, from the summary file that each
+ * broker of the run has written.
+ */
 import type {
   ClientRequestNotes,
   RefusedVersion,
@@ -17,19 +20,28 @@ export interface RunUsage extends Usage {
    */
   readonly isComplete: boolean;
   /**
-   * Whether tests have used a broker with a profile of its own. The next field is for brokers that
-   * did not get `--like`.
+   * Whether tests have used a broker that was given a profile (a description of a cluster) other
+   * than that of `check`. `hasBrokersWithoutProfile` is for brokers without any.
    */
   readonly hasStrictBrokers: boolean;
   readonly hasBrokersWithoutProfile: boolean;
-  /** Tests have used the fixture of a release that ignores `--test-name`. */
+  /**
+   * Whether tests have started a broker with an older version of Blumfeld's test library, which
+   * ignores `--test-name`.
+   */
   readonly hasBrokersWithoutTestNames: boolean;
-  /** Kafka's names of the APIs that clients have sent to brokers with production's release. */
+  /**
+   * Kafka's names of the APIs that clients have sent to brokers that imitate production's Kafka
+   * release.
+   */
   readonly apis: ReadonlySet<string>;
   readonly refusedVersions: readonly RefusedVersion[];
 }
 
-/** `release`: the value of `--like`, unless that is a profile. */
+/**
+ * Merges the summaries of all brokers of the run. `release` is the Kafka release that `--like`
+ * names, unless that flag names a profile file.
+ */
 export function collectUsage(
   { runBrokers, fixtures }: RunDirectories,
   release: string | undefined,

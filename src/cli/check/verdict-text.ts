@@ -27,8 +27,8 @@ interface TextOptions {
 }
 
 /**
- * Prints `harmLines` after what production lacks, because they may only be consequences of those
- * lacks.
+ * Formats the verdict. `harmLines` describe problems of clients, such as refused records. They come
+ * after what production lacks, because they may only be its consequences.
  */
 export function formatVerdict(
   verdict: Verdict,
@@ -43,8 +43,8 @@ export function formatVerdict(
     ...formatOtherLacks(verdict, { isFull, isStrict }),
     ...formatActionsOfTests(verdict, isFull),
   ];
-  // If the missing topics probably only have test names, omit the commands that would create them
-  // in production.
+  // If the missing topics are probably production's topics under other names, omit the list of
+  // lacks, whose commands would create them in production.
   const lacksTopicsOfTests =
     testNameAdvice.length > 0 && verdict.lacks.some(({ operation }) => operation === null);
 
@@ -109,8 +109,8 @@ function formatActionsOfTests({ lacks, probableTestOnlyFlag }: Verdict, isFull: 
 }
 
 /**
- * A topic and its rights share one entry. Unless `isFull`, so do all names that match the same
- * `--test-only` pattern.
+ * Formats each lack with the command that would remedy it. A topic and its rights share one entry.
+ * Unless `isFull`, so do all names with the same suggested `--test-only` pattern.
  */
 function formatLacks(lacks: readonly Lack[], isFull: boolean): string[] {
   const entries = groupBy(lacks, ({ resourceType, name, testOnly }) =>

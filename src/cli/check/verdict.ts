@@ -25,11 +25,18 @@ import { createTestOnlyMatcher, formatTestOnlyFlag, limitToType } from './test-o
 
 export interface Verdict extends Conclusion {
   readonly lacks: readonly Lack[];
-  /** The flag that leaves out all of `lacks`. */
+  /**
+   * The `--test-only` flag, with its value, that would exclude all of `lacks` from the comparison.
+   */
   readonly testOnlyFlag: string | null;
-  /** The flag that leaves out only those of `lacks` that probably come from the tests. */
+  /**
+   * The `--test-only` flag that would exclude only those `lacks` that probably come from the tests.
+   */
   readonly probableTestOnlyFlag: string | null;
-  /** Not empty if the tests have used none of production's topics, but others. */
+  /**
+   * Lines that suggest `--test-name`. Empty unless the tests have used only topics that production
+   * does not have.
+   */
   readonly testNameAdvice: readonly string[];
   /** The `--test-name` flags for the tests' topics whose names resemble production's. */
   readonly testNameFlags: string | null;

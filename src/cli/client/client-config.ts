@@ -66,7 +66,10 @@ const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
 export const warnOnStandardError = (warning: string): void =>
   void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
-/** Reads a properties file, and warns about values that are not read as they were meant. */
+/**
+ * Reads a properties file, and warns about text that is probably parsed differently than its author
+ * meant.
+ */
 export function readPropertiesFile(
   file: string | undefined,
   warn = warnOnStandardError,
@@ -84,7 +87,10 @@ export function readPropertiesFile(
   return values;
 }
 
-/** Throws a Failure that names the config. */
+/**
+ * Builds the client's settings from `options` and the environment. For an invalid config, throws a
+ * Failure that names it.
+ */
 export function loadClientConfig(
   options: {
     readonly servers: string | undefined;
@@ -254,7 +260,10 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
   return { terms: tlsSettings, checksHost, isClient: true, failed: () => undefined };
 }
 
-/** If a store is given both as text and as a file, uses the text. */
+/**
+ * Loads the TLS settings from the `ssl.*` configs. If a keystore or truststore is given both as
+ * text and as a file, uses the text.
+ */
 function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
   const protocols = parseEnabledTlsProtocols(properties, sourceName);
 
@@ -271,7 +280,7 @@ function loadClientTlsSettings(properties: Properties, sourceName: string): TlsT
   }
 
   try {
-    // A client has no listener name, hence ''.
+    // Reuse the reader of a broker listener's TLS configs, with an empty listener name.
     const configReader = createListenerConfigReader({ explicit: () => effectiveProperties }, '');
     return { ...loadTlsOptions(configReader, getClientFiles()), protocols };
   } catch (error) {

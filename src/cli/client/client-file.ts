@@ -17,14 +17,20 @@ export class ConfigFailure extends Failure {
   }
 }
 
-/** `sourceName`: the name of the file. */
+/**
+ * Creates the error for the invalid config `name`. `sourceName` says where it was set, usually the
+ * name of a file.
+ */
 export const createConfigFailure = (name: string, sourceName: string, reason: string): Failure =>
   new ConfigFailure(
     { configName: name, description: `${name} ${reason}` },
     `${name} (${sourceName}) ${reason}`,
   );
 
-/** Rejects configs that name any other Java class, because this client cannot run it. */
+/**
+ * Rejects configs that name a Java class outside Apache Kafka's security package, because this
+ * client cannot run it.
+ */
 export function rejectCustomJavaClasses(
   configNames: readonly string[],
   properties: Properties,

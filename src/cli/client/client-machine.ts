@@ -24,5 +24,8 @@ export const getClientNetwork = (): Network => otherMachine?.network ?? new Node
 
 export const getClientFiles = (): NodeFiles => otherMachine?.files ?? new NodeFiles();
 
-/** The mappings of `blumfeld check --test-name`, for the registry of a container. */
+/**
+ * Returns the mappings of `blumfeld check --test-name` from the tests' names to production's. They
+ * are set only in a process that stands in for a container, for its schema registry.
+ */
 export const getClientTestNames = (): readonly NameMapping[] | undefined => otherMachine?.testNames;

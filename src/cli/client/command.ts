@@ -1,5 +1,6 @@
 /**
- * Declares the commands for any Kafka cluster. They share flags and exit codes, and get a client.
+ * Declares the commands that work as clients of any Kafka cluster. They share flags and exit codes,
+ * and get a `KafkaClient`.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
@@ -50,7 +51,10 @@ interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
    * with a warning that names those brokers.
    */
   readonly warnsOfUnreachableBrokers?: boolean;
-  /** Throws an Error whose message is one sentence. */
+  /**
+   * Validates the arguments, and returns the function that runs the command. For invalid arguments,
+   * throws an Error whose message is one sentence.
+   */
   createAction(
     values: FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>,
     positionals: readonly string[],
@@ -176,7 +180,10 @@ function selectEnvironment(name: string, values: Readonly<Record<string, unknown
   return { ...env, [COMMAND_CONFIG_VARIABLE]: undefined };
 }
 
-/** Returns the exit code. */
+/**
+ * Runs the action, prints its error if it fails, closes the client, and returns the exit code.
+ * `variableFile` is the file from BLUMFELD_COMMAND_CONFIG, if it was used.
+ */
 async function runAction(
   action: CommandAction,
   session: CommandSession,

@@ -1,6 +1,7 @@
 /**
- * Applies the variable that supplies `--command-config`. It stays set while people work with other
- * clusters, so its login must reach only the cluster for which it was meant.
+ * Applies BLUMFELD_COMMAND_CONFIG, the environment variable that supplies the default for
+ * `--command-config`. It stays set while people work with other clusters, so its login must reach
+ * only the cluster for which it was meant.
  */
 import type { Environment } from '../../basics/environment.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';

@@ -1,8 +1,8 @@
 /** Asks the user before a change that cannot be undone. */
 
 /**
- * Requires a terminal on both sides: nobody would see a question that goes to a file, and piped
- * input is not meant as an answer.
+ * Requires that standard input and standard error are terminals: nobody would see a question that
+ * goes to a file, and piped input is not meant as an answer.
  */
 export const canAskUser = (): boolean => process.stdin.isTTY && process.stderr.isTTY;
 

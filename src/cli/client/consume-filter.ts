@@ -1,6 +1,6 @@
 /**
- * Selects the records of `consume --filter`. As in the console, an expression sees the readable form
- * of keys and values, so that the form of the output does not change what matches.
+ * Selects the records of `consume --filter`. An expression always sees keys and values as
+ * `--readable` prints them, so that the flags for the output do not change what matches.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -117,7 +117,10 @@ export class ConsumeFilter {
     }
   }
 
-  /** Throws a Failure if the output may lack records that match. */
+  /**
+   * Throws a Failure if records were left out because they could not be decoded. They might have
+   * matched.
+   */
   throwIfAnyRecordFailed(): void {
     if (this.#undecodableCount === 0) return;
     const records = formatCountWithNoun(this.#undecodableCount, 'record');

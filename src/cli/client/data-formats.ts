@@ -55,7 +55,10 @@ export interface LoadedFormat {
   readonly flag: string;
 }
 
-/** Throws a Failure if the file of a schema cannot be used. */
+/**
+ * Loads the codecs for the formats of keys and values. Throws a Failure if a schema file cannot be
+ * used.
+ */
 export async function loadKeyAndValueFormats({
   key,
   value,
@@ -149,7 +152,10 @@ export function createFormatEncoder({ format, codec, flag }: LoadedFormat): Reco
 
 const MAX_WARNINGS = 10;
 
-/** Decodes records, and marks and counts those that do not fit. */
+/**
+ * Decodes keys and values with the formats of the flags. Marks and counts the records that cannot
+ * be decoded.
+ */
 export class FormatDecoder {
   readonly #formats: ByRecordPart<LoadedFormat>;
   readonly #options: DecodeOptions;

@@ -11,8 +11,8 @@ const ZONE_OFFSET_PATTERN = /^([+-])(\d\d):?(\d\d)?$/;
 const MINUTE_MS = 60_000;
 
 /**
- * `parts`: year, month from 1, day, hours, minutes, seconds, milliseconds. Undefined for a day or
- * time that does not exist, such as February 30 or 24:00.
+ * Converts a date to epoch milliseconds. `parts`: year, month from 1, day, hours, minutes, seconds,
+ * milliseconds. Undefined for a day or time that does not exist, such as February 30 or 24:00.
  */
 export function datePartsToTimestamp(
   parts: readonly number[],

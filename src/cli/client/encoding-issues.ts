@@ -1,11 +1,11 @@
 /**
- * Notices text whose encoding or line ends would become part of the records, if a command keeps the
- * bytes of its input.
+ * Detects input whose encoding, byte-order mark or CR line ends would end up in the records, for
+ * commands that send the bytes of their input unchanged.
  */
 import { isAscii } from 'node:buffer';
 
 export interface EncodingIssue {
-  /** Completes a sentence that begins with `The input`. */
+  /** What is wrong, as the rest of a sentence that begins with `The input`. */
   readonly problem: string;
   /**
    * True for UTF-8 and UTF-16, which can be converted reliably. Any other encoding could only be

@@ -60,7 +60,10 @@ export function failureFromErrorCode(
   return new Failure(`${subject}: ${extractErrorReason(message) || getErrorName(code)}`);
 }
 
-/** Converts a Refusal to a Failure. Returns other errors unchanged. */
+/**
+ * Converts an error of the Kafka client (`Refusal`) or of the schema registry to a Failure with the
+ * matching exit code. Returns other errors unchanged.
+ */
 export function toCommandFailure(caughtError: unknown): unknown {
   if (caughtError instanceof RegistryRefusal) {
     return new Failure(capitalize(caughtError.message), exitCodeOf(caughtError.kind));

@@ -1,7 +1,8 @@
 /** Suggests the flags or commands that correspond to flags of kcat and Apache Kafka's tools. */
 
 /**
- * The flags that can replace each flag. The first one that the command supports is suggested.
+ * For each flag of another tool, the flags of `blumfeld` that can replace it. The first one that
+ * the command supports is suggested.
  */
 const FLAG_NAMES_BY_FOREIGN_FLAG: Readonly<Record<string, readonly string[]>> = {
   '-b': ['bootstrap-server'],
@@ -38,7 +39,7 @@ const COMMAND_BY_KCAT_MODE: Readonly<Record<string, string>> = {
   '-L': 'topic describe',
 };
 
-/** For flags whose replacement is more than another name. */
+/** What to write instead, for flags whose replacement is more than another flag's name. */
 const USAGE_BY_COMMAND_AND_FLAG: Readonly<Record<string, string>> = {
   'consume --from-beginning': '--from beginning, which is the default',
   'consume --topic': 'blumfeld consume TOPIC',

@@ -1,6 +1,6 @@
 /**
- * Reads Amazon MSK's IAM login from a client's file. The keys come only from variables, so that no
- * command calls AWS.
+ * Builds the login for Amazon MSK's IAM authentication from a client's properties file. The AWS
+ * keys come only from environment variables, so that no command has to call AWS.
  */
 import type { Environment } from '../../basics/environment.ts';
 import type { SaslLogin } from '../../client/connections/login.ts';
@@ -9,14 +9,17 @@ import { NodeClock } from '../../world/node/node-clock.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
 
 export interface IamLoginContext {
-  /** The name of the file. */
+  /** The name of the properties file, for error messages. */
   readonly sourceName: string;
   readonly environment: Environment;
   /** The hosts of the bootstrap servers. */
   readonly hosts: readonly string[];
 }
 
-/** Allows any prefix before the package, because a shaded jar adds one. */
+/**
+ * Matches the callback handler classes of AWS's IAM library. Allows any prefix before the package,
+ * because a shaded jar adds one.
+ */
 export const IAM_HANDLER_CLASS_PATTERN =
   /(?:^|\.)software\.amazon\.msk\.auth\.iam\.IAM(?:Client|OAuthBearerLogin)CallbackHandler$/;
 
@@ -25,21 +28,30 @@ const UNSUPPORTED_IDENTITY_OPTIONS = ['awsRoleArn', 'awsProfileName'];
 const REGION_PATTERN =
   /\b(?:af|ap|ca|cn|eu|eusc|il|me|mx|sa|us)(?:-[a-z]+)?-(?:north|south|east|west|central)+-\d+\b/g;
 
-/** Matches parameters with keys, signatures, and tokens, which begin with `https://` in base64. */
+/**
+ * Matches the secrets to hide in error messages: the values of AWS's credential and token
+ * parameters, hex signatures, and OAUTHBEARER tokens, which are `https://` URLs in base64.
+ */
 const SECRETS_PATTERN =
   /(?<=X-Amz-(?:Credential|Security-Token)(?:=|":"))[^&"\s]+|[\da-f]{64}|aHR0cHM6Ly9[\w-]+/gi;
 
 const formatExportCommand = (flags: string): string =>
   `eval "$(aws configure export-credentials ${flags})"`;
 
-/** Takes the last match, because the name of a cluster may contain another region. */
+/**
+ * Finds the AWS region in a broker's host name. Takes the last match, because the name of the
+ * cluster, which comes first, may contain another region.
+ */
 const findRegionInHost = (host: string): string | undefined =>
   host.toLowerCase().match(REGION_PATTERN)?.at(-1);
 
 const readEnvVariable = ({ environment }: IamLoginContext, name: string): string | undefined =>
   environment[name]?.trim() || undefined;
 
-/** `options`: those of the login module. */
+/**
+ * Creates the SASL login that signs with the AWS keys. `options` are those of the login module in
+ * `sasl.jaas.config`.
+ */
 export function createIamLogin(
   mechanism: string,
   options: Properties,

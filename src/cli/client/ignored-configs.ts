@@ -2,8 +2,8 @@
 import type { Properties } from './client-file.ts';
 
 /**
- * For each config, the value that asks for nothing else than what the command does, or a test for
- * such values.
+ * For each ignored config, the value that matches what the command does anyway and so needs no
+ * warning, or a function that tests for such values.
  */
 export type NoOpConfigValues = Readonly<Record<string, string | ((value: string) => boolean)>>;
 
@@ -22,7 +22,7 @@ export const IGNORED_CONNECTION_CONFIGS: NoOpConfigValues = {
   'security.providers': '',
 };
 
-/** Warns in one line. */
+/** Prints one warning that lists the configs of `noOpValues` that are set to another value. */
 export function warnAboutIgnoredConfigs(
   configs: Properties,
   noOpValues: NoOpConfigValues,

@@ -127,7 +127,8 @@ export function parseGroupMemberLimits(
     heartbeatIntervalMs: readInteger('heartbeat.interval.ms'),
     sessionTimeoutMs: readInteger('session.timeout.ms', 0, MAX_INT32),
     rebalanceTimeoutMs: readInteger('max.poll.interval.ms', 1, MAX_INT32),
-    // Always lenient, because earlier releases of these tools accepted any value.
+    // Read this config leniently even if the caller's reader is strict, because earlier releases of
+    // Blumfeld accepted any value.
     maxPollRecords: createLenientConfigReader(configs).readInteger('max.poll.records', 1),
     commitIntervalMs: readInteger('auto.commit.interval.ms'),
     metadataMaxAgeMs: readInteger('metadata.max.age.ms'),
@@ -138,7 +139,10 @@ type OffsetResetStrategy = 'earliest' | 'latest' | 'none';
 
 export type ConsumerConfigs = ReturnType<typeof parseConsumerConfigs>;
 
-/** Returns the options of a member, and those of its reader in `reader`. Throws an Error. */
+/**
+ * Converts Java's consumer configs to the options of a group member. Those for fetching are in
+ * `reader`. Throws an Error for an invalid value.
+ */
 export function parseConsumerConfigs(configs: JavaClientConfigs) {
   const { readChoice, readBoolean } = createConfigReader(configs);
   const isolationLevel = readChoice(

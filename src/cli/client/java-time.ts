@@ -38,7 +38,10 @@ export function parseDateTimeMs(text: string): number {
   }
 }
 
-/** In ISO 8601, the time zone directly follows the time. In other dates, it follows a blank. */
+/**
+ * Parses a date without a time zone as UTC. Tries two suffixes, because the zone directly follows
+ * the time in ISO 8601, and follows a blank in other formats.
+ */
 function parseAsUtc(text: string): number {
   const timestamp = Date.parse(`${text}Z`);
   return Number.isNaN(timestamp) ? Date.parse(`${text} UTC`) : timestamp;

@@ -17,7 +17,7 @@ import type { RawRecordBatches } from './record-sender.ts';
 interface JsonInputOptions {
   readonly topic: string;
   readonly encoders: KeyValueEncoders;
-  /** Undefined with --raw. */
+  /** Looks up the schemas of the target cluster. Undefined with `--raw`. */
   readonly schemas: RecordSchemas | undefined;
   readonly shouldEncodeDecodedField: boolean;
   readonly keepsTimestamps: boolean;
@@ -47,8 +47,9 @@ export class JsonInput {
   }
 
   /**
-   * Passes each batch of lines on, and then checks that the schema ids in its records mean the same
-   * in this cluster, because ids differ between clusters.
+   * Yields each batch of lines. Once the caller has passed them to `read`, warns if a schema id in
+   * their records does not decode to the line's "decoded" JSON in this cluster, because ids differ
+   * between clusters.
    */
   async *withSchemaChecks(input: RawRecordBatches): AsyncGenerator<readonly Buffer[]> {
     let hasWarned = false;

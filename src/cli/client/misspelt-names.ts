@@ -42,8 +42,8 @@ const CLIENT_ONLY_CONFIGS = [
 ];
 
 /**
- * Warns about each unknown name. Broker configs are valid, because people use the files
- * of brokers for clients.
+ * Warns about each name that looks like a connection config but is unknown. Broker configs count as
+ * known, because people use the files of brokers for clients.
  */
 export function warnAboutMisspeltConfigs(
   names: Iterable<string>,

@@ -28,7 +28,10 @@ const JWT_RETRIEVER_CONFIG = 'sasl.oauthbearer.jwt.retriever.class';
 const SUPPORTED_RETRIEVER_PATTERN = /\.(?:Default|ClientCredentials|File)JwtRetriever$/;
 const OAUTH_JAVA_PACKAGE = 'org.apache.kafka.common.security.oauthbearer';
 const DEFAULT_TOKEN_LIFETIME_SECONDS = 3600;
-/** The default of sasl.login.refresh.window.factor. */
+/**
+ * The fraction of a token's lifetime after which it is renewed. This is Java's default of
+ * sasl.login.refresh.window.factor.
+ */
 const REFRESH_WINDOW_FACTOR = 0.8;
 
 /** Returns a function that begins an authentication with a valid token. */
@@ -67,7 +70,7 @@ function createUnsecuredTokenProvider({ options, sourceName }: OAuthLoginContext
   const numberClaims = pickOptionsWithPrefix('unsecuredLoginNumberClaim_', options).map(
     ([name, value]) => [name, Number(value)],
   );
-  // The first character of a list is its delimiter.
+  // As in Java, the first character of a list claim's value is the delimiter of its items.
   const listClaims = pickOptionsWithPrefix('unsecuredLoginListClaim_', options).map(
     ([name, value]) => [name, value.slice(1).split(value[0] ?? '')],
   );

@@ -64,9 +64,9 @@ export class CommandOutput {
   }
 
   /**
-   * Writes bytes unchanged, and escapes control characters in text for a terminal. Resolves when
-   * the operating system has taken them. Rejects with ReaderGone if the reader has closed the pipe,
-   * and with a Failure after any other error.
+   * Writes a Buffer unchanged. In a string, escapes control characters if the output is a terminal.
+   * Resolves when the operating system has taken the data. Rejects with ReaderGone if the reader
+   * has closed the pipe, and with a Failure after any other error.
    */
   async write(bytes: Buffer | string): Promise<void> {
     const chunk = typeof bytes === 'string' && this.isTerminal ? escapeMultilineText(bytes) : bytes;

@@ -8,7 +8,7 @@ import {
   createConfigReader,
 } from './java-configs.ts';
 
-/** Undefined values were not set. */
+/** The parsed producer configs. An undefined field means that its config was not set. */
 export type ProducerConfigs = ReturnType<typeof parseProducerConfigs>;
 
 export const ACKS_BY_NAME: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
@@ -22,7 +22,10 @@ const ROUND_ROBIN_PARTITIONER_CLASS = 'org.apache.kafka.clients.producer.RoundRo
 const BUILT_IN_PARTITIONER_PATTERN =
   /^(?:org\.apache\.kafka\.clients\.producer\.internals\.(?:Default|(UniformSticky))Partitioner)?$/;
 
-/** Returns the options of a writer. Throws an Error. */
+/**
+ * Converts Java's producer configs to the options of a record writer. Throws an Error for an
+ * invalid or unsupported value.
+ */
 export function parseProducerConfigs(configs: JavaClientConfigs) {
   const { createInvalidValueError, readChoice, readBoolean, readInteger } =
     createConfigReader(configs);
@@ -70,8 +73,9 @@ export function parseProducerLimits(
   configs: JavaClientConfigs,
   { readInteger } = createLenientConfigReader(configs),
 ) {
-  // Java evicts the metadata of an idle topic, so this time limits its age, too. It is always read
-  // leniently, because earlier releases of these tools accepted any value.
+  // Java evicts the metadata of an idle topic after `metadata.max.idle.ms`, so that config limits
+  // the age of metadata, too. It is always read leniently, because earlier releases of Blumfeld
+  // accepted any value.
   const idleMs = createLenientConfigReader(configs).readInteger('metadata.max.idle.ms');
   const agesMs = [readInteger('metadata.max.age.ms'), idleMs].filter((ms) => ms !== undefined);
 

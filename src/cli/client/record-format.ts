@@ -9,13 +9,16 @@ export interface TopicRecord {
   readonly record: KafkaRecord;
   /** True if the broker set the timestamp (LogAppendTime). */
   readonly isAppendTime?: boolean;
-  /** JSON for data with a schema or a chosen format. */
+  /**
+   * The key and value as JSON, if they were decoded with a schema, `--key-format` or
+   * `--value-format`.
+   */
   readonly decoded?: KeyValueTexts;
-  /** The chosen formats by which the data was decoded. */
+  /** The values of `--key-format` and `--value-format` with which the record was decoded. */
   readonly formats?: KeyValueTexts;
-  /** The text to print instead of that JSON. */
+  /** The text to print instead of `decoded`. */
   readonly displayText?: KeyValueTexts;
-  /** Why the data does not fit its chosen format. */
+  /** Why the key or value could not be decoded with `--key-format` or `--value-format`. */
   readonly errors?: KeyValueTexts;
 }
 
@@ -24,7 +27,7 @@ export interface KeyValueTexts {
   readonly value?: string | undefined;
 }
 
-/** The bytes of one field. */
+/** Returns the bytes for one placeholder of the format, such as `%k`. */
 type FieldFormatter = (topicRecord: TopicRecord) => Buffer;
 
 const toBuffer = (value: string | number): Buffer => Buffer.from(String(value));
@@ -71,12 +74,12 @@ const FORMATTER_BY_LETTER: Readonly<Record<string, FieldFormatter>> = {
 const SUPPORTED_LETTERS_TEXT = Object.keys(FORMATTER_BY_LETTER).join(', %');
 
 /**
- * Prints the text of the format unchanged. On a terminal, it escapes control characters in the
- * contents of records.
+ * Formats one record. For a terminal, it escapes control characters in the record's contents, but
+ * not in the literal text of the format.
  */
 export type RecordFormatter = (topicRecord: TopicRecord, isTerminal: boolean) => Buffer;
 
-/** Throws an Error that names an unknown letter. */
+/** Compiles the text of `--format`. Throws an Error for an unknown placeholder. */
 export function compileRecordFormat(format: string): RecordFormatter {
   const parts: (Buffer | FieldFormatter)[] = [];
   for (const [token, letter] of format.matchAll(/%([\s\S]?)|[^%]+/g)) {

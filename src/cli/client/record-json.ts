@@ -1,10 +1,12 @@
 /**
  * Converts records to and from JSON. `produce --json` creates the same records from the output of
  * `consume --json`. Text becomes a string, and binary data `{"base64": ...}`. Headers are a list of
- * pairs, because a name can occur several times. `decoded` contains the JSON of keys and values
- * with a schema or a chosen format, beside their bytes, and `errors` says why they do not fit that
- * format. If a record to produce has no bytes, it is encoded. So is other JSON in place of the
- * bytes.
+ * pairs, because a name can occur several times.
+ *
+ * Beside the bytes, `decoded` has the JSON of keys and values that have a schema or a chosen format
+ * (`--key-format`, `--value-format`), and `errors` says why they do not fit that format. When
+ * producing, `decoded` is encoded if the line has no bytes. A `key` or `value` that is other JSON
+ * than a string or `{"base64": ...}` is encoded, too.
  */
 import { isArray, isObject, type Json, parseJson, printJson } from '../../basics/json-text.ts';
 import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
@@ -23,7 +25,10 @@ function toJsonBytes(bytes: Buffer | null): JsonBytes {
   return tryDecodeUtf8(bytes) ?? { base64: bytes.toString('base64') };
 }
 
-/** Returns one line. */
+/**
+ * Formats a record as one line of JSON. `isReadable` marks `decoded` as the lossy form of
+ * `--readable`.
+ */
 export function formatRecordAsJson(
   { topic, partition, record, decoded, formats, errors }: TopicRecord,
   isReadable = false,
@@ -66,13 +71,18 @@ export interface InputRecord {
   readonly partition?: number;
 }
 
-/** Undefined for keys or values that have neither a schema nor a chosen format. */
+/**
+ * The encoders for keys and values. Undefined for a part with neither a schema nor a chosen format.
+ */
 export interface KeyValueEncoders {
   readonly key?: RecordPartEncoder | undefined;
   readonly value?: RecordPartEncoder | undefined;
 }
 
-/** Its functions throw an Error whose message completes a sentence that begins with `Line 7`. */
+/**
+ * Encodes keys or values. Its methods throw an Error whose message completes a sentence that begins
+ * with `Line 7`.
+ */
 export interface RecordPartEncoder {
   encodeJson(json: string): Buffer;
   /** Only for a chosen format: encodes what people type, such as text without quotation marks. */
@@ -103,11 +113,11 @@ type JsonObject = Readonly<Record<string, unknown>>;
 type JsonPath = readonly (string | number)[];
 
 export interface JsonRecord extends InputRecord {
-  /** The parts that were encoded, with their JSON. */
+  /** The JSON text of each key or value that the line gave as JSON and not as bytes. */
   readonly sourceJsonByPart: Partial<Record<RecordPart, string>>;
   /**
-   * The line's "decoded" JSON for each part whose bytes are sent unchanged. The schema that those
-   * bytes name should decode them to this.
+   * The line's "decoded" JSON for each part whose bytes are sent unchanged. The schema whose id is
+   * in those bytes should decode them to this JSON.
    */
   readonly expectedJsonByPart: Partial<Record<RecordPart, unknown>>;
 }
@@ -120,8 +130,9 @@ interface ParsedJsonLine {
 }
 
 /**
- * The message of an Error, and each warning, completes a sentence that begins with `Line 7`. With
- * `shouldEncodeDecodedField`, `decoded` is encoded even if the line has the bytes.
+ * Parses one line of `produce --json` into a record. The message of an Error, and each warning,
+ * completes a sentence that begins with `Line 7`. With `shouldEncodeDecodedField`, `decoded` is
+ * encoded even if the line has the bytes.
  */
 export function parseJsonRecord(
   text: string,
@@ -310,7 +321,10 @@ export function suggestJsonFix(line: string): string | undefined {
   return openingCount > closingCount ? ONE_RECORD_PER_LINE_ADVICE : undefined;
 }
 
-/** Returns undefined for JSON that does not describe bytes. */
+/**
+ * Returns the bytes of a string or of `{"base64": ...}`, and null for a null or missing value.
+ * Returns undefined for other JSON.
+ */
 function parseJsonBytes(
   fieldName: string,
   value: unknown,

@@ -6,7 +6,9 @@ import {
   Utf16Converter,
 } from '../../basics/file-text.ts';
 
-/** With an empty delimiter, the whole input is one record. */
+/**
+ * Splits chunks of bytes at a delimiter. With an empty delimiter, the whole input is one record.
+ */
 class Splitter {
   readonly #delimiter: Buffer;
   #pendingChunks: Buffer[] = [];
@@ -56,7 +58,7 @@ async function* splitStream(
   if (finalRecords.length > 0) yield finalRecords;
 }
 
-/** Keeps all bytes as they are. */
+/** Splits a stream at `delimiter`, without converting encodings or line ends. */
 export const splitByDelimiter = (
   input: AsyncIterable<Buffer>,
   delimiter: Buffer,
@@ -179,7 +181,10 @@ export class TextLineSplitter {
   }
 }
 
-/** Throws an Error whose message completes a sentence that begins with `Line 7`. */
+/**
+ * Decodes a line. If it is not valid UTF-8, throws an Error whose message completes a sentence that
+ * begins with `Line 7`.
+ */
 export function decodeUtf8Line(line: Buffer): string {
   if (!isUtf8(line)) {
     throw new Error(line.includes(0) ? NUL_BYTES_MESSAGE : describeEncodingProblem(line));
@@ -191,7 +196,10 @@ export function decodeUtf8Line(line: Buffer): string {
 export const NUL_BYTES_MESSAGE =
   'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
 
-/** Returns a line of a text file. Throws like `decodeUtf8Line`. */
+/**
+ * Returns the line unchanged if it is UTF-8 without NUL bytes. Otherwise throws like
+ * `decodeUtf8Line`.
+ */
 export function requireValidTextLine(line: Buffer): Buffer {
   if (line.includes(0)) throw new Error(NUL_BYTES_MESSAGE);
   if (!isUtf8(line)) throw new Error(describeEncodingProblem(line));

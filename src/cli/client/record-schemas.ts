@@ -1,5 +1,6 @@
 /**
- * Reads records by the schemas that they name, and writes records by the schemas of their topic.
+ * Decodes records with the registry schemas whose ids they carry, and encodes records with the
+ * schemas of their topic.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
@@ -48,7 +49,10 @@ export const SCHEMA_FLAGS = {
   ...REGISTRY_FLAGS,
 };
 
-/** Returns undefined with --raw. */
+/**
+ * Returns a function that creates the `RecordSchemas` for a client, or returns undefined with
+ * `--raw`.
+ */
 export function createRecordSchemasFactory(
   values: FlagValues<typeof SCHEMA_FLAGS>,
 ): (client: KafkaClient) => RecordSchemas | undefined {
@@ -77,7 +81,10 @@ export class RecordSchemas {
   #registry: Promise<SchemaRegistry | undefined> | undefined;
   #contexts: Promise<readonly string[]> | undefined;
   #hasReportedAmbiguousId = false;
-  /** By id or GUID, and by subject. */
+  /**
+   * The cached results of `findSchema`. The key is the schema's id or GUID together with the
+   * subject.
+   */
   readonly #schemasByCacheKey = new Map<string, Promise<SchemaWithCodec | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
   readonly #retryAtMsByCacheKey = new Map<string, number>();
@@ -85,8 +92,8 @@ export class RecordSchemas {
   readonly #reportedSchemaIds = new Set<number | string>();
 
   /**
-   * `explicitRegistry`: the registry to use instead of the one that `findClusterRegistry` returns.
-   * `advice`: what to do if that one cannot be read.
+   * If `explicitRegistry` is given, it is used instead of the registry that `findClusterRegistry`
+   * returns. `advice` ends the warning that is printed if the cluster's registry cannot be read.
    */
   constructor(
     client: KafkaClient,
@@ -124,9 +131,9 @@ export class RecordSchemas {
   }
 
   /**
-   * Returns an encoder that puts the schema's id before the data. `schema` is an id, or a subject,
-   * whose latest schema is used. `subject` is that of the topic, and selects the context of an id.
-   * Returns undefined if there is no such schema.
+   * Returns an encoder that puts the schema's id before the data. `idOrSubject` is an id, or a
+   * subject whose latest schema is used. `subject` is that of the topic, and selects the registry
+   * context in which an id is looked up. Returns undefined if there is no such schema.
    */
   async createEncoder(
     idOrSubject: string,
@@ -217,7 +224,10 @@ export class RecordSchemas {
     }
   }
 
-  /** Returns false if the topic has neither a subject for its keys nor one for its values. */
+  /**
+   * A quick test before a schema is looked up. False means that the topic has a subject neither for
+   * its keys nor for its values.
+   */
   async mayHaveSubjects(topic: string): Promise<boolean> {
     return this.#explicitRegistry !== undefined || mayTopicHaveSchemaSubjects(this.#client, topic);
   }
@@ -275,8 +285,8 @@ export class RecordSchemas {
   }
 
   /**
-   * Returns undefined if the registry does not know the schema. `subject` selects the context of an
-   * id.
+   * Looks up a schema by id or GUID, and caches it with its codec. Returns undefined if the
+   * registry does not know it. `subject` selects the registry context in which an id is looked up.
    */
   findSchema(id: number | string, subject: string): Promise<SchemaWithCodec | undefined> {
     const cacheKey = `${id} ${subject}`;
@@ -330,7 +340,10 @@ export class RecordSchemas {
     );
   }
 
-  /** Returns undefined if the cluster has no schemas. */
+  /**
+   * Returns the explicit registry, or else opens that of the cluster once. Undefined if the cluster
+   * has no schemas, or they cannot be read.
+   */
   getRegistry(): Promise<SchemaRegistry | undefined> {
     this.#registry ??= this.#openRegistry();
     return this.#registry;

@@ -36,7 +36,9 @@ const warnedClients = new WeakSet<KafkaClient>();
 
 export interface SenderOptions extends WriterOptions {
   readonly topic: string;
-  /** If undefined, the key selects the partition. */
+  /**
+   * The partition for records that name none. If undefined, the writer chooses, usually by the key.
+   */
   readonly partition: number | undefined;
   /** Waits for the outcome of each group of records before it reads the next one. */
   readonly isSync?: boolean;
@@ -73,7 +75,10 @@ export class RecordSender {
     this.#retentionWarning = new RetentionWarning(client, options.topic, options.retentionAdvice);
   }
 
-  /** Lets the broker create a missing topic, if auto.create.topics.enable allows it. */
+  /**
+   * Opens a sender for the topic. The broker creates a missing topic if auto.create.topics.enable
+   * allows it.
+   */
   static async open(client: KafkaClient, options: SenderOptions): Promise<RecordSender> {
     const { topic, partition, onRejected } = options;
     if (!(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_BATCHES))) {
@@ -116,9 +121,9 @@ export class RecordSender {
   }
 
   /**
-   * Parses each raw record with `parseRecord` and sends it. If `parseRecord` throws, the
-   * records before that one are still sent. `getLineNumber` returns the number of a line, if the
-   * input leaves out lines.
+   * Parses each raw record with `parseRecord` and sends it. If `parseRecord` throws, the records
+   * before that one are still sent. `getLineNumber` gives a record's line number for messages, for
+   * inputs that skip blank lines. By default, the records are counted.
    */
   async sendAll(
     input: RawRecordBatches,
@@ -161,8 +166,8 @@ export class RecordSender {
   }
 
   /**
-   * Resolves when the writer has room for more records. Throws a Failure if an earlier record has
-   * failed.
+   * Queues the records, and resolves when the writer has room for more. Throws a Failure if an
+   * earlier record has failed.
    */
   async send(
     records: readonly InputRecord[],

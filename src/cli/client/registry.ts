@@ -1,6 +1,6 @@
 /**
- * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of
- * schemas itself. So it finds the schemas of Blumfeld's registry with the connection that it has
+ * Finds the schema registry for a command. Without an address, the command itself reads the topic
+ * in which Blumfeld's registry stores the schemas. That needs only the Kafka connection that it has
  * already.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
@@ -45,7 +45,8 @@ export interface RegistrySession extends CommandSession {
 }
 
 /**
- * Returns the client that the flags or the variables describe. Throws an Error if they are invalid.
+ * Returns a client for the registry that the flags or environment variables name; undefined if they
+ * name none. Throws an Error if they are invalid.
  */
 export function createRegistryFromFlags(
   values: FlagValues<typeof REGISTRY_FLAGS>,
@@ -58,7 +59,10 @@ export function createRegistryFromFlags(
   );
 }
 
-/** `urlOrPort`: a URL, or a port of this machine. `addressName`: its name in errors. */
+/**
+ * Creates a client for the registry at a URL, or at a port of this machine. `addressName` is what
+ * error messages call the address.
+ */
 export function createRegistryFromAddress(
   urlOrPort: string | undefined,
   ca: string | undefined,
@@ -71,7 +75,10 @@ export function createRegistryFromAddress(
   );
 }
 
-/** The registry whose ids the records of another cluster contain. */
+/**
+ * Creates the client for `--from-schema-registry`, the registry of the cluster from which records
+ * are copied.
+ */
 export function createSourceRegistry(values: {
   readonly 'from-schema-registry': string | undefined;
   readonly 'from-schema-registry-ca': string | undefined;
@@ -96,7 +103,7 @@ function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | unde
   });
 }
 
-/** Reads and writes the cluster's topic of schemas. */
+/** Opens a registry inside this process, which reads and writes the cluster's topic of schemas. */
 export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> =>
   (await openEmbeddedRegistry(client)).registry;
 
@@ -122,7 +129,7 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
 
 /**
  * Like `openClusterRegistry`, but returns undefined if a registry of another vendor writes to the
- * topic. The commands then use plain bytes, as scripts for earlier releases expect.
+ * topic. The commands then use plain bytes, as scripts for earlier releases of Blumfeld expect.
  */
 export async function openRegistryUnlessOtherVendor(
   client: KafkaClient,

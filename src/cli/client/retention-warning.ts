@@ -12,7 +12,7 @@ const RETENTION_CONFIG_NAMES = ['retention.ms', 'cleanup.policy', 'message.times
 const DEFAULT_RETENTION_MS = 604_800_000;
 /** Only a record older than this makes the command request the topic's configs. */
 const MIN_CHECKED_AGE_MS = 60_000;
-/** A record is about to expire after this part of the retention. */
+/** A record counts as about to expire when its age reaches this fraction of `retention.ms`. */
 const NEAR_EXPIRY_RATIO = 0.9;
 
 export class RetentionWarning {
@@ -31,7 +31,10 @@ export class RetentionWarning {
     this.#suggestions = [...suggestions, "raise the topic's retention.ms"];
   }
 
-  /** Ignores -1, which is Kafka's value for a record without a timestamp. */
+  /**
+   * Takes the timestamp of a record that is being written, and warns if it is about to expire.
+   * Ignores -1, which is Kafka's value for a record without a timestamp.
+   */
   observeTimestamp(timestamp = -1): void {
     const ageMs = timestamp < 0 ? 0 : this.#kafka.clock.now() - timestamp;
     if (ageMs <= this.#oldestAgeMs) return;

@@ -181,8 +181,8 @@ function toJaasOptionEntry(match: RegExpMatchArray): [string, string] {
 }
 
 /**
- * Also accepts text that Java rejects, for example without the final `;`, as long as the text
- * contains a user and a password.
+ * Parses a JAAS login module. Accepts text that Java rejects, for example without the final `;`,
+ * with a warning, as long as it contains a user and a password.
  */
 function parseJaasModuleLeniently(
   text: string,

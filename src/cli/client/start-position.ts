@@ -19,12 +19,16 @@ export const POSITION_HELP_TEXT =
 
 export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: number }>;
 
-/** The name in `12:00 UTC` and `12:00 GMT+0200`. */
+/**
+ * Matches the zone's name in `12:00 UTC` and `12:00 GMT+0200`, which is removed before the date is
+ * parsed.
+ */
 const UTC_NAME_PATTERN = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
 /**
- * Throws an Error that lists the valid forms. `reportWarning` reports a value that was
- * probably meant otherwise, such as a date in the machine's zone.
+ * Parses the `value` of a flag such as `--from`, or throws an Error that lists the valid forms.
+ * `reportWarning` reports a value that was probably meant otherwise, such as a date meant in the
+ * machine's time zone.
  */
 export function parseStartPosition(
   flag: string,
@@ -74,7 +78,10 @@ export function suggestTimeForOffset(flag: string, offset: number): string | und
   return timeMs === undefined ? undefined : formatTimeAdvice(flag, timeMs);
 }
 
-/** Warns if no partition has the position. `usedOffsets` are limited to the ranges of the logs. */
+/**
+ * Warns if the position is a time in the future, or an offset outside the logs of all partitions.
+ * `usedOffsets` are the offsets to which the position was resolved, within each log's range.
+ */
 export function warnIfOutsideLog(
   flag: string,
   position: StartPosition,
@@ -178,8 +185,9 @@ interface LogRange extends TopicPartition {
 }
 
 /**
- * Reads backwards in growing steps, because markers, aborted records and compaction leave offsets
- * without records.
+ * Finds the offset at which the last `count` records of each partition begin. Reads backwards in
+ * growing steps, because transaction markers, aborted records and compaction leave offsets without
+ * records.
  */
 async function findOffsetsOfLastRecords(
   client: KafkaClient,

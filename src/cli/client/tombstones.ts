@@ -38,7 +38,10 @@ export async function warnUnlessCompacted(client: KafkaClient, topic: string): P
   );
 }
 
-/** Returns a tombstone for each partition that has its key, and warns of keys that none has. */
+/**
+ * Reads the topic, and returns a copy of each tombstone for every partition that has a value for
+ * its key. Warns of keys that no partition has.
+ */
 export async function assignTombstonesToPartitions(
   client: KafkaClient,
   topic: string,
@@ -81,7 +84,8 @@ async function visitKeys(
     partitions: [],
     startPosition: 'earliest',
     isFollowing: false,
-    // With READ_COMMITTED, an open transaction would hide its own keys, and all later ones.
+    // Read uncommitted records, too. With READ_COMMITTED, an open transaction would hide its own
+    // keys, and all later ones.
     isolationLevel: READ_UNCOMMITTED,
   });
   const noticeTimer = client.clock.after(LONG_SEARCH_MS, () =>

@@ -4,7 +4,7 @@ import { matchesWildcard } from '../../lab/faults/pattern.ts';
 
 export type TopicIdentity = Pick<Topic, 'name' | 'isInternal'>;
 
-/** The name of a topic cannot contain a `*`. */
+/** Any text with a `*` is a pattern, because the name of a topic cannot contain one. */
 export const isTopicPattern = (text: string): boolean => text.includes('*');
 
 /**
@@ -21,7 +21,7 @@ export function isTopicSelected(
   return !isHidden && matchesWildcard(nameOrPattern, name);
 }
 
-/** For a pattern that selects none of `allTopics`. Names the likely cause. */
+/** Builds the message for a pattern that selects none of `allTopics`, with the likely cause. */
 export function describeUnmatchedPattern(
   pattern: string,
   allTopics: readonly TopicIdentity[],

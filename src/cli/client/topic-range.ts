@@ -43,7 +43,7 @@ interface PartitionOffset extends TopicPartition {
   readonly offset: number;
 }
 
-/** By the key of the partition. */
+/** The keys of the map come from `toPartitionKey`. */
 type PartitionOffsets = ReadonlyMap<string, PartitionOffset>;
 type RecordChunks = AsyncGenerator<readonly ConsumerRecord[], void>;
 
@@ -52,8 +52,8 @@ const getTimeMs = (position: StartPosition | undefined): number =>
   typeof position === 'object' && 'timeMs' in position ? position.timeMs : 0;
 
 /**
- * Throws if a named topic does not exist. A pattern without a match is an error, too, unless the
- * caller waits for new topics.
+ * Fetches the metadata of the topics that the names and patterns select. Throws if a named topic
+ * does not exist. A pattern without a match is an error, too, unless `waitsForTopics`.
  */
 export async function fetchSelectedTopics(
   client: KafkaClient,
@@ -93,7 +93,10 @@ async function refetchTopics(
   return selectTopics(await fetchTopics(client, names), namesAndPatterns);
 }
 
-/** One reader serves all topics, because a broker answers the fetches of a connection in turn. */
+/**
+ * Yields the records of the selected topics within `range`. One reader fetches all topics, because
+ * a broker answers the fetches of a connection one after another.
+ */
 export async function* readTopicRange(
   client: KafkaClient,
   namesAndPatterns: readonly string[],

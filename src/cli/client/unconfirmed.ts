@@ -10,7 +10,10 @@ export type UnacknowledgedRecordNumbers = Readonly<Record<DeliveryFailure['statu
 
 const MAX_RANGES = 20;
 
-/** `lastReadLine`: the last line that was read, if the input may have more. */
+/**
+ * Reports which lines were stored, which were not, and for which it is unknown. `lastReadLine` is
+ * set if the input was not read to its end.
+ */
 export function formatUnacknowledgedLines(
   unconfirmedNumbers: UnacknowledgedRecordNumbers,
   storedCount: number,

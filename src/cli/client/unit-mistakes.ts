@@ -10,7 +10,10 @@ const EPOCH_MS_DIGITS = 13;
 const RETENTION_TIME_PATTERN = /(?:^|\.)(?:retention|compaction\.lag|segment|roll)\.ms$/;
 const RETENTION_SIZE_PATTERN = /(?:^|\.)retention\.bytes$/;
 
-/** Returns the milliseconds for a number that looks like a time in any unit. */
+/**
+ * Converts a number that looks like an epoch time, in any unit from seconds to nanoseconds, to
+ * milliseconds. Undefined for other numbers.
+ */
 export function guessTimestampMs(number: number): number | undefined {
   const digits = String(number);
   if (!EPOCH_TIME_PATTERN.test(digits)) return undefined;

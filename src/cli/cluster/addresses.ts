@@ -24,9 +24,12 @@ export interface NodeAddress {
 }
 
 interface ClusterAddresses {
-  /** Those of the brokers, followed by those of the controllers. */
+  /** The addresses of the brokers, followed by those of the controllers. */
   readonly addresses: readonly NodeAddress[];
-  /** Never 0, so that the schema registry keeps its port when its broker restarts. */
+  /**
+   * The port of the schema registry, if there is one. Never 0, so that the registry keeps its port
+   * when its broker restarts.
+   */
   readonly registryPort: number | undefined;
 }
 
@@ -55,8 +58,9 @@ export async function findFreeAddresses({
     const nodePorts = sockets.map(({ port }) => port);
     if (forContainers) {
       const { deriveContainerPort } = await import('../../library/container-listener.ts');
-      // Shift all container ports by the distance of the last broker's, so that they all lie above
-      // or all below the brokers' ports, even near port 65535.
+      // Each broker's port for containers is its own port plus `distance`. Take the distance from
+      // the last broker, so that these ports all lie above or all below the brokers' ports, even
+      // near port 65535.
       const lastPort = firstPort + brokers - 1;
       const distance = deriveContainerPort(lastPort) - lastPort;
       for (let i = 0; i < brokers; i++) {

@@ -54,7 +54,10 @@ export const CLUSTER_COMMAND = defineCommand({
   },
 });
 
-/** `logFile` is undefined in the foreground. */
+/**
+ * Runs the cluster until it is stopped or all its nodes have ended, and returns the exit code.
+ * `logFile` is undefined unless this process is detached.
+ */
 async function runCluster(
   options: ClusterCommandOptions,
   summary: OptionSummary,
@@ -132,7 +135,10 @@ async function reportReady(
   };
 }
 
-/** The message starts like the message of `blumfeld start`, because programs parse it. */
+/**
+ * Formats the ready message. It begins with `blumfeld is ready on`, like that of `blumfeld start`,
+ * because programs parse it.
+ */
 function formatReadyMessage(
   { dataDir, nodeOptions }: ClusterCommandOptions,
   { nodes, bootstrapServers }: ClusterProcesses,

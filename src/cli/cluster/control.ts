@@ -1,6 +1,6 @@
 /**
- * The control interface of `blumfeld cluster`. This process serves one interface for the whole
- * cluster, and calls the interface of each node.
+ * The HTTP control API of `blumfeld cluster`. This process serves one API for the whole cluster,
+ * and calls the control API of each node.
  */
 import { createLogger } from '../../server/logger.ts';
 import { openControlServer } from '../../library/laboratory/control.ts';
@@ -33,13 +33,19 @@ import { readNodeControlFile, writeNodeControlFile } from './node-control.ts';
 import type { ValidatedInput } from '../../control/operation.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 
-/** The end of a broker's ready line. */
+/**
+ * Extracts the URL of a node's control API from the end of the line that it prints when it is
+ * ready.
+ */
 const CONTROL_URL_PATTERN = /; control at (\S+)\/$/;
 const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 
 /** The operations that need the parent process of the nodes. */
 interface NodeProcessManager {
-  /** `token`: the token of the fork's control interface. */
+  /**
+   * Starts a separate cluster on a copy of this one's data. `token` is the access token for its
+   * control API.
+   */
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
   restart: RestorableKafka['restart'];
   stopNode: RestorableKafka['stopNode'];
@@ -47,7 +53,10 @@ interface NodeProcessManager {
   getNode(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
 
-/** The directory for forks is next to the data directory of the cluster. */
+/**
+ * The directory for forks, which are running copies of the cluster. It is next to the data
+ * directory.
+ */
 export const getForksDirectory = ({ dataDir }: Pick<ClusterCommandOptions, 'dataDir'>): string =>
   `${dataDir}.forks`;
 
@@ -95,8 +104,8 @@ export class ClusterControl implements RestorableKafka {
   }
 
   /**
-   * Writes the settings of a node, and a file through which this process finds the node after a
-   * manual restart.
+   * Writes the properties file of a node, and returns its path. Also writes a file through which
+   * this process finds the node's control API after a manual restart.
    */
   async writeNodeFiles(id: number, properties: string): Promise<string> {
     const files = new NodeFiles();
@@ -123,7 +132,10 @@ export class ClusterControl implements RestorableKafka {
     return [...this.#readyLineByNodeId.values()];
   }
 
-  /** `ca`: the certificate of the brokers, as PEM text. */
+  /**
+   * Starts the cluster's control API, unless it is turned off. `ca` is the certificate of the
+   * brokers, as PEM text.
+   */
   async open(isSecured: boolean, ca: string | undefined): Promise<void> {
     const { control } = this.#options;
     this.#ca = ca;
@@ -244,7 +256,7 @@ export class ClusterControl implements RestorableKafka {
     return this.#processes.restart(...args);
   }
 
-  /** Registers the schemas of the command, at the start and after each reset. */
+  /** Registers the schemas of `--schema`. Called at the start and after each reset. */
   async registerSchemas(): Promise<void> {
     const { schemas } = this.#options.schemaRegistry ?? {};
     const registry = schemas && (await this.#createRegistryClient());
@@ -283,7 +295,10 @@ export class ClusterControl implements RestorableKafka {
     await this.#controlServer?.close();
   }
 
-  /** The URL with the token, for the ready line. */
+  /**
+   * The URL of the control API for the ready line. It includes the token, unless the user has set
+   * that.
+   */
   get address(): string | undefined {
     return formatControlUrl(
       { controlUrl: this.#controlServer?.url, controlToken: this.#controlServer?.token },

@@ -1,17 +1,18 @@
 /**
- * A file with the control URL and token of a node, next to its properties file. `blumfeld cluster`
- * reads this file to find a node that was restarted manually.
+ * A file next to a node's properties file, with the URL and token of its HTTP control API.
+ * `blumfeld cluster` reads this file to find a node that was restarted manually.
  */
 import type { Files } from '../../world/files.ts';
 
 export interface NodeControlEndpoint {
-  /** The token that the cluster uses. */
+  /** The access token with which the cluster's process calls the node's control API. */
   readonly token: string;
-  /** Absent until the node is restarted manually. */
+  /** The URL of the node's control API. Absent until the node is restarted manually. */
   readonly url?: string | undefined;
   /**
-   * True if a fixture or `blumfeld run` has chosen the host, and not the user. It is stored here
-   * because the properties file cannot say so, and a manual restart must keep it.
+   * True if Blumfeld's test library or `blumfeld run` has chosen the listeners' host, and not the
+   * user. It is stored here because the properties file cannot say so, and a manual restart must
+   * keep it.
    */
   readonly hasDefaultHost?: boolean | undefined;
 }
@@ -19,7 +20,7 @@ export interface NodeControlEndpoint {
 const getControlFilePath = (propertiesPath: string): string =>
   propertiesPath.replace(/\.properties$/, '.control');
 
-/** Only the owner can read the file. */
+/** Writes the file so that only its owner can read it, because it contains the token. */
 export const writeNodeControlFile = (
   files: Files,
   propertiesPath: string,
@@ -27,7 +28,10 @@ export const writeNodeControlFile = (
 ): Promise<void> =>
   files.replaceFile(getControlFilePath(propertiesPath), `${JSON.stringify(control)}\n`, 'owner');
 
-/** Returns undefined if the node does not belong to a cluster. */
+/**
+ * Reads the control file beside a properties file. Returns undefined if there is none, as for a
+ * node that belongs to no `blumfeld cluster`.
+ */
 export function readNodeControlFile(
   files: Files,
   propertiesPath: string,
@@ -37,5 +41,8 @@ export function readNodeControlFile(
   return JSON.parse(files.readFile(file).toString()) as NodeControlEndpoint;
 }
 
-/** Tells a node how many brokers `blumfeld cluster` starts with it: 0 if the node restarts. */
+/**
+ * The environment variable that tells a node how many brokers `blumfeld cluster` starts together
+ * with it. It is 0 if the node is restarted alone.
+ */
 export const BROKER_COUNT_ENV_VARIABLE = 'BLUMFELD_BROKERS_OF_CLUSTER';

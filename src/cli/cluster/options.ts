@@ -74,7 +74,7 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly port: number;
   /** An address or name of this machine. The controllers always listen on localhost. */
   readonly host: string;
-  /** True if a fixture or `blumfeld run` has set `host`, and not the user. */
+  /** True if Blumfeld's test library or `blumfeld run` has set `host`, and not the user. */
   readonly hasDefaultHost: boolean;
   /** Whether each broker has a listener for the containers of this machine. */
   readonly forContainers: boolean;
@@ -83,17 +83,20 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   /** The topics to create, in the format of `blumfeld start --topic`. */
   readonly topics: readonly string[];
   readonly overrides: ReadonlyMap<string, string>;
-  /** One sentence for each setting that has no effect. */
+  /** Warnings about the settings, to be logged at the start. */
   readonly warnings: readonly string[];
   readonly nodeOptions: ReturnType<typeof parseNodeOptions>;
   readonly logLevel: string;
-  /** The HTTP interface for tests and the console. */
+  /**
+   * The settings of the HTTP control API, which tests and the console use. Undefined with
+   * `--no-control`.
+   */
   readonly control: ControlConfig | undefined;
-  /** The first broker runs the cluster's own, built-in schema registry. */
+  /** The settings of the built-in schema registry, which runs in the first broker. */
   readonly schemaRegistry?: OwnRegistryConfig;
 }
 
-/** Rejects with an Error whose message is one sentence. */
+/** Parses and validates the flags. Rejects with an Error whose message is one sentence. */
 export async function parseClusterOptions({
   values,
   positionals,
@@ -160,7 +163,8 @@ export async function parseClusterOptions({
     topics,
     overrides: new Map(sources.flatMap((source) => [...source.values])),
     warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
-    // Make the profile's path absolute, because a node may be restarted from another directory.
+    // Make the path of the `--like` file absolute, because a node may be restarted from another
+    // directory.
     nodeOptions:
       imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
     logLevel,
@@ -179,7 +183,10 @@ function resolveSingleDirectory(text: string): string {
   );
 }
 
-/** The exit of this process removes the directory, and the folders of its snapshots and forks. */
+/**
+ * Returns the path for a temporary data directory. When this process exits, it removes that
+ * directory and the folders of its snapshots and forks.
+ */
 function reserveTemporaryDirectory(): string {
   const name = `blumfeld-${new NodeRandom().bytes(8).toString('hex')}`;
   for (const suffix of ['.snapshots', '.forks']) reserveTemporaryPath(`${name}${suffix}`);

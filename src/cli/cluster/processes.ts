@@ -52,8 +52,8 @@ import { describeRemovedDirectory } from '../../broker/storage/removed-directory
 import { tryRead } from '../../broker/storage/known-directories.ts';
 
 /**
- * This broker creates the topics before it is ready. The active controller creates them again after
- * a reset.
+ * This broker creates the topics of `--topic` before it is ready. The active controller creates
+ * them again after a reset.
  */
 const FIRST_BROKER_ID = 1;
 /**
@@ -64,8 +64,8 @@ const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
 
 /**
- * The variables that nodes do not inherit: the settings of a single broker, such as those of Apache
- * Kafka's images, and variables for which the nodes get flags.
+ * Matches the environment variables that nodes do not inherit: the settings of a single broker,
+ * such as those of Apache Kafka's images, and variables for which the nodes get flags.
  */
 const EXCLUDED_ENV_PATTERN = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|WORST_CASE)/;
 
@@ -84,9 +84,12 @@ export interface NodeProcess {
   isAlive: boolean;
   /** Resolves when the next process has started; undefined unless the node is restarting. */
   pendingRestart?: Promise<void> | undefined;
-  /** Starts the next process of a stopped node. */
+  /**
+   * Set while the node is stopped or pauses in a restart. Calling it ends the pause, so that the
+   * next process starts.
+   */
   endPause?: () => void;
-  /** Whether the last process ended by itself. */
+  /** Whether the last process ended without being replaced by a restart. */
   hasExitedUnexpectedly?: boolean;
 }
 
@@ -158,8 +161,8 @@ export class ClusterProcesses {
   }
 
   /**
-   * Waits until a controller is ready. Without a majority it cannot become ready, and the caller
-   * has to restart others.
+   * Waits until a controller is ready, but only while a majority of the controllers runs. Without a
+   * majority it cannot become ready, and the caller has to restart others first.
    */
   async #waitForReadyWhileQuorumRuns(node: NodeProcess): Promise<void> {
     const ready = waitUntilReady(node);
@@ -251,7 +254,8 @@ export class ClusterProcesses {
       return processes;
     };
 
-    // The HTTP control interface, through which tests restart, stop and copy (fork) the nodes.
+    // The HTTP control API, through which tests restart and stop nodes, and copy (fork) the
+    // cluster.
     const control = new ClusterControl(options, {
       fork: (store, token) => forkCluster(options, store, token),
       restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
@@ -317,8 +321,8 @@ export class ClusterProcesses {
 
         const printNodeLine = (line: string): void =>
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
-        // Of a node's startup log, forward only the lines about its data, its port on ::1 and its
-        // profile. This command reports the settings and the progress itself.
+        // Of a node's startup log, forward only the lines about its data, its port on ::1 and the
+        // profile file of `--like`. This command reports the settings and the progress itself.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
           line.includes(IPV6_PORT_IN_USE_TEXT) ||
@@ -394,8 +398,8 @@ export class ClusterProcesses {
 /** Returns the `--topic` flags for a node, if it needs them. */
 function buildTopicArgs(nodeId: number, { nodeOptions, topics }: ClusterCommandOptions): string[] {
   // With --worst-case, every broker needs the flags, because it delays the topics of which it
-  // learns only after its start. With a profile, too, because any broker may be the first to create
-  // the topics.
+  // learns only after its start. The same holds if `--like` names a profile file, because any
+  // broker may then be the first to create the topics.
   const needsTopics =
     nodeId === FIRST_BROKER_ID ||
     isController(nodeId) ||
@@ -473,7 +477,10 @@ async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
   throw new Error(`${getNodeFolderName(id)} did not start: ${reason}`);
 }
 
-/** Returns undefined for a cluster without TLS and users. */
+/**
+ * Prepares the certificates and security settings of the nodes. Returns undefined for a cluster
+ * without TLS, users or an authorizer.
+ */
 async function setUpSecurity(
   options: ClusterCommandOptions,
   files: NodeFiles,

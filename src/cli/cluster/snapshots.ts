@@ -61,8 +61,8 @@ export class ProcessSnapshots extends Snapshots {
   }
 
   /**
-   * The nodes write snapshots only next to their cluster, so a snapshot for another place is moved
-   * there.
+   * Takes a snapshot into `folder`. The nodes can write snapshots only next to their cluster's
+   * directory, so it is written there first and then moved.
    */
   override async snapshotTo([folder = '']: readonly string[]): Promise<void> {
     const [localFolder = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));

@@ -35,7 +35,10 @@ export interface NamedCluster {
   readonly registry: SchemaRegistry;
 }
 
-/** Settings that are not configs of Java clients. */
+/**
+ * The settings of a section that this file handles itself. All others are passed on as configs of a
+ * Java client.
+ */
 const CONSOLE_SETTING_NAMES = [
   'bootstrap.servers',
   'command.config',
@@ -61,10 +64,15 @@ const SETTING_BY_ALIAS: Readonly<Record<string, ConsoleSettingName>> = {
   colour: 'colour',
 };
 
-/** Configs of Java clients whose names have no dot. */
+/**
+ * Matches the configs of Java clients whose names have no dot. Any other unknown name without a dot
+ * is an error.
+ */
 const DOTLESS_CONFIG_PATTERN = /^(?:acks|retries)$/;
 
-/** Each shade is visible on both a light and a dark page. */
+/**
+ * The colour names that the file accepts. Each shade is visible on both a light and a dark page.
+ */
 const HEX_COLOUR_BY_NAME: Readonly<Record<string, string>> = {
   red: '#e5484d',
   orange: '#f76b15',
@@ -84,7 +92,10 @@ interface Section {
   readonly settings: Map<string, Property>;
 }
 
-/** Throws an Error that names the line. */
+/**
+ * Reads the file, and creates a Kafka client and a registry client for each cluster. For a mistake,
+ * throws an Error that names the line.
+ */
 export function readClustersFile(
   file: string,
   environment: Environment,
@@ -179,7 +190,8 @@ function createNamedCluster(
     settings.get(settingName)?.value;
 
   /**
-   * Adds the line of the problem's config if the section sets it, or else that of `settingName`.
+   * Creates an error with a line number: that of the config which `problem` names, if the section
+   * sets it, or else that of `settingName`.
    */
   const createSettingError = (
     settingName: ConsoleSettingName,

@@ -1,4 +1,4 @@
-/** `blumfeld console`: serves the console for any Kafka cluster. */
+/** `blumfeld console`: serves Blumfeld's web interface, the console, for any Kafka cluster. */
 import { setFlagsFromString } from 'node:v8';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import { createLogger } from '../../server/logger.ts';
@@ -64,7 +64,7 @@ const FLAGS = {
   ...IGNORED_JSON_FLAG,
 };
 
-/** Flags that describe one cluster. */
+/** The flags that describe one cluster, and so conflict with `--clusters`. */
 const SINGLE_CLUSTER_FLAGS = [
   'bootstrap-server',
   'command-config',

@@ -59,7 +59,10 @@ import {
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-/** With this variable, several runs create the same masks. */
+/**
+ * The environment variable with the secret from which masked values are derived. With the same
+ * secret, several runs create the same masks. By default, the secret is random.
+ */
 const MASK_KEY_ENV_VARIABLE = 'BLUMFELD_MASK_KEY';
 const MASK_KEY_BYTES = 32;
 
@@ -260,8 +263,8 @@ function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
 }
 
 /**
- * All ranges that the returned function reads share one rate limiter, so the load on the source
- * stays limited if several topics are read in turns.
+ * Returns a function that reads the committed records of a range. All its reads share one rate
+ * limiter, so the load on the source stays limited if several topics are read in turns.
  */
 function createRangeReader(source: KafkaClient): RangeReader {
   const limits = parseFetchLimits(source.config.properties);

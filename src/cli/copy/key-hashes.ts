@@ -7,7 +7,10 @@ import { parseSchemaIdPrefix } from '../../registry/records/schema-id.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import type { Random } from '../../world/random.ts';
 
-/** The default hashes of the clients: murmur2 and CRC-32. The first one is preferred. */
+/**
+ * The default partitioners of Java's client (murmur2) and librdkafka (CRC-32). If both fit, the
+ * first is used.
+ */
 export const KEY_HASHES = ['java', 'librdkafka'] as const;
 export type KeyHash = (typeof KEY_HASHES)[number];
 

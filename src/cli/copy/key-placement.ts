@@ -1,4 +1,7 @@
-/** Decides once for each topic in which partitions the keys with new schema ids belong. */
+/**
+ * Chooses the target partition for keys that contain a schema id. The id may differ in the target
+ * cluster, which changes the key's hash. The hash function is chosen once for each topic.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
@@ -8,7 +11,9 @@ import { warn } from '../warn.ts';
 import { type CopyRange, type CopyStart, type RangeReader, resolveCopyRanges } from './ranges.ts';
 import { countPartitionsAfterCopy, type TopicCopyPlan } from './topic.ts';
 
-/** The records of each partition that are read if the copied keys fit both hashes. */
+/**
+ * How many of the last records of each partition are sampled if both hashes fit the copied keys.
+ */
 const SAMPLE_RECORD_COUNT = 100;
 
 const PRODUCER_NAMES = { java: 'Java', librdkafka: 'librdkafka' };
@@ -70,7 +75,7 @@ export class KeyPlacement {
     return { ...copy, partition: this.#choosePartition?.(copy.key) ?? copy.partition };
   }
 
-  /** For `--json`. */
+  /** Returns the fields for the output of `--json`: the partitioner that has placed the keys. */
   toJsonFields(): object {
     return this.#decision ? { keyPartitioner: this.#decision.hashes[0] ?? 'none' } : {};
   }

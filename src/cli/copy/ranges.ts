@@ -14,7 +14,7 @@ import type { TopicPartitions } from '../client/topic-partitions.ts';
 import { isTopicPattern, isTopicSelected } from '../client/topic-pattern.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 
-/** `lastCount`: the newest records of each topic. */
+/** Where the copy begins: at a position, or with the newest `lastCount` records of each topic. */
 export type CopyStart = StartPosition | { readonly lastCount: number };
 
 export interface CopyRange {
@@ -23,7 +23,7 @@ export interface CopyRange {
   readonly startOffsets: ReadonlyMap<number, number>;
   /** The offset after the last record of each partition. */
   readonly endOffsets: ReadonlyMap<number, number>;
-  /** By partition. If given, other records of the range are left out. */
+  /** The offsets to copy, by partition. If given, the other records of the range are left out. */
   readonly selectedOffsets?: ReadonlyMap<number, ReadonlySet<number>>;
 }
 
@@ -80,7 +80,10 @@ function warnAboutMistakenStart(
   warnIfOutsideLog('--since', start, usedOffsets, nowMs);
 }
 
-/** Returns each topic once, even if several names and patterns select it. */
+/**
+ * Resolves names and patterns to topics and their partitions. Each topic appears once, even if
+ * several select it.
+ */
 async function resolveTopicPartitions(
   source: KafkaClient,
   selectors: readonly TopicPartitions[],
@@ -140,7 +143,7 @@ interface TimestampedOffset {
 
 /**
  * Finds the `count` records with the latest timestamps. Reads the partitions backwards in growing
- * steps, until the brokers know no earlier offset with a later timestamp than one of these records.
+ * steps, until ListOffsets finds no unread record that is newer than the oldest one kept.
  */
 async function findNewestRecordsRange(
   source: KafkaClient,

@@ -70,7 +70,10 @@ export interface TopicCopyPlan extends CopyRange {
   readonly hasRecords: boolean;
 }
 
-/** Only a topic without records gets the partitions that it lacks. */
+/**
+ * Returns how many partitions the target topic will have. It is grown to the source's count only if
+ * it has no records.
+ */
 export const countPartitionsAfterCopy = ({
   topic,
   partitionCount,
@@ -78,7 +81,10 @@ export const countPartitionsAfterCopy = ({
 }: TopicCopyPlan): number =>
   hasRecords ? partitionCount : Math.max(partitionCount, topic.partitions.length);
 
-/** Changes nothing. Throws a Failure if the records cannot be copied to the target's topic. */
+/**
+ * Inspects the topic in the target, without changing it. Throws a Failure if the records cannot be
+ * copied to it.
+ */
 export async function planTopicCopy(
   range: CopyRange,
   target: Kafka,
@@ -118,8 +124,9 @@ export async function planTopicCopy(
 }
 
 /**
- * Returns a function to call after the last record. It sets the timestamp type, because with
- * LogAppendTime the broker would replace the timestamps of the copied records.
+ * Creates or adjusts the topic in the target. It has CreateTime during the copy, because
+ * LogAppendTime would replace the copied timestamps. Returns a function that sets the final
+ * timestamp type; call it after the last record.
  */
 export async function prepareTargetTopic(
   plan: TopicCopyPlan,
@@ -192,8 +199,8 @@ async function topicHasRecords(
 }
 
 /**
- * Only warns if the configs cannot be read, because a user may have the right to read the topic but
- * not its configs.
+ * Returns the source topic's values of `COPIED_CONFIG_NAMES` that are not defaults. Only warns if
+ * they cannot be read, because a user may have the right to read the topic but not its configs.
  */
 async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs> {
   const { errorCode, configs } = await describeConfigs(
@@ -215,8 +222,8 @@ async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs>
 }
 
 /**
- * Returns the configs that are set on the target's topic itself, and also LogAppendTime if that is
- * the brokers' default, because it would replace the copied timestamps.
+ * Returns those configs relevant to a copy that are set on the target's topic itself. Includes
+ * LogAppendTime even if it is the brokers' default, because it would replace the copied timestamps.
  */
 async function fetchTargetTopicConfigs(name: string, target: Kafka): Promise<Configs> {
   const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [

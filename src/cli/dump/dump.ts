@@ -57,7 +57,7 @@ const DUMPER_BY_SUFFIX: { readonly [suffix: string]: FileDumper } = {
 };
 
 const DUMPER_BY_FILE_NAME: { readonly [name: string]: FileDumper } = {
-  // Written by kafka-storage before 4.4.
+  // Apache Kafka's kafka-storage wrote this file before release 4.4.
   [LEGACY_BOOTSTRAP_FILE]: (files, path) => dumpLog(files, path, CLUSTER_METADATA_TOPIC),
   'leader-epoch-checkpoint': dumpLeaderEpochs,
   [RECOVERY_POINT_FILE]: dumpOffsetCheckpoint,
@@ -70,7 +70,10 @@ const DUMPER_BY_FILE_NAME: { readonly [name: string]: FileDumper } = {
   [CLEAN_SHUTDOWN_FILE]: dumpJson,
 };
 
-/** Throws an Error if the file is damaged or of an unknown kind. */
+/**
+ * Yields the contents of a file, whose name selects the format. Throws an Error if the file is
+ * damaged or of an unknown kind.
+ */
 export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
   const name = basename(path).replace(TEMPORARY_SUFFIX_PATTERN, '');
   const offset = parseOffsetFromFileName(name.replace('-', '.'));

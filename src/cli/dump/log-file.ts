@@ -9,7 +9,9 @@ import { recordToJson, formatRecord } from './record.ts';
 import { decodeInternalOrControlRecord } from '../../wire/decoded-record.ts';
 import { CODEC_NAMES } from '../../wire/compression/codec.ts';
 
-/** `topic` selects the decoder. If it is undefined, records are dumped as user data. */
+/**
+ * If `topic` is an internal topic, its records are decoded. Otherwise, they are dumped as bytes.
+ */
 export function* dumpLog(
   files: Files,
   path: string,

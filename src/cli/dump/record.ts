@@ -8,7 +8,10 @@ import { toPlainJson } from './item.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Returns UTF-8 text unchanged, and other bytes as `0x` with hexadecimal digits. */
+/**
+ * Returns UTF-8 text without control characters unchanged, and other bytes as `0x` with hexadecimal
+ * digits.
+ */
 function formatBytes(bytes: Buffer | null): string {
   if (bytes === null) return 'null';
 

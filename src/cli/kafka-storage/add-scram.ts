@@ -25,7 +25,9 @@ const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 16384;
 const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 
-/** Throws an Error that names the problem. */
+/**
+ * Converts one value of `--add-scram` to a metadata record. Throws an Error that names the problem.
+ */
 export function parseScramUserRecord(argument: string, random: Random): MetadataRecordDraft {
   const [, mechanismName = '', fieldList] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
   if (fieldList === undefined) {

@@ -10,7 +10,10 @@ import { FEATURES } from '../../wire/generated/features.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 interface FeatureFlags {
-  /** The levels of an imitated release, which apply unless the flags name a metadata.version. */
+  /**
+   * The feature levels of the Kafka release that `--like` imitates. They apply unless the flags
+   * name a metadata.version.
+   */
   readonly imitatedLevels?: ReadonlyMap<string, number> | undefined;
   readonly release: string | undefined;
   /** Each entry has the form `name=level`. */
@@ -110,7 +113,9 @@ export const getMetadataVersionName = (level: number): string | undefined =>
     | string
     | undefined;
 
-/** `release`: the name to show for a metadata.version, instead of that of its level. */
+/**
+ * Formats `name=level`. For metadata.version, appends `release`, or else the name of that level.
+ */
 function formatFeatureLevel(name: string, level: number, release?: string): string {
   if (name !== METADATA_VERSION) return `${name}=${level}`;
   return `${name}=${level} (${release ?? getMetadataVersionName(level)})`;

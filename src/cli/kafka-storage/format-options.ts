@@ -41,13 +41,17 @@ interface FormatPlan extends StorageFormatOptions {
   /** The name of the metadata.version. */
   readonly version: string;
   /**
-   * The options with this node as an explicit voter, for `--standalone`. Apache Kafka needs them,
-   * because unlike Blumfeld it never makes itself the voter.
+   * With `--standalone`: the same options, but with this node as an explicit voter. They are for
+   * Apache Kafka, should it start on the directory, because unlike Blumfeld it never makes itself
+   * the voter.
    */
   readonly forApacheKafka: StorageFormatOptions | undefined;
 }
 
-/** `warn` gets the options that have no effect. Throws an Error for the user. */
+/**
+ * Converts the flags of `format` to the initial records and voters. Calls `warn` for flags that
+ * have no effect, and throws an Error for invalid ones.
+ */
 export function buildStorageFormatOptions(
   options: ToolOptions,
   settings: BrokerConfigs,

@@ -11,8 +11,9 @@ import { directoryOf } from '../../wire/directory-id.ts';
 import type { Files } from '../../world/files.ts';
 
 /**
- * `nodeDirectories`: the node's directories, first the one with the metadata log. Undefined if this
- * log does not tell the id.
+ * Looks up the former id of the directory `path` in the metadata log; undefined if the log does not
+ * tell it. `nodeDirectories` are all of the node's directories, beginning with that of the metadata
+ * log.
  */
 export function findFormerDirectoryId(
   files: Files,
@@ -35,8 +36,8 @@ export function findFormerDirectoryId(
   const candidateIds = registeredDirectoryIds.filter((id) => replicaDirectoryIds.includes(id));
 
   // Reuse the voter's directory id only if this node is the sole voter. Among several voters, this
-  // may be a new disk that has replaced the voter's. A warning of the node then says when it may
-  // take that id.
+  // may be a new disk that has replaced the voter's. The running node then logs a warning that says
+  // when it may take that id.
   const [voter, ...otherVoters] = state.voters ?? [];
   if (path === nodeDirectories[0] && voter?.voterId === nodeId && otherVoters.length === 0) {
     return voter.voterDirectoryId;

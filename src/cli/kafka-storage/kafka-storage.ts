@@ -126,8 +126,9 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);
 
-    // Write a provisional bootstrap only for a node without any logs. Beside existing logs, a new
-    // metadata log would hide that the former one is missing.
+    // The provisional bootstrap lets Apache Kafka start on this directory. Write it only for a node
+    // without any logs. Beside existing logs, a new metadata log would hide that the former one is
+    // missing.
     const isNewNode = hasMetadata && !directories.some((directory) => hasLogs(files, directory));
     const provisionalPlan = isNewNode ? formatPlan.forApacheKafka : undefined;
     if (provisionalPlan !== undefined) {

@@ -7,7 +7,7 @@ import { getOwnValue } from '../../basics/own-value.ts';
 import type { DecodedRecord } from '../../wire/decoded-record.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 
-/** By the `transactionStatus` of a record. */
+/** The names of the transaction states, indexed by the `transactionStatus` of a record. */
 export const TRANSACTION_STATE_NAMES: readonly string[] = [
   'Empty',
   'Ongoing',
@@ -32,8 +32,8 @@ const ifEqualTo =
     value === defaultValue;
 
 /**
- * The codecs return every field. Java omits those that the version lacks, and tagged fields with
- * their default value.
+ * When to leave a field out of the JSON. Blumfeld's decoders return every field, but Java omits
+ * those that the record's version lacks, and tagged fields with their default value.
  */
 const OMISSION_RULE_BY_FIELD: Readonly<Record<string, OmissionRule>> = {
   'OffsetCommit.leaderEpoch': before(3),
@@ -51,7 +51,10 @@ const OMISSION_RULE_BY_FIELD: Readonly<Record<string, OmissionRule>> = {
   'ShareGroupTargetAssignmentMetadata.assignmentTimestamp': ifEqualTo(0n),
 };
 
-/** `keyBytes` begin with the type of the record, and `valueBytes` with its version. */
+/**
+ * Formats a decoded record as JSON. The record's type is read from the start of `keyBytes`, and its
+ * version from that of `valueBytes`.
+ */
 export function formatCoordinatorJson(
   { kind, key, value }: DecodedRecord,
   keyBytes: Buffer,

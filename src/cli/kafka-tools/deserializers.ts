@@ -5,7 +5,9 @@ import { Reader } from '../../wire/reader.ts';
 import { getTextDecoding, type TextDecoding } from './java-charsets.ts';
 import { formatDoubleLikeJava, formatFloatLikeJava } from './java-numbers.ts';
 
-/** Throws an Error for data that does not fit. */
+/**
+ * Returns the text that Java would print for the bytes. Throws an Error for data that does not fit.
+ */
 export type Deserializer = (bytes: Buffer) => string;
 
 export interface DeserializerConfig {
@@ -37,7 +39,10 @@ const CREATOR_BY_TYPE: Readonly<Record<string, (config: DeserializerConfig) => D
   List: createListDeserializer,
 };
 
-/** Returns undefined if the bytes stay as they are. Throws an Error for an unsupported class. */
+/**
+ * Creates the deserializer that the property names. Returns undefined if the bytes are to be
+ * printed as they are. Throws an Error for an unsupported class.
+ */
 export function createDeserializer(config: DeserializerConfig): Deserializer | undefined {
   const className = config.properties.get(config.propertyName) ?? '';
   const [, type = ''] = /(?:^|\.)(\w+)Deserializer$/.exec(className) ?? [];
@@ -88,7 +93,7 @@ function formatBoolean(bytes: Buffer): string {
   throw new Error(`Unexpected byte received by BooleanDeserializer: ${byte}`);
 }
 
-/** Keeps printable ASCII, except for the backslash. */
+/** Escapes bytes as `\xNN`, except printable ASCII other than the backslash. */
 const escapeBytes: Deserializer = (bytes) =>
   bytes.toString('latin1').replaceAll(/[^ -[\]-~]/g, (character) => {
     const digits = character.charCodeAt(0).toString(16).toUpperCase();
@@ -152,8 +157,8 @@ const CONSTANT_SIZE_STRATEGY = 0;
 const VARIABLE_SIZE_STRATEGY = 1;
 
 /**
- * In a list with entries of a constant size, the indexes of the null entries come first, and then
- * the other entries. Throws DecodeError.
+ * Reads the entries of a list that Java's ListSerializer has written. If they have a constant size,
+ * the indexes of the null entries come first, and then the other entries. Throws DecodeError.
  */
 function readListEntries(reader: Reader, fixedSize: number | undefined): (Buffer | null)[] {
   const readSize = (minimum = 0): number => {

@@ -1,7 +1,10 @@
 /** The classes that `kafka-console-consumer --formatter` can name. */
 import { createRecordFormatter, type RecordFormatter } from './record-formatter.ts';
 
-/** Rejects with an Error for an unsupported formatter or deserializer. */
+/**
+ * Returns the formatter for a Java class name. Rejects with an Error for an unsupported formatter
+ * or deserializer.
+ */
 export async function loadFormatter(
   className: string,
   properties: ReadonlyMap<string, string>,
@@ -10,8 +13,8 @@ export async function loadFormatter(
   const simpleName = className.split(/[.$]/).at(-1) ?? '';
   if (simpleName === 'NoOpMessageFormatter') return () => undefined;
 
-  // LoggingMessageFormatter prints the same. It also logs each record, but at a level that Apache
-  // Kafka's tools do not show.
+  // LoggingMessageFormatter prints the same as DefaultMessageFormatter. It also logs each record,
+  // but at a level that Apache Kafka's tools do not show.
   if (simpleName === 'DefaultMessageFormatter' || simpleName === 'LoggingMessageFormatter') {
     return createRecordFormatter(properties, warn);
   }

@@ -14,8 +14,8 @@ export const MISSING_CELL = '-';
 type Cell = string | number | null | undefined;
 
 /**
- * Each row starts with a line break. `widths` contains minimum widths; a column grows with its
- * longest cell. A width of 0 means no padding.
+ * Formats a table that begins with an empty line. `widths` are minimum widths; a column grows with
+ * its longest cell, unless `canColumnGrow` returns false. A width of 0 means no padding.
  */
 export function formatGroupTable(
   widths: readonly number[],
@@ -199,7 +199,7 @@ export function parseListFilter(
   return (value) => acceptedValues.length === 0 || acceptedValues.includes(value.toLowerCase());
 }
 
-/** The actions that accept these options. */
+/** For each of these options, the actions that accept it. */
 const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   members: ['describe'],
   offsets: ['describe'],

@@ -12,7 +12,10 @@ import { formatGroupLine, formatOffsetLine, formatTransactionLine } from './coor
 import type { RecordFormatter } from './record-formatter.ts';
 import { formatRemoteLogValue } from './remote-log-lines.ts';
 
-/** Returns '' for a record of another kind. */
+/**
+ * Formats one record of a coordinator's topic. Returns '' for a kind of record that this formatter
+ * does not print.
+ */
 type CoordinatorFormat = (key: Buffer, value: Buffer | null) => string;
 
 const createJsonFormat =
@@ -34,14 +37,20 @@ const JSON_FORMAT_BY_CLASS: Readonly<Record<string, CoordinatorFormat>> = {
   ShareGroupStateMessageFormatter: createJsonFormat(readShareRecord),
 };
 
-/** For the classes in packages that begin with `kafka.`, which Apache Kafka 4.0 has removed. */
+/**
+ * The formats of the older formatter classes, in packages that begin with `kafka.`. Apache Kafka
+ * 4.0 has removed them.
+ */
 const LINE_FORMAT_BY_CLASS: Readonly<Record<string, CoordinatorFormat>> = {
   OffsetsMessageFormatter: formatOffsetLine,
   GroupMetadataMessageFormatter: formatGroupLine,
   TransactionLogMessageFormatter: formatTransactionLine,
 };
 
-/** `simpleName` is `className` without its package and outer class. Throws an Error for other classes. */
+/**
+ * Returns the formatter for an internal topic, or throws an Error for an unknown class.
+ * `simpleName` is `className` without its package and outer class.
+ */
 export function createInternalFormatter(className: string, simpleName: string): RecordFormatter {
   if (simpleName === 'RemoteLogMetadataFormatter') {
     return withOffsetInErrors(({ partition, record: { offset, value } }, write) =>

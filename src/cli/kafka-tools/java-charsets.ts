@@ -17,7 +17,10 @@ export function decodeUtf8LikeJava(bytes: Buffer): string {
 const decodeAscii: TextDecoding = (bytes) =>
   bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, REPLACEMENT);
 
-/** A surrogate without its partner stays, and is replaced when the text is written. */
+/**
+ * Decodes UTF-16. An odd last byte becomes U+FFFD. A lone surrogate stays in the string, and is
+ * replaced when the text is written.
+ */
 function decodeUtf16(bytes: Buffer, isBigEndian: boolean): string {
   const units = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)));
   const text = (isBigEndian ? units.swap16() : units).toString('utf16le');

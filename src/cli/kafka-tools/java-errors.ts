@@ -18,7 +18,10 @@ export const getJavaExceptionName = (errorCode: number): string =>
 export const formatJavaError = (errorCode: number, errorMessage?: string | null): string =>
   `${getJavaExceptionName(errorCode)}: ${getJavaErrorMessage(errorCode, errorMessage)}`;
 
-/** Formats an error of one item in a list of changes. */
+/**
+ * Formats a broker's error as the Java exception for its code. For other errors, returns the
+ * message.
+ */
 export function formatCaughtErrorLikeJava(error: unknown): string {
   const responseError = getBrokerResponseError(error);
   return responseError === undefined

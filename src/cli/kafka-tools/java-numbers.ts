@@ -14,7 +14,10 @@ export function formatDoubleLikeJava(value: number): string {
   return text.includes('.0E-') ? value.toExponential(1).replace('e', 'E') : text;
 }
 
-/** Floats, and the numbers halfway between them, are multiples of 10^-150. */
+/**
+ * The precision of the exact integer arithmetic below. Every float, and every number halfway
+ * between two, is a multiple of 10^-150.
+ */
 const DECIMAL_PLACES = 150n;
 const HALF_OF_SMALLEST_FLOAT = 5n ** DECIMAL_PLACES;
 const FRACTION_BITS = 23;
@@ -27,14 +30,18 @@ function toDecimalUnits(bits: number): bigint {
   return (BigInt(significand) * HALF_OF_SMALLEST_FLOAT) << BigInt(Math.max(exponent, 1));
 }
 
-/** Computes with integers, because a decimal that is parsed as a double is rounded twice. */
+/**
+ * Formats a 32-bit float like Java's `Float.toString`. Computes with integers, because a decimal
+ * that is parsed as a double and then narrowed to a float is rounded twice.
+ */
 export function formatFloatLikeJava(value: number): string {
   if (!Number.isFinite(value) || value === 0) return formatDoubleLikeJava(value);
 
   const [bits = 0] = new Uint32Array(Float32Array.of(Math.abs(value)).buffer);
   const exact = toDecimalUnits(bits);
 
-  // A decimal halfway between two floats belongs to the even one.
+  // A decimal halfway between two floats is parsed as the one with even bits, so an odd float
+  // excludes these bounds.
   const margin = BigInt(bits % 2);
   const lowest = (toDecimalUnits(bits - 1) + exact) / 2n + margin;
   const highest = (toDecimalUnits(bits + 1) + exact) / 2n - margin;

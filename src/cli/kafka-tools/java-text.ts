@@ -1,11 +1,14 @@
 /**
- * Apache Kafka's tools read all input as UTF-8. These tools write the same records, and warn if the
- * file has another form.
+ * Apache Kafka's tools read all input as UTF-8. Blumfeld's versions of them write the same records,
+ * but warn if the input has another encoding, a byte-order mark or CR line ends.
  */
 import { detectEncodingIssues } from '../client/encoding-issues.ts';
 import { printToStderr } from './tool.ts';
 
-/** `inputName` begins the warning. `separators`: the characters between records. */
+/**
+ * Passes `input` through unchanged, and prints at most one warning, which begins with `inputName`.
+ * `separators` are the characters between records.
+ */
 export const withEncodingWarning = (
   input: AsyncIterable<Buffer> | Iterable<Buffer>,
   inputName: string,

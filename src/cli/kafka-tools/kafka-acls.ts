@@ -332,7 +332,10 @@ function formatRemovalQuestion(resource: Resource, entries: readonly AclEntry[])
     : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${filter}`;
 }
 
-/** Throws if nobody has answered, so that a script does not assume that the ACLs are gone. */
+/**
+ * Reads the answer to a question, and returns true for `y`. Throws if there is no answer, so that a
+ * script does not assume that the ACLs are gone.
+ */
 async function readConfirmation(answers: AsyncIterator<string, undefined>): Promise<boolean> {
   const { value: line } = await answers.next();
   const answer = line?.trim().toLowerCase();

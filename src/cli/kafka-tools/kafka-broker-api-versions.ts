@@ -7,7 +7,10 @@ import type { KafkaTool } from './tool.ts';
 
 const API_BY_KEY = new Map(Object.values(APIS).map((api) => [api.key, api]));
 
-/** Java clients list these APIs even if a broker does not support them. */
+/**
+ * The keys of all APIs of a broker listener. As in Apache Kafka's tool, they are listed even if the
+ * broker does not support them.
+ */
 const CLIENT_API_KEYS = (Object.keys(APIS) as ApiName[])
   .map((name) => APIS[name])
   .filter(({ listeners }) => listeners.includes('broker'))

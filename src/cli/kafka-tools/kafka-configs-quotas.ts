@@ -11,8 +11,8 @@ import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 type Mechanism = (typeof SCRAM_MECHANISM_NAMES)[number];
 
 /**
- * The owner of configs. An empty name means the defaults, and undefined means all entities of the
- * type.
+ * The user, client, topic or other entity to which configs belong. An empty name means the
+ * defaults, and undefined means all entities of the type.
  */
 export interface ConfigEntity {
   readonly type: string;
@@ -44,7 +44,7 @@ const getQuotaField = (type: string) =>
 const isMechanism = (name: string): name is Mechanism =>
   SCRAM_MECHANISM_NAMES.includes(name as Mechanism);
 
-/** An empty name means the defaults. */
+/** Converts the entities to the key of a quota, in which null stands for the default entity. */
 const toQuotaEntity = (entities: readonly ConfigEntity[]): QuotaEntity =>
   Object.fromEntries(
     entities.map(({ type, name }) => [getQuotaField(type), name === '' ? null : name]),

@@ -47,7 +47,7 @@ const ALL_ENTITY_TYPES = [
   'groups',
 ];
 
-/** Types with defaults for all entities. */
+/** The entity types that support `--entity-default`. */
 const TYPES_WITH_DEFAULTS = ['clients', 'users', 'brokers', 'ips'];
 
 const SOURCE_NAMES = new Map<number, string>(
@@ -178,7 +178,8 @@ function reportExtraNames({ type, name }: ConfigEntity, options: ToolOptions): v
 
 function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
   const hasDefaults = TYPES_WITH_DEFAULTS.includes(type);
-  // `value` throws if there are several names. Apache Kafka refuses them for these types, too.
+  // Call `options.value` only because it throws if there are several names. Apache Kafka refuses
+  // several names for these types, too.
   if (type.startsWith('broker') || type === 'ips') options.value('entity-name');
   if (type.startsWith('broker') && name !== undefined && name !== '' && !/^\d+$/.test(name)) {
     throw new Error(

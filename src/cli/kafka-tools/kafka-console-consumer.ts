@@ -69,8 +69,8 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       } else if (group !== undefined) {
         await readAsMember(invocation, printer, group, configs, includePattern);
       } else {
-        // A pattern is only supported with a group, so join a temporary one. It commits nothing, so
-        // that it leaves no offsets behind.
+        // Reading by a pattern is implemented only for group members, so join a temporary group. It
+        // commits nothing, so that it leaves no offsets behind.
         await readAsMember(
           invocation,
           printer,
@@ -134,7 +134,10 @@ function createFormatter(options: ToolOptions): Promise<RecordFormatter> {
   return loadFormatter(className, properties, warn);
 }
 
-/** Prints records until the limit, the timeout or a signal. */
+/**
+ * Prints records until `--max-messages` is reached, `--timeout-ms` passes without a record, or a
+ * signal arrives.
+ */
 class Printer {
   processedCount = 0;
   /** The exit code: 0, or the exit code for the signal that ended the command. */
@@ -177,7 +180,10 @@ class Printer {
     );
   }
 
-  /** Time spent waiting for a blocked output does not count towards the timeout. */
+  /**
+   * The time since a record was last printed. It is 0 during a write, so that a blocked output does
+   * not cause the timeout.
+   */
   get #idleMs(): number {
     return this.#isWriting ? 0 : this.#clock.monotonic() - this.#lastPrintedAtMs;
   }
@@ -203,8 +209,8 @@ class Printer {
   }
 
   /**
-   * Calls `onPrinted` with the number of printed or skipped records, also if a later record cannot
-   * be formatted.
+   * Formats and writes the records. Calls `onPrinted` with the number of printed or skipped
+   * records, also if a later record cannot be formatted.
    */
   async print(
     records: readonly ConsumerRecord[],

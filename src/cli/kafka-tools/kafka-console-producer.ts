@@ -47,7 +47,8 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
     // An explicit `topic` property wins over --topic, because Java's tool passes the option to its
     // reader as that property.
     const topic = explicitProperties.get('topic') ?? options.value('topic') ?? '';
-    // As in Apache Kafka, only the option selects a codec, and not the config.
+    // As in Apache Kafka, only `--compression-codec` selects a codec. It overrides the config
+    // `compression.type`, even when it is absent.
     const codec = options.has('compression-codec')
       ? (options.value('compression-codec') ?? 'gzip')
       : 'none';
@@ -73,7 +74,10 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
   },
 };
 
-/** With `--sync`, each line is a request of its own. */
+/**
+ * Yields the lines of standard input in batches. With `--sync`, each line is its own batch, and so
+ * its own request.
+ */
 async function* readInputLines({
   options,
   output,
@@ -119,7 +123,10 @@ const DISTINCT_PROPERTIES = [
   ['null.marker', 'headers.key.separator'],
 ] as const;
 
-/** Parses a line as UTF-8, with the properties of Java's LineMessageReader. */
+/**
+ * Returns a function that splits a line into headers, key and value, by the properties of Java's
+ * LineMessageReader.
+ */
 function createLineParser(properties: ReadonlyMap<string, string>): (line: string) => InputRecord {
   const isEnabled = (name: string): boolean =>
     properties.get(name)?.trim().toLowerCase() === 'true';

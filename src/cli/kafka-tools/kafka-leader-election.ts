@@ -67,7 +67,7 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
   },
 };
 
-/** Returns undefined if the options select all partitions. */
+/** Returns the partitions that the options name, or undefined for `--all-topic-partitions`. */
 function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[] | undefined {
   if (SCOPE_OPTIONS.filter((name) => options.has(name)).length !== 1) {
     throw new Error(

@@ -75,7 +75,10 @@ async function removeController({ client, options, output }: ToolInvocation): Pr
   return 0;
 }
 
-/** Returns -1 if it is unknown when one of the two was last caught up. */
+/**
+ * Returns how far the voter lags behind the leader in time, or -1 if the last caught-up timestamp
+ * of either is unknown.
+ */
 function computeLagMs(leader: Replica, voter: Replica): bigint {
   if (voter === leader) return 0n;
   if (leader.lastCaughtUpTimestamp < 0n || voter.lastCaughtUpTimestamp < 0n) return -1n;

@@ -19,7 +19,7 @@ const REPLACEMENT_BY_DEPRECATED_OPTION = {
   'producer.config': 'command-config',
 };
 
-/** The defaults of Java's producer: requests of 16 KiB, five in flight. */
+/** The defaults of Java's producer: batches of 16 KiB, and five requests in flight. */
 const DEFAULT_BATCH_BYTES = 16_384;
 const DEFAULT_MAX_IN_FLIGHT_REQUESTS = 5;
 const CHAR_CODE_A = 65;

@@ -298,8 +298,8 @@ function formatPartitionLine(topic: string, partition: Partition): string {
 }
 
 /**
- * Uses DescribeTopicPartitions if possible, because Metadata does not return eligible leader
- * replicas.
+ * Fetches the partitions of the topics. Uses DescribeTopicPartitions if possible, because Metadata
+ * does not return eligible leader replicas.
  */
 async function fetchPartitionsByTopic(
   client: KafkaClient,

@@ -3,7 +3,9 @@
 export interface LatencyStats {
   readonly startMs: number;
   recordLatency(latencyMs: number, bytes: number): void;
-  /** The latencies since the last report. */
+  /**
+   * Formats the short line that the tool prints after each reporting interval, without percentiles.
+   */
   formatWindowReport(): string;
   formatTotalReport(label: string): string;
 }

@@ -10,7 +10,10 @@ interface PartitionOffset extends TopicPartition {
   readonly offset: number;
 }
 
-/** Throws an Error whose message starts with `fileLabel`. */
+/**
+ * Reads the partitions in the file. For invalid content, throws an Error whose message starts with
+ * `fileLabel`.
+ */
 export const readPartitionsFile = (path: string, fileLabel: string): readonly TopicPartition[] =>
   readEntries(path, fileLabel, { topic: 'orders', partition: 1 });
 
@@ -21,7 +24,10 @@ export const readPartitionsFile = (path: string, fileLabel: string): readonly To
 export const readOffsetsFile = (path: string, fileLabel: string): readonly PartitionOffset[] =>
   readEntries(path, fileLabel, { topic: 'orders', partition: 1, offset: 5 });
 
-/** Each entry needs the fields of the example, with values of the same type. */
+/**
+ * Reads and validates the list `partitions`. Each entry needs the fields of `example`, with values
+ * of the same type.
+ */
 function readEntries<T extends TopicPartition>(
   path: string,
   fileLabel: string,

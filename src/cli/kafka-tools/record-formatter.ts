@@ -5,12 +5,18 @@ import { createDeserializer } from './deserializers.ts';
 
 type Write = (output: Buffer | string) => void;
 
-/** Throws an Error if the record does not fit. As in Java, what it has written by then is printed. */
+/**
+ * Formats one record by calling `write`. Throws an Error if it cannot be deserialized. As in Java,
+ * the text written before the error is still printed.
+ */
 export type RecordFormatter = (record: ConsumerRecord, write: Write) => void;
 
 type BytesFormatter = (bytes: Buffer | null) => Buffer | string;
 
-/** Throws an Error for an unsupported deserializer. */
+/**
+ * Creates the formatter from properties such as `print.key`. Throws an Error for an unsupported
+ * deserializer.
+ */
 export function createRecordFormatter(
   properties: ReadonlyMap<string, string>,
   warn: (text: string) => void,
@@ -67,6 +73,7 @@ function formatTimestamp({ record, isAppendTime, leaderEpoch }: ConsumerRecord):
 }
 
 /**
+ * Creates the function that formats a key, value or header with the deserializer in `propertyName`.
  * As in Java, null is replaced with the text of `null.literal` before it is deserialized. That
  * surprises users, so a warning or error explains it.
  */

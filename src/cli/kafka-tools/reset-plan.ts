@@ -10,16 +10,19 @@ import { getClientFiles } from '../client/client-machine.ts';
 export const formatCsvLine = (cells: readonly string[]): string =>
   `${cells.map(quoteCsvCell).join(',')}\n`;
 
-/** Cells can be quoted. Quotes within a cell are doubled. */
+/** Splits a line of CSV into cells. A cell may be quoted, and a quote within it is then doubled. */
 export const parseCsvLine = (line: string): readonly string[] =>
   [...line.matchAll(/(?:^|,)\s*(?:"((?:[^"]|"")*)"\s*|([^,]*))/g)].map(
     ([, quotedCell, unquotedCell = '']) => quotedCell?.replaceAll('""', '"') ?? unquotedCell.trim(),
   );
 
-/** The offsets by group. */
+/** The offsets to which `--from-file` resets each group. */
 export type ResetPlan = ReadonlyMap<string, readonly Committed[]>;
 
-/** Throws an Error that names the invalid line. */
+/**
+ * Reads the file of `--from-file`. A line may omit the group if `groups` has exactly one. Throws an
+ * Error that names an invalid line.
+ */
 export function readResetPlan(path: string, groups: readonly string[]): ResetPlan {
   const plan = new Map<string, Committed[]>();
   const lines = decodeTextFile(getClientFiles().readFile(path)).split(/\r?\n/);

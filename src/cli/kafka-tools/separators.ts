@@ -2,8 +2,8 @@
 import { translateJavaPattern } from '../../basics/java-pattern.ts';
 
 /**
- * Throws an Error that begins with `settingName` if the pattern is invalid, or if JavaScript would
- * give it another meaning.
+ * Compiles a Java regular expression. Throws an Error that begins with `settingName` if the pattern
+ * is invalid, or if JavaScript would give it another meaning.
  */
 export function compileSeparator(settingName: string, pattern: string): RegExp {
   try {

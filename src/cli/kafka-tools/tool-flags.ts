@@ -94,8 +94,8 @@ const TOOLS = {
         'under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions',
       ),
       ...defineOptions('value', 'topic partitions replication-factor replica-assignment'),
-      // Repeatable here, so that, as in Apache Kafka, several values are an error only when the
-      // tool reads the option. Only --describe uses these two.
+      // Declare these two as repeatable, so that several values are an error only when the tool
+      // reads the option, as in Apache Kafka. Only --describe reads them.
       ...defineOptions('repeatable', 'topic-id partition-size-limit-per-response'),
       config: 'repeatable',
       'delete-config': { alternative: 'kafka-configs --alter --topic NAME --delete-config' },
@@ -318,7 +318,10 @@ const TOOLS = {
 
 export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = TOOLS;
 
-/** `kafka-storage` works on files, not on a cluster, and prints its own usage. */
+/**
+ * The flags of `kafka-storage`. It is not in `TOOLS`, because it works on files, not on a cluster,
+ * and prints its own usage.
+ */
 export const STORAGE_FLAGS = {
   description: 'The Kafka storage tool.',
   commands: {

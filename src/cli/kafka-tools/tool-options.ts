@@ -5,20 +5,20 @@
 
 import type { DeclaredOptionName, OptionKind, OptionKinds } from './tool-flags.ts';
 
-/** An error that is printed with the options of the tool. */
+/** An invalid command line. The message is printed together with the list of the tool's options. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
 export class ToolOptions {
   readonly positionals: readonly string[];
-  /** The values that were given to options without a value, as in `--force=false`. */
+  /** The values attached to options that take none, as in `--force=false`, by option name. */
   readonly valuesByFlag = new Map<string, string>();
   readonly #valuesByOption = new Map<string, string[]>();
   /** Options and their values, in the given order. */
   readonly #orderedOptions: (readonly [name: string, value: string])[] = [];
 
-  /** Throws UsageError. */
+  /** Parses `args` by the declarations in `kinds`. Throws UsageError if they are invalid. */
   constructor(args: readonly string[], kinds: OptionKinds) {
     const remainingArgs = [...args];
     const positionals: string[] = [];
@@ -112,7 +112,7 @@ export class ToolOptions {
     return this.#parseInteger(name, (value) => value >= -(2 ** 31) && value < 2 ** 31);
   }
 
-  /** Parses a longer integer. Throws UsageError. */
+  /** Parses an integer within JavaScript's safe range. Throws UsageError. */
   getLong<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
     return this.#parseInteger(name, Number.isSafeInteger);
   }
@@ -144,7 +144,10 @@ function splitKeyValuePair(text: string): [key: string, value: string] {
 const createMultipleValuesError = (name: string): UsageError =>
   new UsageError(`Found multiple arguments for option ${name}, but you asked for only one`);
 
-/** Negative numbers are values, not options. */
+/**
+ * Whether an argument is an option, and not the value of the one before it. A negative number is a
+ * value.
+ */
 const isOption = (arg: string, kinds: OptionKinds): boolean =>
   /^--[a-z]/.test(arg) || (arg.startsWith('-') && Object.hasOwn(kinds, arg.slice(1)));
 

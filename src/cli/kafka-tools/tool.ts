@@ -22,7 +22,10 @@ import {
 import { ToolOptions, UsageError } from './tool-options.ts';
 
 export interface KafkaTool {
-  /** Options that name a client's properties file. Together, they must name the same file. */
+  /**
+   * The options that name a client's properties file. If several are given, they must name the same
+   * file.
+   */
   readonly configOptions?: readonly string[];
   /** Options that set client properties. */
   readonly propertyOptions?: readonly string[];
@@ -30,9 +33,15 @@ export interface KafkaTool {
   readonly configByOption?: Readonly<Record<string, string>>;
   /** Whether protocol errors are printed with Java's class and message. */
   readonly shouldPrintBrokerErrorsAsJavaExceptions?: boolean;
-  /** Returns the exit code. If this function throws, the exit code is 1. */
+  /**
+   * Runs the tool, and returns the exit code. If it throws, `errorFormat` or `reportError` decides
+   * the exit code; the default is 1.
+   */
   run(invocation: ToolInvocation): Promise<number>;
-  /** Errors are printed to standard output after this prefix. */
+  /**
+   * If set, an error of `run` is printed to standard output after `prefix`, and the tool exits with
+   * `exitCode`.
+   */
   readonly errorFormat?: { readonly prefix: string; readonly exitCode: number };
   /**
    * Prints an error in the format of this tool, and returns the exit code. `isBrokerError`: a
@@ -52,10 +61,16 @@ export interface ToolInvocation {
   readonly args: readonly string[];
 }
 
-/** The connection timeout of Java clients. Scripts that wait for a broker depend on it. */
+/**
+ * How long a tool keeps trying to reach the cluster by default, as Java clients do. Scripts that
+ * wait for a broker depend on it.
+ */
 const CONNECT_TIMEOUT_MS = 60_000;
 
-/** Returns the exit code. */
+/**
+ * Parses the arguments, runs the tool with a new client, reports its errors, and returns the exit
+ * code.
+ */
 export async function runTool(
   name: string,
   tool: KafkaTool,
@@ -69,7 +84,7 @@ export async function runTool(
   try {
     const options = new ToolOptions(args, optionKinds);
     if (options.has('version')) {
-      // The release of Apache Kafka, not that of Blumfeld.
+      // Print the release of Apache Kafka, not that of Blumfeld.
       await output.writeLine(`${RELEASE}.0`);
       return 0;
     }

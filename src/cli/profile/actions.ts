@@ -1,4 +1,7 @@
-/** The work of `blumfeld profile`, which other commands do not load. */
+/**
+ * The actions of `blumfeld profile`, which describes a cluster's release, settings, topics and ACLs
+ * in a file (its profile). They are in their own module, so that other commands do not load them.
+ */
 import { APIS_WITH_ALL_VERSIONS } from '../../api/older/codecs.ts';
 import { parseOlderRelease } from '../../api/older/release.ts';
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
@@ -34,8 +37,8 @@ import { warn } from '../warn.ts';
 const MAX_VALUE_DISPLAY_LENGTH = 200;
 
 /**
- * Creates a client that knows all API versions, because releases before 2.0 describe configs or
- * ACLs only in versions that Apache Kafka 4 lacks.
+ * Reads the cluster's profile with a client that knows all API versions, because releases before
+ * 2.0 describe configs or ACLs only in versions that Apache Kafka 4 lacks.
  */
 export async function fetchProfileWithNewClient(
   config: ClientConfig,

@@ -1,6 +1,6 @@
 /**
- * `blumfeld profile`: prints the profile of any Kafka cluster, or compares a cluster with its
- * profile.
+ * `blumfeld profile`: prints the profile of any Kafka cluster, a file that describes its release,
+ * settings, topics and ACLs. With `--check`, compares a cluster with such a file.
  */
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { defineClientCommand } from '../client/command.ts';

@@ -1,7 +1,8 @@
 /**
- * Parses `--dependency`. The application gets its usual value of the variable, such as a URL with a
- * login, with only the host and port replaced. Error messages never show that value, because it may
- * contain a password.
+ * Parses `--dependency`, which names the environment variable with the address of a service such as
+ * a database. `prove` puts a TCP forwarder before that service, so that it can cut connections. The
+ * application gets its usual value of the variable, such as a URL with a login, with only the host
+ * and port replaced. Error messages never show that value, because it may contain a password.
  */
 import type { Environment } from '../../basics/environment.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -28,7 +29,10 @@ const DEFAULT_PORT_BY_SCHEME: ReadonlyMap<string, string> = new Map([
 const FLAG_PATTERN = /^([A-Za-z_][\w.]*)(?:,([A-Za-z_][\w.]*))?(?:=(.*))?$/s;
 const ADDRESS_SOURCE = String.raw`(?<host>\[[\da-f:.]+\]|[\w.-]+)(?::(?<port>\d+))?`;
 
-/** Each matches the text before the address, and the address. */
+/**
+ * The forms of connection strings. Each pattern captures the text before the address (`prefix`),
+ * the host and the port.
+ */
 const ADDRESS_PATTERNS = [
   // The driver of MySQL for Go: user:password@tcp(host:port)/database
   String.raw`^(?<prefix>(?:.*@)?tcp\()${ADDRESS_SOURCE}(?=\))`,
@@ -40,7 +44,10 @@ const ADDRESS_PATTERNS = [
   String.raw`^(?<prefix>)${ADDRESS_SOURCE}(?=$|,\w+=)`,
 ].map((source) => new RegExp(source, 'i'));
 
-/** As libpq and ADO.NET write them: `host=db port=5432`, `Host=db;Port=5432`. */
+/**
+ * Match the host and port in strings of keywords, as libpq and ADO.NET write them: `host=db
+ * port=5432`, `Host=db;Port=5432`.
+ */
 const HOST_KEYWORD_PATTERN = /(?<=(?:^|[\s;])(?:host|server)=)[\w.-]+(?=$|[\s;])/i;
 const PORT_KEYWORD_PATTERN = /(?<=(?:^|[\s;])port=)\d+(?=$|[\s;])/i;
 
@@ -62,7 +69,10 @@ interface AddressInValue {
   replaceAddress(address: NetworkAddress): string;
 }
 
-/** Throws an Error whose message is one sentence. */
+/**
+ * Parses the values of `--dependency`. For an invalid one, throws an Error whose message is one
+ * sentence.
+ */
 export function parseDependencies(
   texts: readonly string[],
   environment: Environment,
@@ -144,9 +154,9 @@ function findAddress(value: string): AddressInValue {
 }
 
 /**
- * Replaces a value that may contain a login with a placeholder. The value is not simply dropped:
- * with only the name, the flag would read the environment, and `--between` might empty another
- * database.
+ * Prepares a value of `--dependency` for a printed command: replaces an address that may contain a
+ * login with a placeholder. The address is not simply dropped: with only the name, the flag would
+ * read the environment, and `--between` might empty another database.
  */
 export function toPrintableDependencyFlag(text: string): string {
   const [name = '', ...valueParts] = text.split('=');

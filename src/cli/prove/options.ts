@@ -155,7 +155,10 @@ export const PROVE_FLAGS = {
   ...COMMON_RUN_AND_PROVE_FLAGS,
 };
 
-/** The flags that select events or the form of the report. */
+/**
+ * The flags that select the events (fault scenarios) or the form of the report. The command that
+ * repeats one event leaves them out.
+ */
 const SELECTION_AND_REPORT_FLAGS: readonly (keyof typeof PROVE_FLAGS)[] = [
   'only',
   'without',
@@ -175,24 +178,28 @@ export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
   readonly schemas: InputSchemas;
   readonly events: readonly ProofEvent[];
-  /** Whether `--only` names the events. */
+  /** Whether the user has selected the events (fault scenarios) with `--only`. */
   readonly hasExplicitEvents: boolean;
   /**
-   * The events of `--without`, whose faults `rough-weather` also leaves out. `--only` excludes no
-   * faults, so that a run of one event can repeat its failure.
+   * The event names from `--without`. The event `rough-weather`, which combines the faults of
+   * others, leaves theirs out, too. `--only` does not restrict it, so that a run of that one event
+   * can repeat its failure.
    */
   readonly excludedEventNames: readonly string[];
   readonly beforeEachRunCommand: string | undefined;
   readonly checkCommand: string | undefined;
   readonly callerCommand: string | undefined;
   /**
-   * From BLUMFELD_INSTANCE_PORT: the port of a service for `--caller` that cannot listen on a free
-   * one.
+   * The port from BLUMFELD_INSTANCE_PORT, if `--caller` is given. It is for an application that
+   * always listens on the same port, and cannot be given a free one.
    */
   readonly fixedServicePort: number | undefined;
   readonly dependencies: readonly DependencyOption[];
   readonly hidePasswords: PasswordHider;
-  /** Undefined: exactly-once if the application writes in transactions. */
+  /**
+   * From `--promise`: whether a duplicate record is a bug. If undefined, it is one if the
+   * application writes in transactions.
+   */
   readonly isExactlyOnce: boolean | undefined;
   readonly strikeAtFraction: number | undefined;
   readonly strikeCount: number | undefined;
@@ -205,12 +212,15 @@ export interface ProveOptions extends RunOptions {
   /** The file for a JUnit report. */
   readonly junitFile: string | undefined;
   readonly acceptedFailures: AcceptedFailures;
-  /** The command line that repeats only this event. */
+  /** Returns the command line that runs `prove` again with only this event (fault scenario). */
   formatRerunCommand(event: string): string;
   readonly keptRunsDirectory: string | undefined;
 }
 
-/** Throws an Error whose message is one sentence. */
+/**
+ * Parses and validates the flags, and reads the files that they name. Throws an Error whose message
+ * is one sentence.
+ */
 export function parseProveOptions(
   { values, positionals: command, givenFlags }: ParsedArguments<typeof PROVE_FLAGS>,
   environment: Environment,
@@ -250,8 +260,8 @@ export function parseProveOptions(
   const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
   const input = withTimestamps(inputRecords, new NodeClock().now());
 
-  // Ignore BLUMFELD_WORST_CASE. Each run is compared with an undisturbed one, so only the events
-  // may disturb the application.
+  // Ignore BLUMFELD_WORST_CASE. Each run is compared with an undisturbed one, so only the faults
+  // that `prove` injects may disturb the application.
   const options = parseRunOptions('prove', values, command, {
     ...environment,
     BLUMFELD_WORST_CASE: undefined,
@@ -354,7 +364,10 @@ function selectEvents(
   return { events, excludedEventNames: [...new Set(excludedNames)] };
 }
 
-/** Leaves out the events that need the input of a service. */
+/**
+ * Leaves out the events (fault scenarios) that need `--input`. Throws if `--only` has named one of
+ * them.
+ */
 function dropEventsNeedingInput(
   events: readonly ProofEvent[],
   hasExplicitEvents: boolean,
@@ -401,7 +414,8 @@ function parseInputRecord(
   try {
     const line = decodeUtf8Line(bytes);
     const encoder = {
-      // For a part that has only JSON, a placeholder stands in until its schema is known.
+      // If the line has only "decoded" JSON for a key or value, use placeholder bytes. The JSON is
+      // encoded later, when its schema is known.
       encodeJson: () => JSON_ONLY_PLACEHOLDER_BYTES,
       encodeText: (json: string) => Buffer.from(json),
     };

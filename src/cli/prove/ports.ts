@@ -1,4 +1,8 @@
-/** Chooses the ports of one run: those of the application, and those of the forwarders. */
+/**
+ * Chooses the ports for one run of `blumfeld prove`: those of the application, and those of the TCP
+ * forwarders. These sit between `--caller` and the application, and between the application and
+ * each `--dependency`, so that `prove` can hold back or cut the traffic.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import type { ForwardedRoute } from '../../prove/running/forwarder.ts';

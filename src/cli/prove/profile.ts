@@ -1,4 +1,7 @@
-/** Adapts the topics of a profile for `blumfeld prove`. */
+/**
+ * Combines the input topics of `blumfeld prove` with those in the profile, the file of `--like`
+ * that describes a real cluster.
+ */
 import type { BrokerSources } from '../../library/broker.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';

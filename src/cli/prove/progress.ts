@@ -3,7 +3,10 @@ import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Clock } from '../../world/clock.ts';
 import { formatWholeSeconds } from '../../prove/running/waiting.ts';
 
-/** Half of the ten seconds that the manual promises, because timers are late on a busy machine. */
+/**
+ * How long the output may stay silent before a progress line. It is half of the ten seconds that
+ * the manual promises, because timers are late on a busy machine.
+ */
 const REPORT_INTERVAL_MS = 5000;
 
 export class ProgressReporter {

@@ -1,6 +1,7 @@
 /**
- * `blumfeld prove`: runs an application again and again, each time with one event that production
- * brings sooner or later, and reports what was lost, doubled, wrong or out of order.
+ * `blumfeld prove`: runs an application again and again, each time with one event, a kind of fault
+ * that production brings sooner or later. Reports which records were lost, duplicated, wrong or out
+ * of order.
  */
 import { dirname } from 'node:path';
 import {
@@ -81,7 +82,7 @@ export const PROVE_COMMAND = defineCommand({
     };
 
     const abortController = new AbortController();
-    // On a second signal or an uncaught exception, exit with the code for an unusable proof. The
+    // On a second signal or an uncaught exception, exit with the code that means "no verdict". The
     // default, 1, would say that the application has failed.
     onShutdownSignals(
       () => abortController.abort(new Error('interrupted')),
@@ -185,7 +186,10 @@ async function proveAllEvents(
   return getProofExitCode(proof);
 }
 
-/** Leaves out the events that end the process, because tests cannot continue where they were. */
+/**
+ * Selects the events for a command that runs tests. Leaves out those that end the process, because
+ * tests cannot continue where they were.
+ */
 function selectEventsForTests({ events, hasExplicitEvents }: ProveOptions): readonly ProofEvent[] {
   const processStoppingEvent = events.find(({ stopSignal }) => stopSignal !== undefined);
   if (hasExplicitEvents && processStoppingEvent !== undefined) {

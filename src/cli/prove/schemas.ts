@@ -1,6 +1,6 @@
 /**
- * Gives input records the ids that their schemas have in the registry of a run. A file has the ids
- * of another registry.
+ * Rewrites the schema ids in the `--input` records of `blumfeld prove`. The input file has the ids
+ * of the registry from which it was exported, but each run starts its own registry, with other ids.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -30,8 +30,8 @@ const { signal } = new AbortController();
 export const JSON_ONLY_PLACEHOLDER_BYTES = Buffer.from([0, 0x7f, 0xff, 0xff, 0xff]);
 
 /**
- * Returns the JSON that `blumfeld consume --json` prints beside the bytes. This parser keeps all
- * digits of integers.
+ * Returns the JSON texts in the member "decoded" of a line of `blumfeld consume --json`. Uses
+ * `parseJson`, which keeps all digits of integers.
  */
 export function parseDecodedKeyAndValue(line: string): InputRecord['decoded'] {
   const decodedJson = line.includes('"decoded"')
@@ -88,8 +88,8 @@ export class SchemaMapping implements InputSchemas {
   readonly #schemaCopierByBroker = new WeakMap<Broker, SchemaCopier>();
 
   /**
-   * `source`: the registry to which the ids of the input belong. `hasOtherRegistry`: the
-   * application uses its own registry, and not that of the run.
+   * `source` is the registry to which the ids of the input belong. `hasOtherRegistry` is true if
+   * SCHEMA_REGISTRY_URL is set, so that the application does not use the registry of the run.
    */
   constructor(source: SchemaRegistry | undefined, hasOtherRegistry: boolean) {
     this.#sourceRegistry = source;

@@ -1,4 +1,7 @@
-/** Gives a proof its access to this machine: folders, processes and brokers. */
+/**
+ * Gives `blumfeld prove` its access to this machine: it creates the folder of each run, and starts
+ * the processes and brokers.
+ */
 import { basename, join, resolve } from 'node:path';
 import { describeRecordedRisks } from '../../lab/needs-and-risks/recorded-risks.ts';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
@@ -26,7 +29,9 @@ import { planRunPorts, type RunPorts } from './ports.ts';
 const OUTPUT_FILE_BY_INSTANCE = { 1: 'output.log', 2: 'output-2.log' };
 const SETTLE_TIME_MS = 1500;
 /**
- * Longer than the commit interval of Kafka Streams, and than the session of a member that has gone.
+ * An application that has input left and commits nothing for this long counts as stuck. The time is
+ * longer than the commit interval of Kafka Streams, and than the session timeout of a member that
+ * has gone.
  */
 const STUCK_TIMEOUT_MS = 60_000;
 
@@ -42,8 +47,8 @@ const DEFAULT_SETTINGS_SOURCE = {
 };
 
 /**
- * The name begins with a dot, so that a `--check` command that lists the run's folder does not see
- * the directory.
+ * Returns the directory for the files of one instance of the application. Its name begins with a
+ * dot, so that a `--check` command that lists the run's folder does not see it.
  */
 const getInstanceDirectory = (folder: string, instance: InstanceNumber): string =>
   resolve(folder, `.instance-${instance}`);
@@ -52,7 +57,7 @@ interface MachineContext {
   readonly clock: Clock;
   readonly files: Files;
   readonly reportProgress: ProofSetup['reportProgress'];
-  /** Aborting it stops the proof, with the reason as the error. */
+  /** Aborting it stops `blumfeld prove`, with the abort reason as the error. */
   readonly abortController: AbortController;
 }
 
@@ -136,7 +141,8 @@ export function createProofSetup(
           ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`)
           : join(keptRunsDirectory, runName);
 
-      // With `--keep`, the folder may hold files of an earlier proof, which would affect this run.
+      // With `--keep`, the folder may hold files of an earlier `blumfeld prove`, which would affect
+      // this run.
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) {
         files.makeDirectory(getInstanceDirectory(folder, instance));

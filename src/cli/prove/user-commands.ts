@@ -12,7 +12,10 @@ import { type RunningProgram, runInBackground } from '../../world/node/node-prog
 import type { CallerSetup } from '../../prove/setup.ts';
 import type { PasswordHider } from './passwords.ts';
 
-/** Enough for the summary of a test runner. */
+/**
+ * How many of the last lines of a program's output are read by default. It is enough for the
+ * summary of a test runner.
+ */
 const DEFAULT_TAIL_LINES = 300;
 const ERROR_TAIL_LINES = 12;
 const CHECK_TIMEOUT_SECONDS = 60;
@@ -29,7 +32,7 @@ interface MachineContext {
   readonly hidePasswords: PasswordHider;
 }
 
-/** Throws an Error if the command fails. */
+/** Runs the command of `--between` to its end. Throws an Error with its last output if it fails. */
 export async function runBeforeEachRunCommand(
   command: string,
   environment: Environment,
@@ -50,8 +53,8 @@ export async function runBeforeEachRunCommand(
 }
 
 /**
- * Returns the lines of standard output. Returns an Error if the command fails, and throws one if it
- * exceeds a limit.
+ * Runs the command of `--check`, and returns the non-empty lines of its standard output. Returns an
+ * Error if the command fails, and throws one if it takes too long or prints too much.
  */
 export async function runCheckCommand(
   command: string,
@@ -119,8 +122,8 @@ export function prepareCallerCommand(
 }
 
 /**
- * Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits`
- * throws.
+ * Waits until the program has ended. Kills it if `blumfeld prove` is interrupted, or if
+ * `checkLimits` throws.
  */
 async function waitForExitCode(
   program: RunningProgram,

@@ -1,6 +1,7 @@
 /**
- * `--testcontainers`: opens the socket that Testcontainers connects to, and passes it the parser of
- * `start` and the tools that containers run.
+ * `--testcontainers`: opens the socket at which Testcontainers expects Docker, so that Blumfeld
+ * brokers can replace Kafka containers. Gives that server the argument parser of `blumfeld start`,
+ * and the names of the Kafka tools that tests may run in a container.
  */
 import type { CommandLine } from '../../containers/command-line.ts';
 import {

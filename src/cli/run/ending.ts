@@ -14,7 +14,10 @@ export interface CommandResult {
   readonly exitCode: number;
   readonly hasCommandStarted: boolean;
   readonly containers?: EndOfContainers | undefined;
-  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  /**
+   * The initial rebalance delays that the tests' Kafka containers have set and that were not
+   * overridden, as `name=value`.
+   */
   readonly containerDelays?: readonly string[] | undefined;
 }
 
@@ -26,7 +29,10 @@ export interface EndedRun extends CommandResult {
   readonly reportFile: string | undefined;
 }
 
-/** Returns what it has printed, and what `printContainerFailures` is going to print. */
+/**
+ * Prints the warnings of the run. Returns them, followed by the causes that
+ * `printContainerFailures` is going to print.
+ */
 export function printWarnings(endedRun: EndedRun): string[] {
   const { directories, options, givenFlagNames, containers } = endedRun;
   const warnings = [
@@ -72,8 +78,8 @@ export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
   );
   const report = buildRunReport(directories, endedRun.options);
   const formatReport = reportFile === undefined ? formatScreenReport : formatFullReport;
-  // If a container's failure has a known cause, skip an empty report, whose "no harm" would
-  // distract from that cause.
+  // If a container's failure has a known cause, skip an empty report. Its line "the broker saw no
+  // harm to clients" would distract from that cause.
   const isEmpty = report.harms.length === 0 && reportFile === undefined;
   if (!isEmpty || !endedRun.containers?.hasKnownCause) {
     process.stderr.write(`${formatReport(report, exitCode)}\n`);

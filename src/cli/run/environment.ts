@@ -13,8 +13,9 @@ import type { RunOptions } from './options.ts';
 export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop' | 'containerBootstrapServers'>;
 
 /**
- * Returns `environment` with the broker's variables added. If no variable gets the address, the
- * other variables are left out, too, because they would mislead.
+ * Returns `environment` with the variables that tell clients the broker's address and login. If
+ * `addressVariables` is empty, adds none of them, because a login without its address would
+ * mislead.
  */
 export function buildCommandEnvironment(
   broker: RunningKafka,
@@ -29,15 +30,18 @@ export function buildCommandEnvironment(
   return buildClientVariables(broker, addressVariables, users, inheritedVariables);
 }
 
-/** The variables for the brokers that the command's fixtures start. */
+/**
+ * The variables that pass `--like`, `--worst-case` and the report directory on to the brokers that
+ * the tests start themselves, through Blumfeld's test libraries.
+ */
 export function buildFixtureVariables(
   { broker: { like, worstCase } }: RunOptions,
   runDirectory: string,
 ): Environment {
   // `undefined` removes an inherited variable that a flag has turned off.
   return {
-    // Make the profile's path absolute, because build tools run tests in the directories of their
-    // modules.
+    // If `--like` names a file, make its path absolute, because build tools run tests in the
+    // directories of their modules.
     BLUMFELD_LIKE: isProfilePath(like) ? resolve(like) : like,
     BLUMFELD_WORST_CASE: worstCase?.toString(),
     BLUMFELD_REPORT_DIR: runDirectory,

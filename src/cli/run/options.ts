@@ -89,17 +89,23 @@ export interface RunOptions {
   readonly broker: BrokerSources;
   /** Environment variables that will contain the broker's address. */
   readonly addressVariables: readonly string[];
-  /** With `--testcontainers`: the images that it serves besides the known ones. */
+  /**
+   * The Docker images that `--testcontainers` replaces with a broker, besides the known Kafka
+   * images. Undefined without that flag.
+   */
   readonly furtherImages: readonly string[] | undefined;
   /**
-   * Whether a container's own initial rebalance delay wins over those of the profile and of
+   * Whether the initial rebalance delay that a Kafka container sets wins over those of `--like` and
    * `--worst-case`.
    */
   readonly keepsRebalanceDelayOfContainers?: boolean;
   readonly command: readonly string[];
 }
 
-/** Throws an Error whose message is one sentence. */
+/**
+ * Converts the flags to the options of the broker and the command. Throws an Error whose message is
+ * one sentence.
+ */
 export function parseRunOptions(
   subcommandName: string,
   values: FlagValues<typeof COMMON_RUN_AND_PROVE_FLAGS> & Partial<FlagValues<typeof RUN_FLAGS>>,

@@ -3,7 +3,10 @@ import { dirname, resolve } from 'node:path';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 
-/** Creates the directory each time, because a command such as `mvn clean` may delete it. */
+/**
+ * Writes the file. Creates its directory on each call, because a command such as `mvn clean` may
+ * have deleted it.
+ */
 export function writeReportFile(path: string, text: string): void {
   // Refuse a leading tilde. Shells do not expand it after an equals sign, and a directory named ~
   // is hard to delete.

@@ -1,4 +1,8 @@
-/** The report of `blumfeld run` as one screen, in full, and as JSON. */
+/**
+ * Formats the report of `blumfeld run`: as one screen, in full, and as JSON. The report lists
+ * harms, which are problems that the brokers saw clients have, such as refused requests. Its gaps
+ * are the reasons why it may be incomplete.
+ */
 import {
   escapeControlCharacters,
   escapeJsonControlCharacters,
@@ -21,7 +25,9 @@ export function formatScreenReport(report: RunReport, exitCode: number): string 
   return [title, ...listScreenLines(report, [title], 'run')].join('\n');
 }
 
-/** The harms and gaps, in the rows that `otherLines` leave on the screen. */
+/**
+ * Formats the harms and gaps so that they fit into the rows that `otherLines` leave on the screen.
+ */
 export function listScreenLines(
   { harms, gaps, hasContainers }: RunReport,
   otherLines: readonly string[],
@@ -55,7 +61,10 @@ export function formatFullReport(report: RunReport, exitCode: number): string {
   return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');
 }
 
-/** Leaves out the command, whose arguments may contain secrets. */
+/**
+ * Formats the file of `--report=FILE`. It leaves out the test command, whose arguments may contain
+ * secrets.
+ */
 export function formatJsonReport(
   { harms, gaps, review }: RunReport,
   exitCode: number,

@@ -1,4 +1,8 @@
-/** Merges the summaries of all nodes into the report of `blumfeld run`. */
+/**
+ * Builds the report of `blumfeld run` from the summary file that each node has written. The report
+ * lists harms: problems that the brokers saw clients have, such as refused requests or skipped
+ * records.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -15,11 +19,13 @@ import type { RunOptions } from './options.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
 export interface RunReport extends HarmFindings {
-  /** Empty without `--report`. */
+  /**
+   * The ACLs that the clients needed, and the risks in their behaviour. Empty without `--report`.
+   */
   readonly review: Review;
   /**
-   * True with `--testcontainers`. The report then suggests no request to the control interface,
-   * which the brokers of containers lack.
+   * True with `--testcontainers`. The report then suggests no request to the HTTP control API,
+   * because the brokers that replace containers have none.
    */
   readonly hasContainers?: boolean;
 }
@@ -44,7 +50,7 @@ export function buildRunReport(
   const unfinishedBrokers: string[] = [];
 
   for (const directory of [directories.runBrokers, directories.fixtures]) {
-    // One cluster at a time, because a run may start thousands.
+    // Read the summaries of one cluster at a time, because a run may start thousands of clusters.
     for (const fileNames of groupBy(listSummaryFiles(directory), clusterKeyOf).values()) {
       const summaries = fileNames.flatMap((fileName) => {
         const { summary, problem } = readSummary(directory, fileName);

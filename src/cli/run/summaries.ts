@@ -1,4 +1,7 @@
-/** The directories in which the nodes of a run leave their summaries. */
+/**
+ * The directories in which each node of a `blumfeld run` leaves its summary: a file with what it
+ * has observed of its clients, from which the report is built.
+ */
 import { resolve } from 'node:path';
 import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -20,11 +23,14 @@ const FINAL_SUMMARY_TIMEOUT_MS = 5000;
 const POLL_INTERVAL_MS = 25;
 
 export interface RunDirectories {
-  /** For the broker or cluster that `run` starts. */
+  /** The directory for the broker or cluster that `run` starts. */
   readonly runBrokers: SharedDirectory;
-  /** For the brokers that the command starts. */
+  /** The directory for the brokers that the test command starts itself (fixtures). */
   readonly fixtures: SharedDirectory;
-  /** Set if this process belongs to the command of another `blumfeld run`. */
+  /**
+   * Set if this process was started by the command of another `blumfeld run`: the directory in
+   * which that run expects summaries.
+   */
   readonly outerRun: SharedDirectory | undefined;
 }
 

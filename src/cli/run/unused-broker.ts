@@ -7,8 +7,8 @@ import type { RUN_FLAGS } from './options.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
 /**
- * Flags that change only the broker of `run`. No variable passes them on to the brokers of
- * fixtures.
+ * Flags that change only the broker of `run`. No variable passes them on to the brokers that the
+ * tests start themselves (fixtures).
  */
 const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
@@ -43,7 +43,7 @@ export function findUnappliedFlagsWarning(givenFlagNames: readonly string[]): st
   return `${flagList} applied only to the broker of --env and --port, and to no container`;
 }
 
-/** Why no client came, with the remedies. */
+/** Lists the usual reasons why no client has connected, each with its remedy. */
 function listUsualCauses(
   addressVariables: readonly string[],
   givenFlagNames: readonly string[],

@@ -26,7 +26,10 @@ interface User {
   readonly roles: readonly string[];
 }
 
-/** Returns undefined if clients do not have to log in. Throws SettingsError. */
+/**
+ * Creates the check for HTTP Basic logins, or returns undefined if the settings demand none. Throws
+ * SettingsError.
+ */
 export function createBasicAuthenticator(
   settings: RegistrySettings,
   files: Files,
@@ -152,8 +155,8 @@ const computeDigest = (text: string, algorithm = 'sha256'): Buffer =>
   createHash(algorithm).update(text).digest();
 
 /**
- * All digests have the same length, so that the comparison does not reveal the length of the
- * password.
+ * Compares a password with the stored one, which may be an MD5 hash. Compares digests in constant
+ * time, so that not even the length of the password is revealed.
  */
 function matchesPassword(suppliedPassword: string, storedPassword: string): boolean {
   const isHashed = storedPassword.startsWith('MD5:');

@@ -39,7 +39,9 @@ const FLAGS = {
   ...IGNORED_JSON_FLAG,
 };
 
-/** Flags override the variables. */
+/**
+ * Returns the host and port to listen on. `--host` and `--port` override SCHEMA_REGISTRY_LISTENERS.
+ */
 function resolveListenAddress(values: FlagValues<typeof FLAGS>, settings: RegistrySettings) {
   const listener = parseRegistryListener(settings);
   const host = values.host ?? listener.host;

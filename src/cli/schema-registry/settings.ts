@@ -54,8 +54,9 @@ const MEANINGFUL_IF_EMPTY_PATTERN =
 export type RegistrySettings = ReadonlyMap<string, string>;
 
 /**
- * The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is
- * `host.name`. Throws an Error for a restriction of clients that this registry cannot apply.
+ * Reads the settings from the environment, with the naming of Confluent's image:
+ * `SCHEMA_REGISTRY_HOST_NAME` is `host.name`. Throws an Error for a security setting that this
+ * registry cannot apply.
  */
 export function readRegistrySettings(
   environment: Environment,
@@ -124,7 +125,10 @@ function toVariableName(name: string): string {
   return ENV_PREFIX + underscoredName.toUpperCase();
 }
 
-/** Configs of the connection to Kafka. */
+/**
+ * Returns the client configs for the connection to Kafka: the `kafkastore.*` settings, without that
+ * prefix.
+ */
 export const extractKafkaSettings = (settings: RegistrySettings): ReadonlyMap<string, string> =>
   new Map(
     [...settings].flatMap(([name, value]) =>
@@ -157,12 +161,15 @@ export function findUnknownSettingWarnings(settings: RegistrySettings): readonly
 
 export interface RegistryListener {
   readonly port: string;
-  /** Empty: all addresses. */
+  /** The host to listen on. Empty for all addresses. */
   readonly host: string;
   readonly usesTls: boolean;
 }
 
-/** Throws an Error unless there is exactly one listener. */
+/**
+ * Parses the setting `listeners`. Throws an Error if it is set to anything but one http or https
+ * address.
+ */
 export function parseRegistryListener(settings: RegistrySettings): RegistryListener {
   const listeners = settings.get('listeners');
   if (listeners === undefined) {
@@ -200,7 +207,10 @@ export function parseCompatibilityLevel(
   return level;
 }
 
-/** Reads the registry's certificate and other TLS options ("terms"). Throws SettingsError. */
+/**
+ * Reads the registry's certificate and other TLS options from the `ssl.*` settings. Throws
+ * SettingsError.
+ */
 export async function loadRegistryTlsSettings(
   settings: RegistrySettings,
   files: Files,

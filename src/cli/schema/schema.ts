@@ -33,7 +33,7 @@ const FLAGS = {
 type SchemaFlagValues = FlagValues<typeof FLAGS>;
 
 interface Subcommand {
-  /** How to write the arguments, which follow the subcommand. */
+  /** The arguments after the subcommand, as shown in the error for a wrong number of them. */
   readonly usage: string;
   readonly minArgs: number;
   readonly maxArgs: number;
@@ -220,8 +220,8 @@ async function checkSchema(
 }
 
 /**
- * Returns the compatibility level. Prints the reasons if the schema is incompatible, and then
- * throws a Failure.
+ * Checks the schema against the subject, and returns the subject's compatibility level. If it is
+ * incompatible, prints the reasons and throws a Failure.
  */
 async function requireCompatible(
   session: RegistrySession,

@@ -14,10 +14,16 @@ import {
 export interface SecuredBroker {
   readonly bootstrapServers: string;
   readonly securityProtocol: SecurityProtocol;
-  /** Undefined if there is no certificate, or if clients trust it already. */
+  /**
+   * The CA certificate that clients must trust. Undefined if there is no certificate, or if clients
+   * trust it already.
+   */
   readonly caFile: string | undefined;
   readonly users: readonly string[];
-  /** In the order of `bootstrapServers`, if they may have other protocols. */
+  /**
+   * The listener behind each address of `bootstrapServers`, in the same order. May be omitted if
+   * all have `securityProtocol`.
+   */
   readonly listeners?: readonly Pick<Listener, 'name' | 'securityProtocol'>[];
 }
 

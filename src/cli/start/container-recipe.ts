@@ -6,7 +6,7 @@ import { warn } from '../warn.ts';
 
 export interface ContainerAddresses {
   readonly containerBootstrapServers?: string | undefined;
-  /** The URL for the host's clients. */
+  /** The registry's URL for clients on the host. Its host name is replaced for containers. */
   readonly schemaRegistryUrl?: string | undefined;
   readonly caFile?: string | undefined;
 }
@@ -19,7 +19,10 @@ function findMissingBridgeWarning(): string | undefined {
   return "Docker's bridge docker0 does not exist yet. Start Docker, and containers can connect a second later. Docker Desktop needs no bridge, and a rootless engine is not served.";
 }
 
-/** For `blumfeld run`: warns of a missing bridge, and returns the variables for the command. */
+/**
+ * For `blumfeld run`: returns the variables that tell the command the addresses for containers.
+ * Warns if Docker's network bridge is missing.
+ */
 export function announceToCommand({
   containerBootstrapServers,
   schemaRegistryUrl,
@@ -35,7 +38,7 @@ export function announceToCommand({
   };
 }
 
-/** The lines that follow the ready message. */
+/** Formats the instructions for connecting from a container, which follow the ready message. */
 export function formatContainerRecipe({
   containerBootstrapServers: servers,
   schemaRegistryUrl,

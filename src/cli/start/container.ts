@@ -8,7 +8,7 @@ import { isLoopback } from '../../server/listener-config.ts';
 import type { Files } from '../../world/files.ts';
 import type { PublishedAddress } from '../../world/node/node-addresses.ts';
 
-/** Kubernetes sets it in every container. */
+/** Kubernetes sets this variable in every container, so it shows that the process runs in a pod. */
 const POD_VARIABLE = 'KUBERNETES_SERVICE_HOST';
 
 /** Docker and Podman create these files in every container. */
@@ -18,7 +18,10 @@ export const isInsideContainer = (files: Files, environment: Environment): boole
   Boolean(environment[POD_VARIABLE]) ||
   CONTAINER_MARKER_FILES.some((path) => files.stat(path) !== undefined);
 
-/** `text` is the value of `--published`. */
+/**
+ * Returns the address to advertise to clients outside the container, and which clients get it
+ * (`reach`). `text` is the value of `--published`.
+ */
 export function resolvePublishedAddress(
   text: string | undefined,
   environment: Environment,

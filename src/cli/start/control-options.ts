@@ -1,4 +1,7 @@
-/** Parses the flags of the control interface, which several commands share. */
+/**
+ * Parses the flags for the broker's HTTP control interface and its schema registry. Several
+ * commands share them.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import type { ControlConfig, RegistryConfig } from '../../library/laboratory/control-config.ts';
 import {
@@ -62,7 +65,10 @@ interface ContainerOptions {
   readonly publishedAddress?: PublishedAddress | undefined;
 }
 
-/** This environment variable sets the token, for programs that cannot read the ready line. */
+/**
+ * This environment variable sets the access token of the control interface, for programs that
+ * cannot read it from the ready line.
+ */
 const CONTROL_TOKEN_VARIABLE = 'BLUMFELD_CONTROL_TOKEN';
 const REGISTRY_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY';
 const REGISTRY_CA_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY_CA';
@@ -101,7 +107,10 @@ export function parseControlConfig(
   };
 }
 
-/** A registry other than the broker's own. */
+/**
+ * Reads the URL and CA of a schema registry other than the broker's own, from the flags or else
+ * from the environment.
+ */
 export const parseExternalRegistryConfig = (
   address: string | undefined,
   ca: string | undefined,
@@ -112,7 +121,10 @@ export const parseExternalRegistryConfig = (
   schemaRegistryCa: ca ?? (environment[REGISTRY_CA_VARIABLE] || undefined),
 });
 
-/** Returns the name and the value of the flag or the variable. */
+/**
+ * Returns the value of `--schema-registry`, or else of its environment variable, with the name to
+ * use in errors.
+ */
 const readRegistrySetting = (
   flagValue: string | undefined,
   environment: Environment,
@@ -123,8 +135,8 @@ const readRegistrySetting = (
     : [flagName, flagValue];
 
 /**
- * Returns the value if it is a URL, which names an external registry. Errors do not show it,
- * because it may contain a password.
+ * Returns the registry setting if it is a URL; undefined if it is empty or a port. Errors do not
+ * show the value, because it may contain a password.
  */
 function parseExternalRegistryUrl(
   flagValue: string | undefined,
@@ -140,8 +152,8 @@ function parseExternalRegistryUrl(
 }
 
 /**
- * A number is the port of the broker's own registry. In a container or with `--schema`, there is
- * one by default.
+ * Returns the settings of the broker's own registry, if it is to run one: if `--schema-registry` is
+ * a port, with `--schema`, or by default in a container.
  */
 export function parseBuiltInRegistryConfig(
   {
@@ -164,7 +176,10 @@ export function parseBuiltInRegistryConfig(
     : {};
 }
 
-/** Finds the variables with which Confluent's registry would ask for a login. */
+/**
+ * Finds the variables with which Confluent's registry would ask for a login or a client
+ * certificate. The broker's own registry does not apply them.
+ */
 export function readRegistryLogin(
   environment: Environment,
 ): Pick<OwnRegistryConfig, 'ignoredVariables' | 'demandsLogin'> {

@@ -11,7 +11,10 @@ import {
 } from '../../server/listener-config.ts';
 import type { OpenAccess } from './ready-message.ts';
 
-/** `registry` and `control` are undefined if their ports are not open. */
+/**
+ * Lists the listeners and services that other machines can use without a login. `registry` and
+ * `control` are undefined if the schema registry or the HTTP control API does not run.
+ */
 export function findOpenAccess(
   settings: BrokerConfigs,
   registry: OwnRegistryConfig | undefined,

@@ -77,7 +77,10 @@ export const BROKER_FLAGS = {
   ...SECURITY_FLAGS,
 };
 
-/** `blumfeld prove` lacks these flags. */
+/**
+ * The flags for `--worst-case`. They are not in `BROKER_FLAGS`, because `blumfeld prove` does not
+ * take them.
+ */
 export const WORST_CASE_FLAGS = {
   'worst-case': optionalValueFlag(
     'DELAYS',
@@ -198,8 +201,8 @@ export type StartOptions = BrokerSources & {
   /** The path of a file that exists while the broker serves clients. */
   readonly readyFile: string | undefined;
   /**
-   * The properties file of a manually restarted node of `blumfeld cluster`. The cluster finds the
-   * node's control interface through a file next to it.
+   * The properties file of a manually restarted node of `blumfeld cluster`. The node writes the URL
+   * of its HTTP control API to a file next to it, where the cluster's process reads it.
    */
   readonly clusterNodePropertiesFile: string | undefined;
   readonly isInContainer: boolean;
@@ -210,8 +213,9 @@ export type StartOptions = BrokerSources & {
 };
 
 /**
- * With `knownImage`, only the rules of that image apply to the variables. Throws an Error whose
- * message is one sentence.
+ * Parses the flags, the properties file and the environment. The Docker images of Kafka differ in
+ * how they map variables to settings; with `knownImage`, only that image's rules apply. Throws an
+ * Error whose message is one sentence.
  */
 export function parseStartOptions(
   { values, positionals }: ParsedArguments<typeof START_FLAGS>,
@@ -283,7 +287,8 @@ export function parseStartOptions(
     isExposed: isReachableFromOutside,
   });
 
-  // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
+  // A manually restarted node of `blumfeld cluster` takes the access token of its control API from
+  // the cluster, so that the cluster's process can still call it.
   const needsToken = control !== undefined && control.token === undefined;
   const usesClusterToken = needsToken && nodeControl !== undefined;
   const effectiveControl = usesClusterToken ? { ...control, token: nodeControl.token } : control;
@@ -371,7 +376,9 @@ export const parseFlagSettingsSource = (
   values: new Map(texts.map((text) => parseSetting(text, flag))),
 });
 
-/** A malformed setting may contain a secret, so the error shows only its name. */
+/**
+ * Parses `KEY=VALUE`. A malformed setting may contain a secret, so the error shows only its name.
+ */
 function parseSetting(text: string, flag: string): [string, string] {
   const equalsIndex = text.indexOf('=');
   if (equalsIndex > 0) return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
@@ -394,13 +401,13 @@ export function shouldUseTemporaryDir(values: {
   return values.temporary;
 }
 
-/** A broker without a data directory in its settings uses a temporary one. */
+/** Removes the data directory from the settings, so that the broker uses a temporary one. */
 const withoutDataDir = (source: SettingsSource): SettingsSource => ({
   ...source,
   values: new Map([...source.values].filter(([name]) => name !== 'log.dirs' && name !== 'log.dir')),
 });
 
-/** Moves all listeners to one address. */
+/** Returns a settings source for `--host`, which replaces the host of every listener. */
 function createHostOverride(host: string, sources: readonly SettingsSource[]): SettingsSource {
   const listeners =
     sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ??

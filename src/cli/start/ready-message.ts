@@ -20,11 +20,17 @@ export interface ReadyMessageInfo extends OpenAccess {
   readonly hasKafkaDefaults: boolean;
   /** True if the internal topics get several replicas. */
   readonly isReplicated?: boolean;
-  /** True if a setting or a profile delays the first rebalance of a group. */
+  /**
+   * True if group.initial.rebalance.delay.ms is above 0. Otherwise, the message lists "no rebalance
+   * delay" among the development defaults.
+   */
   readonly delaysInitialRebalance?: boolean;
   /** The older release that the broker imitates, such as `kafka:2.8`. */
   readonly imitatedRelease?: string | undefined;
-  /** `--worst-case`, which delays the broker's steps. A text selects the delays. */
+  /**
+   * The value of `--worst-case`: true, a factor for its delays, or a text that selects delays by
+   * name.
+   */
   readonly worstCase?: boolean | number | string | undefined;
   /**
    * The option that the message suggests for limiting the broker to this machine. Default: `--host
@@ -38,8 +44,8 @@ export interface ReadyMessageInfo extends OpenAccess {
 }
 
 /**
- * The line with the addresses starts the same way in both forms, because some programs run the
- * command in a terminal.
+ * Formats the message for a terminal or for programs. In both forms, the line with the addresses
+ * begins with `blumfeld is ready on`, because some programs run the command in a terminal.
  */
 export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean): string {
   const {
@@ -95,7 +101,10 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
   return `${lines.join('\n')}\n${openAccessText}${worstCaseText}`;
 }
 
-/** Lines for people, or a part of the line for programs. Empty if nothing is open. */
+/**
+ * Says what other machines can use without a login: as lines for a terminal, or as a part of the
+ * line for programs. Empty if nothing is open.
+ */
 export function formatOpenAccess(
   { isOpenToNetwork, openServices = [] }: OpenAccess,
   isTerminal: boolean,
@@ -123,7 +132,10 @@ export function parseOpenAccess(readyLines: readonly string[]): OpenAccess {
   };
 }
 
-/** A line for people, or a part of the line for programs. Empty without `--worst-case`. */
+/**
+ * Says that `--worst-case` is on: as a line for a terminal, or as a part of the line for programs.
+ * Empty if it is off.
+ */
 export function formatWorstCaseNotice(
   worstCase: ReadyMessageInfo['worstCase'],
   isTerminal: boolean,

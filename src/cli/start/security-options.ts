@@ -25,7 +25,10 @@ export const SECURITY_FLAGS = {
   ),
 };
 
-/** Throws SettingsError, which never repeats a password. */
+/**
+ * Parses `--tls` and `--user`, and reads the passwords. Throws SettingsError, which never repeats a
+ * password.
+ */
 export function parseSecurityOptions(
   { tls, user }: FlagValues<typeof SECURITY_FLAGS>,
   environment: Environment,

@@ -130,8 +130,8 @@ export const START_COMMAND = defineCommand({
       // clients must not be told to connect.
       if (graceTimer === undefined) {
         const ready = await reportReady(broker, options);
-        // A node of a cluster writes no port note, because the cluster's process writes those for
-        // all nodes.
+        // A port note is a file that tells a later start which process has the port. A node of a
+        // cluster writes none, because the cluster's process writes those for all nodes.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
         recorder.recordReady({ ...ready, ...summarizeOptions() }, hasFixedPorts);
         returnFreedMemory();
@@ -222,7 +222,9 @@ async function reportReady(
   };
 }
 
-/** Empty for a broker without TLS and users. */
+/**
+ * Formats the client settings that follow the ready message. Empty without `--tls` and `--user`.
+ */
 async function formatBrokerClientSettings(
   broker: Broker,
   { tls, users }: StartOptions,

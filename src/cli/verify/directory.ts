@@ -33,7 +33,10 @@ import {
   UNFINISHED_BOOTSTRAP_PATTERN,
 } from '../../broker/storage/directory-entries.ts';
 
-/** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
+/**
+ * What the offsets in each checkpoint file are called in messages. An offset must not lie beyond
+ * the end of its log.
+ */
 const OFFSET_LABEL_BY_CHECKPOINT_FILE: Readonly<Record<string, string>> = {
   [RECOVERY_POINT_FILE]: 'recovery point',
   [HIGH_WATERMARK_FILE]: 'high watermark',

@@ -22,7 +22,10 @@ import type { VerifyFindings } from './findings.ts';
 import { verifyPartition } from './partition.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
-/** Returns undefined if the metadata cannot be loaded, and reports the reason as a finding. */
+/**
+ * Verifies the log, and returns the metadata that it contains. If that cannot be loaded, reports
+ * the reason as a finding and returns undefined.
+ */
 export function verifyMetadata(
   files: Files,
   directory: string,

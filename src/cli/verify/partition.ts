@@ -34,7 +34,7 @@ export interface VerifyPartitionOptions {
   /** Whether the data directory was shut down cleanly. */
   readonly isCleanShutdown: boolean;
   readonly isMetadata: boolean;
-  /** The offset in the checkpoint file, if there is one. */
+  /** The partition's offset in `recovery-point-offset-checkpoint`, if it has one. */
   readonly recoveryPoint?: number | undefined;
   /** Called with each valid batch. */
   onBatch?(batch: RecordBatch): void;
@@ -251,7 +251,10 @@ class LogReplay {
     return `${this.#path}/${formatOffsetAsFileNamePrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
-  /** Ignores producers that are missing from a snapshot: they may have expired. */
+  /**
+   * Compares the producer snapshot at this offset, if there is one, with the replayed state.
+   * Producers that are missing from the snapshot are no error, because they may have expired.
+   */
   #compareSnapshot(offset: number): void {
     const entries = this.#producersBySnapshotOffset.get(offset);
     if (entries === undefined || !this.#isComplete) return;

@@ -20,9 +20,15 @@ export interface SegmentFile {
   readonly baseOffset: number;
   /** The base offset of the next segment. */
   readonly endOffset: number;
-  /** After an unclean shutdown the last segment may end in an incomplete batch. */
+  /**
+   * Whether an incomplete batch at the end is harmless: true for the last segment after an unclean
+   * shutdown.
+   */
   readonly mayBeTorn: boolean;
-  /** After an unclean shutdown, the next start recovers the segments from the recovery point on. */
+  /**
+   * Whether the next start recovers this segment, as it does from the recovery point on after an
+   * unclean shutdown.
+   */
   readonly willBeRecovered: boolean;
 }
 
@@ -64,7 +70,8 @@ export function verifySegment(
       if (problem === undefined) onBatch(batch, path, position);
       else findings.addError(path, problem, position);
 
-      // A damaged offset is not adopted, or the batches after it would be judged against it.
+      // Advance `nextOffset` only if the batch's last offset is plausible. After a damaged offset,
+      // all later batches would look wrong.
       if (batch.lastOffset >= nextOffset && batch.lastOffset < segment.endOffset) {
         nextOffset = batch.lastOffset + 1;
       }
@@ -222,8 +229,9 @@ function readIndexOrReport(
 }
 
 /**
- * `expectedTransactions` contains the aborted transactions that the replay has found. It is
- * undefined if the replay is incomplete.
+ * Checks the segment's `.txnindex` against `expectedTransactions`, the aborted transactions found
+ * by replaying the log. If the log has gaps, these are undefined, and only the file's format is
+ * checked.
  */
 export function verifyTransactionIndex(
   files: Files,

@@ -17,9 +17,9 @@ import { getInterBrokerListenerName } from './apache-kafka-settings.ts';
 import { describeIgnoredStoredConfigs } from './ignored-stored-configs.ts';
 
 interface MovedNode {
-  /** The settings in Blumfeld. */
+  /** The node's settings as Blumfeld applies them. */
   readonly settings: Settings;
-  /** The settings for Apache Kafka. */
+  /** The settings that are written to the file for Apache Kafka. */
   readonly values: ReadonlyMap<string, string>;
   readonly profile: Profile | undefined;
   readonly files: Files;

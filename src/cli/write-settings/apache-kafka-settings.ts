@@ -31,7 +31,10 @@ const DEFAULT_PORT = 9092;
 /** The host of the added listeners, so that the migration opens no port to other machines. */
 const LOCAL_HOST = 'localhost';
 
-/** Returns all settings, with Blumfeld's own defaults. Throws SettingsError. */
+/**
+ * Returns the node's settings, including the defaults that Blumfeld sets, plus the listeners and
+ * logins that Apache Kafka needs. Throws SettingsError.
+ */
 export function completeForApacheKafka(
   settings: Settings,
   random: Random,
@@ -104,9 +107,9 @@ function hasUsableInterBrokerListener(
   const listener = clientListeners.find(({ name }) => name === listenerName);
   if (listener === undefined) return false;
 
-  // With an authorizer, do not reuse a listener of a node without a controller listener. No other
-  // broker could ever join that node, so nothing shows that a broker has the rights that it needs
-  // there.
+  // With an authorizer, a node without a controller listener gets a new inter-broker listener. No
+  // other broker could ever join that node, so its existing listeners are not known to grant a
+  // broker the rights that it needs.
   if (hasAuthorizer(settings) && controllerListeners.length === 0) return false;
   return (
     !usesSasl(listener.securityProtocol) ||

@@ -6,7 +6,7 @@ const SCHEMA_VALIDATION_CONFIGS = [
   'confluent.value.schema.validation',
 ];
 
-/** Returns one sentence for each such config. */
+/** Returns a warning for each of `SCHEMA_VALIDATION_CONFIGS` that some topic has turned on. */
 export function describeIgnoredStoredConfigs(image: MetadataImage): readonly string[] {
   const resources = [...image.listConfiguredResources()];
 

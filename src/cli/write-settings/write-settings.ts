@@ -18,7 +18,10 @@ import {
 } from '../../broker/storage/foreign-entries.ts';
 import { warn } from '../warn.ts';
 
-/** Returns the warnings. Rejects with SettingsError. */
+/**
+ * Writes the file, and returns the warnings to print. Rejects with SettingsError if the settings
+ * are invalid.
+ */
 export async function writeSettings(
   file: string,
   options: StartOptions,
