@@ -75,11 +75,17 @@ export interface ComposeBrokerOptions
   extends StorageOptions,
     Pick<ListenersOptions, 'shutdownGraceClock'> {
   readonly topics: readonly TopicToCreate[];
-  /** A description of another cluster, whose topics, configs and schemas the broker copies. */
+  /**
+   * A profile to apply at startup: the description of another cluster, whose topics, configs and
+   * schemas the broker copies.
+   */
   readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
   readonly eventLoopMeter?: EventLoopMeter | undefined;
-  /** Lets tests stop a broker in the middle of a transaction. */
+  /**
+   * Called at the steps of a transaction in the coordinator, so that tests can stop the broker in
+   * the middle of one.
+   */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
@@ -93,7 +99,7 @@ export interface RunningBroker extends ObservedBroker {
    * they survive when the clock is advanced by that time.
    */
   extendClientTimeouts(ms: number): void;
-  /** `onStep` gets the description of each step that may wait. */
+  /** Shuts the broker down. `onStep` is called with a description of each step that may wait. */
   stop(onStep?: (step: string) => void): Promise<void>;
 }
 
@@ -237,15 +243,15 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
 
-    // Under `--worst-case`, an observer explains the harm that clients suffer, even if no requests
-    // are recorded.
+    // Under `--worst-case`, load the observer that reports how the injected faults have affected
+    // clients. It runs even if no requests are recorded.
     const harmModule = worstCase && (await import('../lab/harm/harm-observer.ts'));
 
     await listeners.reopen();
     const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
-    // A broker with followers serves at once, because they have to replicate the schemas of a
-    // profile. A single broker serves only after it has applied the whole profile, so that no
-    // client sees a part of it.
+    // A broker of a cluster serves at once, because its followers have to replicate the schemas
+    // that the profile (the description of an imitated cluster) brings. A single broker serves only
+    // after it has applied the whole profile, so that no client sees a part of it.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;
     if (hasFollowers) serve();
 

@@ -52,8 +52,8 @@ export class Loggers implements LoggerLevels {
   }
 
   /**
-   * Escapes messages, because they contain the text of clients, and the logger of a program may
-   * print them as they are.
+   * Returns the logger `name`. It escapes control characters, because messages contain text from
+   * clients, and a logger that the user supplies may print them as they are.
    */
   getLogger(name: LoggerName): Logger {
     const sink = this.#sink;

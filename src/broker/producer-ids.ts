@@ -8,8 +8,8 @@ export interface ProducerIdBlock {
 }
 
 /**
- * When a block is used up, a single request fetches the next one, and concurrent callers wait for
- * it.
+ * Returns a function that hands out the next producer id. When a block is used up, a single call of
+ * `allocateBlock` fetches the next one, and concurrent callers wait for it.
  */
 export function createProducerIdAllocator(
   allocateBlock: () => Promise<ProducerIdBlock>,

@@ -19,12 +19,16 @@ import type { Cleanup } from './cleanup.ts';
 type DispatchFactory = (services: BrokerServices) => Dispatch;
 
 /**
- * A request passes all `wrapDispatch`, then all `wrapDispatchFactory`, and then all `wrapHandlers`.
+ * One layer, with up to three wrappers. A request passes the `wrapDispatch` of all layers first,
+ * then their `wrapDispatchFactory`, and then their `wrapHandlers`.
  */
 interface RequestLayer {
   /** Sees the request and the response as bytes. */
   readonly wrapDispatch?: DispatchMiddleware;
-  /** May also replace the services that the handlers get. */
+  /**
+   * Wraps the creation of the dispatch, so that the layer can also replace the services that the
+   * handlers get.
+   */
   readonly wrapDispatchFactory?: (next: DispatchFactory) => DispatchFactory;
   /** Sees the decoded request and response. */
   readonly wrapHandlers?: (next: HandlerTable) => HandlerTable;
@@ -43,7 +47,10 @@ interface RequestLayerDependencies {
 }
 
 interface DispatchFactories {
-  /** Call it once, when the listeners begin to serve. Long turns are reported from then on. */
+  /**
+   * Creates the dispatch for the requests of clients. Call it once, when the listeners begin to
+   * serve, because it also starts the monitor for long turns of the event loop.
+   */
   readonly createClientDispatch: () => Dispatch;
   /**
    * The dispatch for requests from within this process. They are handled as in the newest release,
@@ -78,15 +85,16 @@ export async function createRequestDispatchFactories(
       wrapDispatch: (next) =>
         startStallMonitor(eventLoopMeter, options, dependencies).wrapDispatch(next),
     },
-    // Runs what tests add: faults, the recording of requests, and the wait for a reset.
+    // Runs the interceptors that tests add, which inject faults, record requests, or hold them back
+    // during a reset of the broker.
     { wrapDispatch: (next) => interception.wrapDispatch(next) },
     { wrapDispatch: (next) => loggers.logRequests(next, world.clock) },
     worstCase && {
       wrapDispatchFactory: (next) => (handlerServices) =>
         worstCase.createClientDispatch(handlerServices, next),
     },
-    // Here `createDispatch` forwards the request to the controller, or decodes it and applies the
-    // quotas.
+    // Between the layers above and those below, `createDispatch` forwards the request to the
+    // controller, or decodes it and applies the quotas. The next layer checks the ACLs.
     aclModule && { wrapHandlers: aclModule.wrapHandlersInGuards },
     // Remembers what the client has asked, so that `blumfeld explain` can diagnose problems.
     { wrapHandlers: (next) => interception.wrapHandlers(next) },
@@ -119,7 +127,10 @@ export async function createRequestDispatchFactories(
   };
 }
 
-/** Applies `wrapHandlers` and `wrapDispatchFactory`. */
+/**
+ * Builds the dispatch from the layers' `wrapHandlers` and `wrapDispatchFactory`. Their
+ * `wrapDispatch` is left to the caller.
+ */
 function createInnerDispatch(
   layers: RequestLayers,
   services: BrokerServices,
@@ -154,7 +165,10 @@ function startStallMonitor(
   return monitor;
 }
 
-/** Reads a changed key store before the new config is stored. Undefined without TLS listeners. */
+/**
+ * Creates the layer that validates changed key stores before their new configs are stored.
+ * Undefined without TLS listeners.
+ */
 async function createKeyStoreLayer(
   { security }: StorageOptions,
   { nodeId, settings, configs }: BrokerServices,

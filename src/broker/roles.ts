@@ -12,7 +12,10 @@ import type { ListenerConfigs } from '../server/listener-config.ts';
 const hasRole = (settings: BrokerConfigs, role: string): boolean =>
   settings.list('process.roles').includes(role);
 
-/** Whether the settings need other nodes. */
+/**
+ * Whether the settings make this node depend on other nodes: it has only one role, or is one of
+ * several controllers.
+ */
 export const isClusterNode = (settings: BrokerConfigs): boolean =>
   settings.list('process.roles').length === 1 || hasMultipleControllers(settings);
 
@@ -102,7 +105,10 @@ export function getControllerAddresses(settings: BrokerConfigs): readonly Addres
   return servers.length > 0 ? servers : parseQuorumVoters(settings);
 }
 
-/** Whether the settings name several controllers. The metadata log may name them instead. */
+/**
+ * Whether the settings name several controllers. If they do not, the metadata log may still name
+ * several voters.
+ */
 export const hasMultipleControllers = (settings: BrokerConfigs): boolean =>
   parseQuorumVoters(settings).length > 1 || parseBootstrapServers(settings).length > 1;
 

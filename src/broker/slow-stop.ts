@@ -1,4 +1,7 @@
-/** Logs what a stop does once it has taken a second: the running step, and each later one. */
+/**
+ * Reports a slow shutdown. Once it has taken a second, logs the step that is running, and then each
+ * later step.
+ */
 import type { Logger } from '../server/logger.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 
@@ -12,8 +15,9 @@ export interface SlowStopOptions {
   readonly clock: Clock;
   readonly log: Pick<Logger, Level>;
   /**
-   * If true, each line is a warning. Otherwise warnings begin after ten seconds, so that a busy
-   * machine adds nothing to the output of a program's tests.
+   * Whether the node or cluster has the process to itself. If so, each line is a warning. Otherwise
+   * lines are logged as info for the first ten seconds, so that a busy machine adds no warnings to
+   * the output of a program's tests.
    */
   readonly ownsProcess?: boolean | undefined;
 }

@@ -15,7 +15,10 @@ import { MAX_RECORDS_PER_OPERATION } from '../machine/metadata/operation-errors.
 import { getOwnValue } from '../basics/own-value.ts';
 
 const TIMEOUT_MS = 30_000;
-/** Stands for `num.partitions` of the controller when the size of a request is estimated. */
+/**
+ * The partition count assumed for a topic with the default count, when the number of its metadata
+ * records is estimated. The real count is the controller's `num.partitions`.
+ */
 const ASSUMED_PARTITIONS = 1000;
 
 const REPLICATION_SETTINGS: Readonly<Record<string, string>> = {
@@ -55,12 +58,12 @@ export const withOneReplicaWhereAllowed = (
 export interface TopicCreationFailure {
   readonly name: string;
   readonly errorCode: number;
-  /** The error message names the topic and the reason. */
+  /** Creates an error whose message names the topic and the reason. */
   readonly toError: () => SettingsError;
 }
 
 /**
- * Existing topics stay unchanged. If a topic cannot be created, throws SettingsError with the
+ * Creates the topics that do not exist yet. If one cannot be created, throws SettingsError with the
  * controller's reason.
  */
 export async function createTopics(
@@ -86,8 +89,8 @@ export async function tryCreateTopics(
 }
 
 /**
- * Estimates the metadata records for a new topic. Each config counts twice, because a config of an
- * older release may be stored as two configs.
+ * Estimates the number of metadata records for a new topic. Each config counts twice, because a
+ * config of an older Kafka release may be stored as two configs.
  */
 const estimateMaxRecords = ({ partitions, configs }: TopicToCreate): number =>
   1 + (partitions === -1 ? ASSUMED_PARTITIONS : partitions) + 2 * Object.keys(configs).length;
@@ -130,8 +133,8 @@ async function createTopicBatch(
 }
 
 /**
- * Resolves when the topic exists or its creation has failed, which is logged. Subject to the quota
- * on mutations.
+ * Returns a function that creates an internal topic unless it exists, subject to the controller
+ * mutation quota. The function logs a failure and does not reject.
  */
 export function createInternalTopicCreator(
   controller: Controller & Metadata,

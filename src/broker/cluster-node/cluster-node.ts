@@ -24,13 +24,16 @@ export interface StorageOptions {
   readonly security?: NodeSecurity | undefined;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
-  /** Lets the simulation treat its data directories as temporary ones. */
+  /**
+   * Replaces the check whether a path is a temporary directory, so that the simulation can treat
+   * its data directories as temporary.
+   */
   readonly isTemporaryPath?: ((path: string) => boolean) | undefined;
   /** What a new metadata log starts with. */
   readonly formatOptions?: StorageFormatOptions | undefined;
-  /** The release that the broker imitates. Default: the newest. */
+  /** The older Apache Kafka release that the broker imitates. Undefined for the newest release. */
   readonly olderRelease?: OlderRelease | undefined;
-  /** Set by `--worst-case`. */
+  /** Injects the faults and delays of `--worst-case`. Undefined without that flag. */
   readonly worstCase?: WorstCase | undefined;
   /**
    * Called when the broker cannot continue, because its metadata or all of its data has become
@@ -42,7 +45,9 @@ export interface StorageOptions {
    * afterwards.
    */
   onControllerWaitReason?(reason: string | undefined): void;
-  /** Called with what the node does next while it stops. */
+  /**
+   * Called during shutdown with a description of each next step, such as "stops its coordinators".
+   */
   onStopStep?(step: string): void;
 }
 
@@ -55,7 +60,10 @@ export interface ClusterNode {
   readonly metadata: MetadataLog;
   /** Reaches the active controller. For the only voter, this is `metadata`. */
   readonly controller: Controller & Metadata;
-  /** Undefined if every partition has a single replica. */
+  /**
+   * Replicates partitions between this broker and the others. Undefined if every partition has a
+   * single replica.
+   */
   readonly replication?: Replication;
   /** Access to coordinators on other brokers; absent on a single broker. */
   readonly remoteBrokers?: RemoteBrokerClient;

@@ -18,8 +18,9 @@ import { tryCreateTopics } from '../topics.ts';
 const TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 100;
 /**
- * Brokers that start together are unfenced within this time. If the first broker did not wait, it
- * would lead all partitions.
+ * How long topic creation waits for registered brokers that are still fenced. Brokers that start
+ * together are unfenced within this time. Without the wait, the first broker would lead all
+ * partitions.
  */
 const JOIN_WINDOW_MS = 3000;
 
@@ -31,8 +32,9 @@ export interface TopicCreationOptions {
 }
 
 /**
- * Resolves when all topics exist, or after TIMEOUT_MS. Rejects with SettingsError if more brokers
- * would not help.
+ * Creates the missing topics. Resolves when all exist, or after TIMEOUT_MS, while the creation goes
+ * on in the background. Rejects with SettingsError if a topic is refused for another reason than
+ * too few brokers.
  */
 export async function createClusterTopics(
   options: TopicCreationOptions,

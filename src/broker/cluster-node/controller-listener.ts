@@ -41,8 +41,8 @@ const APIS_SERVED_WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set([
 ]);
 
 /**
- * The port is bound before the metadata is opened, since the quorum's voters record contains the
- * port.
+ * Binds the controller port and serves its requests. The port is bound before the metadata is
+ * opened, since the quorum's voters record contains the port.
  */
 export class ControllerListener {
   readonly #options: StorageOptions;
@@ -50,8 +50,8 @@ export class ControllerListener {
   readonly #listeners: Listeners;
   readonly boundListener: Listener;
   /**
-   * Each stage of the startup sets its own dispatch here. Open connections outlive the stages, so
-   * every request reads this field.
+   * The function that currently handles requests. Each stage of the startup replaces it. Open
+   * connections outlive the stages, so every request reads this field.
    */
   #dispatch: Dispatch | undefined;
   #stopPromise: Promise<void> | undefined;
@@ -167,8 +167,8 @@ export class ControllerListener {
   }
 
   /**
-   * Serves all requests with these services, also on open connections. `endpoint` is the address
-   * that this node registers.
+   * Serves all requests with `services` from now on, also on open connections. `endpoint` is the
+   * address that this node registers as a controller.
    */
   serve(services: NodeServices, metadata: MetadataLog, endpoint: ListenerEndpoint): void {
     const listenerServices = {

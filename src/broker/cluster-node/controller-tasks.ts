@@ -8,7 +8,7 @@ import type { Clock, Timer } from '../../world/clock.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
 
-/** The tasks run whenever this node is the active controller. */
+/** Sets up the periodic tasks, so that they run while this node is the active controller. */
 export function runControllerTasks(
   { settings, world: { clock }, loggers }: StorageOptions,
   controller: MetadataLog,

@@ -58,7 +58,11 @@ interface ForwardConfigsContext {
   readonly requester: Requester;
 }
 
-/** `forward` takes a request and returns a response. Neither includes the size field. */
+/**
+ * Answers the log level changes and the refused broker configs of a request locally, and forwards
+ * the other resources. Returns the merged response, or undefined if the caller can forward the
+ * request unchanged. `forward` takes a request and returns a response, both without the size field.
+ */
 export async function forwardAlterConfigsRequest(
   header: ParsedRequestHeader,
   services: BrokerServices,
@@ -128,7 +132,10 @@ interface LocalConfigHandlers<R extends ConfigResourceKey> {
   applyLocally(resource: R): void;
 }
 
-/** Returns undefined if the request can be forwarded unchanged. */
+/**
+ * Answers logger resources and refused broker resources locally, forwards the others, and returns
+ * the merged response. If nothing is answered locally, sends nothing and returns undefined.
+ */
 async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
   header: ParsedRequestHeader,
   request: { readonly resources: readonly R[] },

@@ -69,7 +69,10 @@ const APIS_WITHOUT_LEADING_THROTTLE_TIME: ReadonlySet<string> = new Set([
   'describeQuorum',
 ]);
 
-/** Forwards requests to the controller, and returns its responses unchanged. */
+/**
+ * Returns a function that forwards a client's request to the controller and returns the response.
+ * Returns undefined if this node's controller is local and needs no forwarding.
+ */
 export function createForwarder(
   services: BrokerServices,
   settings: BrokerConfigs,
@@ -287,7 +290,10 @@ function buildErrorFrame(
   );
 }
 
-/** Returns the response, or the error of the Envelope. */
+/**
+ * Runs on the controller: handles the request inside an Envelope on behalf of the original client.
+ * Returns the response without its size field, or the error code for the Envelope response.
+ */
 export async function handleForwardedRequest(
   dispatch: Dispatch,
   requestData: Buffer,

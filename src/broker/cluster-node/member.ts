@@ -43,7 +43,10 @@ interface JoinContext {
   readonly localHost: string;
 }
 
-/** Also resolves if the log closes, or if the registration is gone, so that no start hangs. */
+/**
+ * Resolves when this node's metadata shows its broker as unfenced. Also resolves if the quorum
+ * stops, or if the registration with `brokerEpoch` is gone, so that startup does not hang.
+ */
 function waitUntilUnfenced(metadata: MetadataLog, brokerEpoch: number): Promise<unknown> {
   const { quorum, nodeId } = metadata;
   return quorum.conditionWaiters.waitUntil(() => {
@@ -60,7 +63,8 @@ export function createBrokerLifecycle(
 ): BrokerLifecycle {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   return new BrokerLifecycle({
-    // Tests do not move the steady clock, so advancing time causes no timeouts between nodes.
+    // The steady clock ignores the time by which tests advance the broker's clock, so that
+    // advancing it causes no timeouts between nodes.
     clock: clock.steady,
     random,
     channel: channel.withSeparateConnections(),
@@ -117,8 +121,8 @@ export async function fetchClusterId(options: StorageOptions): Promise<string> {
 }
 
 /**
- * Rejects if a controller has this node.id. Resolves with the address at which the controller
- * reaches this node.
+ * Resolves with this node's own address on its connection to a controller. Rejects if a controller
+ * has this broker's node.id.
  */
 export async function discoverBrokerLocalHost(options: StorageOptions): Promise<string> {
   const nodeId = options.settings.int('node.id');
@@ -230,8 +234,9 @@ const listOnlineDirectoryIds = ({ logDirs }: DataDirectories): readonly string[]
   logDirs.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId);
 
 /**
- * Replaces wildcard addresses by the address that controllers see, unless the whole cluster is on
- * this machine.
+ * Gives each endpoint that listens on a wildcard address and advertises no host the address
+ * `localHost`, at which the controllers see this node. Changes nothing if `localHost` is a loopback
+ * address.
  */
 function resolveWildcardHosts(
   endpoints: readonly ListenerEndpoint[],

@@ -1,4 +1,4 @@
-/** The versions that a broker of a cluster serves while it imitates an older release. */
+/** The API versions that a broker of a cluster serves while it imitates an older Kafka release. */
 import type { Handler, HandlerTable } from '../../api/context.ts';
 import { listAdvertisedApis } from '../../api/table.ts';
 import { PEER_APIS } from '../../client/connections/peer-apis.ts';
@@ -6,8 +6,8 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getServedApi, type ServedApis } from '../../wire/header.ts';
 
 /**
- * Adds the newest versions of the requests that brokers send to each other, often to the same
- * listener as clients.
+ * Extends the older release's APIs by the newest versions of the requests that brokers send to each
+ * other. Brokers often send these to the same listener that clients use.
  */
 export function withInterBrokerVersions(olderApis: ServedApis): ServedApis {
   const servedApis = new Map(olderApis);
@@ -26,8 +26,9 @@ export function withInterBrokerVersions(olderApis: ServedApis): ServedApis {
 }
 
 /**
- * Advertises the newest versions to the other brokers, which choose the versions of their requests
- * from this list. A broker names Blumfeld as its software, and its node id as its client id.
+ * Wraps the ApiVersions handler, so that other brokers are offered the newest versions, and clients
+ * those of the older release. A broker is recognized by the software name `blumfeld` and a numeric
+ * client id, which is its node id.
  */
 export function withPeerApiVersionsHandler(
   olderHandlers: HandlerTable,

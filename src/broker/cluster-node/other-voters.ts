@@ -71,7 +71,10 @@ export function listQuorumVoters(metadata: MetadataLog): readonly ConfiguredVote
     );
 }
 
-/** The connections close when `callback` has finished. */
+/**
+ * Calls `callback` with a connection to each voter except this node, and closes the connections
+ * when it has finished.
+ */
 export async function withOtherVoterConnections<T>(
   options: StorageOptions,
   voters: readonly ConfiguredVoter[],

@@ -36,7 +36,10 @@ export interface PeerServices extends Required<Pick<ClusterNode, 'replication' |
   close(): void;
 }
 
-/** `isAlone`: the cluster has no other node so far. */
+/**
+ * Sets up replication and the connections to the other brokers. `isAlone` is true if no other
+ * broker has registered so far.
+ */
 export async function createPeerServices(
   options: StorageOptions,
   controller: Controller & Metadata,

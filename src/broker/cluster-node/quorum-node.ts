@@ -239,8 +239,8 @@ function resolveControllerEndpoint(
 }
 
 /**
- * Resolves when this node has the metadata that the quorum has committed. The result is a function
- * that stops renewing the controller's registration.
+ * Starts the controller role of this node, and resolves when the node has the metadata that the
+ * quorum has committed. The result is a function that stops renewing the controller's registration.
  */
 async function joinAsController(
   options: StorageOptions,
@@ -281,8 +281,8 @@ async function joinAsController(
 }
 
 /**
- * The metadata in the local log, committed or not; in a new cluster, the records with which the
- * directory was formatted.
+ * Builds a metadata image from the local log, including uncommitted records. In a new cluster,
+ * builds it from the records with which the directory was formatted.
  */
 function loadStoredImage(
   { world: { files } }: StorageOptions,

@@ -2,8 +2,9 @@
  * Says what is wrong with the quorum: why this node has no active controller, and why this
  * controller has no vote.
  *
- * The reason goes to the log, `/health` and DescribeQuorum, which the client sends while a request
- * waits for the controller (`client/controller-outage.ts`).
+ * The reason for a missing controller goes to the log, to `/health`, and into the error of
+ * DescribeQuorum. Blumfeld's own client sends DescribeQuorum to learn why its request waits
+ * (`client/controller-outage.ts`).
  */
 import { dirname } from 'node:path';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -28,8 +29,9 @@ const POLL_INTERVAL_MS = 1000;
 const NO_VOTE_WARNING_INTERVAL_MS = 600_000;
 
 /**
- * Watches until the metadata log stops. The returned function tells why there is no active
- * controller. It returns undefined during an election, while a majority answers.
+ * Logs outages of the quorum until the metadata log stops. The returned function tells why there is
+ * no active controller. It returns undefined if there is one, or if a majority answers and the
+ * election is not overdue yet.
  */
 export function watchQuorum(
   options: StorageOptions,

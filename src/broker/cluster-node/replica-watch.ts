@@ -36,7 +36,10 @@ const PROBLEM_KINDS = Object.keys(MESSAGES_BY_PROBLEM) as ReplicaProblem[];
 
 const LOG_DELAY_MS = 1000;
 const MAX_LISTED_PARTITIONS = 3;
-/** A cluster with this many brokers is meant to survive the loss of one. */
+/**
+ * From this number of brokers on, an internal topic with one replica causes a warning, since such a
+ * cluster is meant to survive the loss of a broker.
+ */
 const MIN_BROKERS_FOR_REDUNDANCY = 3;
 
 export interface ReplicaWatchOptions {

@@ -1,7 +1,7 @@
 /**
- * Adapts a profile for `blumfeld check`. A broker cannot tell the clients of a test from those of
- * the application, so it denies no operation and refuses no new topic. The command compares the
- * used rights and topics with the profile afterwards.
+ * Adapts a profile, the description of a production cluster, for `blumfeld check`. A broker cannot
+ * tell the clients of a test from those of the application, so it denies no operation and refuses
+ * no new topic. The command compares the used rights and topics with the profile afterwards.
  */
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
 import type { TopicCreationRules } from '../../config/reader.ts';
@@ -17,8 +17,9 @@ const REFUSING_SETTINGS = [
 ];
 
 /**
- * Removes everything from the profile that makes the broker refuse requests. Also empties
- * `unknown`, so that the broker does not warn of these gaps: the report of `check` names them.
+ * Removes the ACLs, rights and settings that would make the broker refuse requests. Also empties
+ * `unknown`, the list of what the profile could not record, because the report of `check` names
+ * these items and the broker need not warn of them.
  */
 export const withoutRefusals = (profile: Profile): Profile => ({
   ...profile,
@@ -29,8 +30,8 @@ export const withoutRefusals = (profile: Profile): Profile => ({
 });
 
 /**
- * The file with the mappings of `--test-name`. It lies beside the profile, since fixtures get only
- * the profile's path.
+ * Returns the path of the file with the `--test-name` mappings, from names in tests to names in
+ * production. The file lies beside the profile, since test fixtures get only the profile's path.
  */
 export const toTestNamesPath = (profilePath: string): string => `${profilePath}.test-names`;
 

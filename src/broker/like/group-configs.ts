@@ -1,4 +1,4 @@
-/** Sets the configs of a profile's groups. */
+/** Sets the group configs that a profile (the description of an imitated cluster) lists. */
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
@@ -8,9 +8,9 @@ import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-erro
 import { pollUntil, PROFILE_TIMEOUT_MS, throwIfControllerUnavailable } from './waits.ts';
 
 /**
- * Sets the missing configs, and adds the refused ones to `gaps`. Refused configs do not prevent the
- * start, because the profile may lack the broker settings that allow their values: a cluster can
- * hide them.
+ * Sets the group configs of the profile that the cluster lacks. If a group's configs are refused,
+ * adds the reason to `gaps` and goes on. A refusal does not prevent the start, because the imitated
+ * cluster may have hidden the broker settings that allow these values.
  */
 export async function createGroupConfigs(
   { groups }: Profile,

@@ -1,6 +1,6 @@
 /**
- * Turns a profile into the ordinary inputs of a broker: a release to imitate, a source of settings,
- * topics, and records of its schema registry.
+ * Turns a profile, a file that describes another cluster, into the ordinary inputs of a broker: a
+ * Kafka release to imitate, a source of settings, topics, and records of its schema registry.
  */
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
@@ -47,13 +47,25 @@ export interface LoadedProfile extends ProfileFile {
   readonly release: OlderRelease | undefined;
   readonly brokers: ImitatedBrokers;
   readonly schemas: SchemaImport | undefined;
-  /** Set if clients get the rights of the profile's login. */
+  /**
+   * Wraps the authorizer, so that clients get only the rights of the login with which the profile
+   * was read. Undefined if no such rights are enforced.
+   */
   readonly restrictAuthorizer: AuthorizerRestriction | undefined;
-  /** Returns false if a broker in another process has logged this warning. */
+  /**
+   * Asks whether to log a warning about the profile. Returns false if a broker in another process
+   * has already logged it.
+   */
   readonly claimWarning?: (message: string) => boolean;
-  /** The profile's settings, except those that the other sources set, even in another unit. */
+  /**
+   * The profile's settings, except those that `otherSources` set, also under a synonym in another
+   * unit, such as `log.retention.hours` for `log.retention.ms`.
+   */
   getSettingsNotOverridden(otherSources: readonly SettingsSource[]): SettingsSource;
-  /** The profile's topics and the given ones, whose counts and configs take precedence. */
+  /**
+   * Returns the profile's topics together with `configuredTopics`. For a topic in both, the
+   * configured partition count, replication factor and configs take precedence.
+   */
   mergeTopics(configuredTopics: readonly TopicToCreate[]): readonly TopicToCreate[];
 }
 
@@ -62,7 +74,7 @@ interface ProfileOptions {
   readonly isChecked?: boolean;
 }
 
-/** Rejects with SettingsError. */
+/** Reads and checks a profile file. Rejects with SettingsError if it is invalid. */
 export async function loadProfile(
   file: string,
   { keepsInitialRebalanceDelay, isChecked = false }: ProfileOptions,
@@ -133,9 +145,9 @@ async function resolveProfileRelease({
 }
 
 /**
- * Moves the topic configs that the broker cannot apply to the profile's `unknown`. A profile that
- * was read from a cluster leaves them out, but one that was written from a team's own declarations
- * can have them.
+ * Moves the topic configs that the broker cannot apply to `unknown`, the profile's list of what is
+ * not imitated. A profile that was read from a cluster has no such configs, but one that was
+ * written from a team's own declarations can have them.
  */
 function withUnappliedConfigsAsGaps(profile: Profile, release: OlderRelease | undefined): Profile {
   const knownConfigs = release?.topicConfigs ?? TOPIC_CONFIGS_BY_NAME;
@@ -175,15 +187,15 @@ function getSettingsNotOverridden(
   if (hasRights || findMissingProfileParts(profile).has(UNCOVERED_RESOURCES_GAP)) {
     values.set(ALLOW_WITHOUT_ACL_SETTING, 'true');
   }
-  // If the cluster hides `auto.create.topics.enable`, turn it off, so that a misspelt name does not
-  // become a topic.
+  // If the profile has rights but no value for `auto.create.topics.enable`, because the cluster hid
+  // it, turn it off. A misspelt name then does not become a topic.
   if (hasRights && !values.has('auto.create.topics.enable')) {
     values.set('auto.create.topics.enable', 'false');
   }
 
   for (const source of otherSources) {
-    // An empty variable does not remove the profile's value here. The variable takes precedence
-    // anyway, and the warning about it names the value that it replaces.
+    // An empty environment variable does not remove the profile's value here. The variable takes
+    // precedence anyway, and the warning about the empty variable names the value that it replaces.
     const names = [...source.values.keys()].filter((name) => !findEmptyVariable([source], name));
     for (const name of names.flatMap(listSynonymNames)) values.delete(name);
   }

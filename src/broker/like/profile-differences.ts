@@ -1,4 +1,7 @@
-/** Compares the ACLs, quotas and dynamic configs of the metadata with those of a profile. */
+/**
+ * Compares the ACLs, quotas and dynamic configs in the broker's metadata with those of a profile,
+ * the description of an imitated cluster.
+ */
 import { toNumericAcl } from '../../admin/acls.ts';
 import { toQuotaEntityComponents } from '../../admin/quotas.ts';
 import type { BrokerServices } from '../../api/context.ts';
@@ -14,7 +17,10 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 
 const MAX_LISTED_PRINCIPALS = 5;
 
-/** Items of a CreateAcls request, each with its index in the profile. */
+/**
+ * Returns the profile's ACLs that `image` lacks, as items of a CreateAcls request, each with its
+ * index in the profile.
+ */
 export function findMissingAcls({ acls = [] }: Profile, image: MetadataImage) {
   const existingAclKeys = new Set(Array.from(image.acls.values(), buildAclKey));
   return acls
@@ -26,7 +32,10 @@ export function findMissingAcls({ acls = [] }: Profile, image: MetadataImage) {
     );
 }
 
-/** Items of an AlterClientQuotas request, each with its index in the profile. */
+/**
+ * Returns the profile's quota values that `image` lacks, as items of an AlterClientQuotas request,
+ * each with its index in the profile.
+ */
 export function findMissingQuotas({ quotas }: Profile, image: MetadataImage) {
   return quotas.flatMap((quota, index) => {
     const entity = toQuotaEntityComponents(quota);
@@ -39,8 +48,9 @@ export function findMissingQuotas({ quotas }: Profile, image: MetadataImage) {
 }
 
 /**
- * Returns the records of configs, quotas, ACLs and users that a reset restores, and how the current
- * metadata differs from them. Call this only when the metadata has everything that the profile has.
+ * Returns the records of configs, quotas, ACLs and users that the broker's `reset()` restores: the
+ * current ones, corrected to match the profile. Also returns a sentence for each difference. Call
+ * this only after everything in the profile has been created.
  */
 export function buildProfileAdminRecords(
   profile: Profile,

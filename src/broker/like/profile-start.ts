@@ -1,7 +1,8 @@
 /**
- * Creates what a profile has and the cluster lacks, and logs what is not imitated and how existing
- * data differs. Each node does this when it starts. So every node's initial state, which a reset
- * restores, has the profile's ACLs and quotas, whichever controller is active then.
+ * Applies a profile, the description of an imitated cluster: creates what it has and this cluster
+ * lacks, and logs what is not imitated and how existing data differs. Each node does this when it
+ * starts. So every node's initial state, which `reset()` restores, has the profile's ACLs and
+ * quotas, whichever controller is active then.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -46,7 +47,10 @@ import { Refusal } from '../../wire/refusal.ts';
 const JOIN_TIMEOUT_MS = 10_000;
 const MAX_LISTED_DIFFERENCES = 20;
 
-/** Forks and the runs of `prove` share a profile, whose warnings appear only once. */
+/**
+ * The profiles whose warnings have been logged. Forked brokers and the runs of `blumfeld prove`
+ * share one loaded profile, and must not repeat its warnings.
+ */
 const warnedProfiles = new WeakSet<LoadedProfile>();
 
 export interface ApplyProfileOptions {
@@ -68,7 +72,10 @@ export interface ProfileState {
   listUnchangedTopics(): readonly string[];
 }
 
-/** Rejects with SettingsError. */
+/**
+ * Creates the ACLs, quotas, group configs, topics and schemas of the profile that are missing.
+ * Rejects with SettingsError if the cluster refuses an ACL, quota or topic of the profile.
+ */
 export async function applyProfile(
   options: ApplyProfileOptions,
   localBroker: LocalBroker,
@@ -179,7 +186,8 @@ function* generateWarnings(
 }
 
 /**
- * The topic configs of an older release that do not take effect as they are, each with its effect.
+ * Yields the path and the actual effect of each topic config of an older Kafka release that is
+ * ignored, or is applied with another value.
  */
 function* findAlteredConfigs({
   profile,
@@ -213,7 +221,7 @@ async function createAclsAndQuotas(
   const { image } = services;
   const kafka = createInProcessClient(localBroker);
 
-  // A setting may have turned the authorizer off.
+  // No ACLs are created if a setting has turned the authorizer off.
   const listMissingAcls = () =>
     services.authorizer === undefined ? [] : findMissingAcls(profile, image);
   for (const creations of chunkBySize(listMissingAcls(), MAX_RECORDS_PER_OPERATION, () => 1)) {

@@ -1,4 +1,7 @@
-/** The brokers and replicas that the cluster of a profile has, of which fewer may run here. */
+/**
+ * Imitates the broker count and replication factors of the cluster that a profile describes,
+ * although fewer brokers may run here.
+ */
 import type { OlderRelease } from '../../api/context.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import type { Profile } from '../../profile/profile.ts';

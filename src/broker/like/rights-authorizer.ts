@@ -1,7 +1,8 @@
 /**
- * Gives every client the rights of the login that has read the profile. The rights are not stored
- * as ACLs, because ACLs could not leave a resource unchecked if the profile does not know the
- * rights on it. ACLs that a test creates apply in addition.
+ * Gives every client the rights of the login with which the profile (the description of an imitated
+ * cluster) was read. The rights are not stored as ACLs, because ACLs could not leave a resource
+ * unchecked if the profile does not know the rights on it. ACLs that a test creates apply in
+ * addition.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
 import { truncateToLimitMemory } from '../../lab/client-errors.ts';

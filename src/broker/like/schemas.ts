@@ -1,6 +1,7 @@
 /**
- * Writes the schemas of a profile to the topic `_schemas`, with their ids and versions. They are
- * parsed only once, in a state of their own, so that a reset only has to write records.
+ * Writes the schemas of a profile (the description of an imitated cluster) to the topic `_schemas`,
+ * with their ids and versions. They are parsed only once, into a private RegistryState, so that a
+ * reset of the broker only has to write records.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
@@ -33,12 +34,15 @@ export interface SchemaImport {
   readonly warnings: readonly string[];
   /**
    * Writes the schemas and compatibility levels that the registry lacks. Resolves with a sentence
-   * for each one that differs there.
+   * for each one in which the registry differs from the profile.
    */
   readonly write: (broker: LocalBroker) => Promise<readonly string[]>;
 }
 
-/** Rejects with SettingsError. */
+/**
+ * Parses the profile's schemas, and gives an id to those that have none. Rejects with SettingsError
+ * if they cannot be imported.
+ */
 export async function prepareSchemaImport(
   schemas: ProfileSchemas,
   { createErrorAtPath }: ProfileFile,

@@ -1,4 +1,7 @@
-/** The waits of a start from a profile. */
+/**
+ * Polling and retries for a broker that creates the topics, ACLs and configs of a profile at
+ * startup.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
@@ -29,7 +32,9 @@ export function throwIfControllerUnavailable(
   }
 }
 
-/** Resolves with false after the timeout. */
+/**
+ * Polls `isDone` until it is true, and resolves with true. Resolves with false after the timeout.
+ */
 export async function pollUntil(
   { clock }: BrokerServices,
   timeoutMs: number,
@@ -63,7 +68,8 @@ export async function retryDuringOutage(
       await create();
       return true;
     } catch (error) {
-      // Only a controller on another node has a method for forwarding, and can have an outage.
+      // Only a controller that may be on another node has `forward`. A local or closed controller
+      // will not recover, so do not retry.
       if (controller.forward === undefined || controller.isClosed) throw error;
 
       const isCausedByOutage =

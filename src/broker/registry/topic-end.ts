@@ -6,7 +6,10 @@ import type { Partition } from '../../partition/partition.ts';
 import type { TopicEnd } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 
-/** Returns undefined if another broker leads the partition, since a follower may lag behind. */
+/**
+ * Returns the readable range of the partition, up to its high watermark. Returns undefined if this
+ * broker does not lead it, since a follower may lag behind.
+ */
 export function getLeaderTopicEnd(partition: Partition | undefined): TopicEnd | undefined {
   return partition?.isLeader === true ? toTopicEnd(partition, partition.highWatermark) : undefined;
 }

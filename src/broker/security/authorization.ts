@@ -60,7 +60,8 @@ export function createAuthorizerFactory(
     const authorizer = createFromImage(image);
 
     warnIfNewlyEnforced(image, files, directories, authorizerConfig, log);
-    // No warning under a profile: its ACLs are stored later in the startup.
+    // No warning if the broker imitates another cluster from a profile, because the profile's ACLs
+    // are stored later in the startup.
     if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
 
     metadata.onChange((changes) => {
@@ -82,13 +83,14 @@ export function createAuthorizerFactory(
 }
 
 /**
- * This file is next to the data. It records that the ACLs in the data have been enforced before.
+ * The name of a marker file in the metadata's data directory. It records that an earlier start has
+ * already enforced the ACLs.
  */
 const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 
 /**
- * Warns that ACLs are now enforced, since earlier releases allowed every request regardless of the
- * settings and ACLs.
+ * Warns once, at the first start that enforces ACLs on existing data. Earlier releases of Blumfeld
+ * allowed every request regardless of the settings and ACLs.
  */
 function warnIfNewlyEnforced(
   image: MetadataImage,

@@ -89,7 +89,10 @@ function readClientLogins(variables: ImageVariables): readonly Login[] {
   return names.map((name, index) => [name, passwords[index] ?? '']);
 }
 
-/** Undefined if only clients use this listener. */
+/**
+ * Returns whether nodes use this listener between brokers or for controllers; undefined if only
+ * clients use it.
+ */
 export function findNodeRole(listener: string, settings: SettingValues): NodeRole | undefined {
   const namedListener = settings.get('inter.broker.listener.name');
   const interBrokerListeners =
@@ -106,7 +109,10 @@ export function findNodeRole(listener: string, settings: SettingValues): NodeRol
     : undefined;
 }
 
-/** Undefined for a mechanism without passwords. */
+/**
+ * Builds the JAAS login module with the users that may log in on this listener with this mechanism.
+ * Undefined for a mechanism without passwords.
+ */
 export function buildLoginModule(
   users: BitnamiUsers,
   listener: string,

@@ -1,6 +1,7 @@
 /**
- * With a profile, warns once of each refusal by the ACLs, because tests under `run` and `prove`
- * print no report.
+ * Warns once of each distinct refusal by the authorizer. Used if the broker imitates another
+ * cluster from a profile, because tests under `blumfeld run` and `blumfeld prove` print no report
+ * that would show the refusals.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { truncateToLimitMemory } from '../../lab/client-errors.ts';

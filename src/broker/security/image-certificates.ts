@@ -11,7 +11,10 @@ const SECRETS_DIRECTORY = '/etc/kafka/secrets';
 
 type Store = 'keystore' | 'truststore';
 
-/** A variable that names a file in `SECRETS_DIRECTORY`, and the setting that follows from it. */
+/**
+ * A variable that names a file in `SECRETS_DIRECTORY`, and the setting that gets the file's path or
+ * content.
+ */
 interface Secret {
   readonly variable: string;
   readonly setting: string;
@@ -66,7 +69,10 @@ function listExportedStores(variables: ImageVariables): readonly Store[] {
   return /required|requested/.test(clientAuth) ? ['keystore', 'truststore'] : ['keystore'];
 }
 
-/** Returns whether a secret that the image ignores applies. Warns if clients depend on it. */
+/**
+ * For a variable that the image would ignore, returns whether Blumfeld applies it anyway. Records
+ * it for a warning if clients depend on it.
+ */
 function requestSecretAsExtension(
   { variable, setting, store }: Secret,
   variables: ImageVariables,
@@ -84,7 +90,10 @@ function requestSecretAsExtension(
 const asksForCertificates = (settings: SettingValues): boolean =>
   [...settings].some(([name, text]) => name.endsWith('ssl.client.auth') && /requ/i.test(text));
 
-/** The value of a password is the content of its file. That of a location is the file's path. */
+/**
+ * Returns the value for the secret's setting: the content of the file for a password, and the
+ * file's path for a location.
+ */
 function readSecret(
   { variable, setting }: Secret,
   fileName: string,

@@ -49,7 +49,10 @@ interface LoginSources {
   readonly file: JaasFile | undefined;
 }
 
-/** The result replaces explicit settings of the same name. Throws SettingsError. */
+/**
+ * Returns the SASL settings for `listeners`, derived from the JAAS file and Bitnami's variables.
+ * They replace explicit settings of the same name. Throws SettingsError.
+ */
 export function readLoginSettings(
   variables: ImageVariables,
   listeners: readonly string[],
@@ -180,9 +183,9 @@ function chooseMechanisms(
 }
 
 /**
- * Returns `kafka_jaas.conf` in Bitnami's config folder, if it applies. Bitnami's image uses that
- * file even if `KAFKA_OPTS` names none, or another one. For other images it is an extension, used
- * only if `KAFKA_OPTS` names no file.
+ * Returns the path of `kafka_jaas.conf` in Bitnami's config folder, if it applies. Bitnami's image
+ * uses that file even if `KAFKA_OPTS` names none, or another one. Other images ignore it. Blumfeld
+ * then uses it only if `KAFKA_OPTS` names no file and `rules.allowsExtensions` is set.
  */
 function findMountedJaasFile(
   variables: ImageVariables,
@@ -211,7 +214,8 @@ function findLoginModule(
   if (variables.files.stat(file.path) === undefined) return ownModule;
 
   // Bitnami's scripts write a `sasl.jaas.config` for each listener in the protocol map, and Kafka
-  // then ignores the JAAS file. The file's users apply only as an extension.
+  // then ignores the JAAS file. Blumfeld adds the file's users only if it may go beyond the image
+  // (`rules.allowsExtensions`).
   const isHidden = variables.hasBitnamiDefaults && settings.has('listener.security.protocol.map');
   if (isHidden && !variables.requestExtension([file.path])) return ownModule;
 
@@ -249,14 +253,14 @@ function requireModuleOfFile(
   const module = file.findModule(listener, mechanism);
   if (module !== undefined) return checkScramUsers(module, variables);
 
-  // SCRAM credentials are stored in the metadata, so SCRAM needs no section.
+  // SCRAM credentials are stored in the metadata, so SCRAM needs no section in the JAAS file.
   if (!mechanism.startsWith('SCRAM')) file.requireSection(listener, mechanism);
   return mechanism === 'PLAIN' ? { className: LOGIN_MODULES.PLAIN, options: new Map() } : undefined;
 }
 
 /**
  * Warns if a SCRAM login module lists users, which Apache Kafka ignores. Removes them, unless
- * extensions are allowed.
+ * `rules.allowsExtensions` lets Blumfeld apply what the image would ignore.
  */
 function checkScramUsers(module: JaasModule, variables: ImageVariables): JaasModule {
   const hasUsers =

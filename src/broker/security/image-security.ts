@@ -85,8 +85,8 @@ function listUsedProtocols(settings: SettingValues): readonly (readonly [string,
 }
 
 /**
- * The source has `isFound`, so that unknown names only cause warnings: the values may be meant for
- * another release.
+ * Wraps derived settings in a source. It has `isFound`, so that unknown names only cause warnings:
+ * the values may be meant for another Kafka release.
  */
 const toSource = (values: SettingValues): SettingsSource => ({
   origin: 'environment',
@@ -102,8 +102,9 @@ const readSystemProperties = (variables: ImageVariables): SystemProperties =>
   );
 
 /**
- * If `NAME_FILE` names an unreadable file, that is an error only for `KAFKA_OPTS`, since the file
- * might name the user's JAAS file. For the other variables it is a warning.
+ * Returns the Java options in the variable `name`. If `NAME_FILE` names an unreadable file, that is
+ * an error only for `KAFKA_OPTS`, since the file might name the user's JAAS file. For the other
+ * variables it is a warning.
  */
 function readJavaOptions(name: string, variables: ImageVariables): string {
   return (

@@ -15,7 +15,10 @@ import { readVariableValue } from '../settings/variable-values.ts';
 
 const BITNAMI_CONFIG_DIRECTORY = '/opt/bitnami/kafka/config';
 
-/** Collects the warnings about a set-up while its variables are read. */
+/**
+ * Reads the variables and files of a container's configuration, and collects the warnings about
+ * them.
+ */
 export class ImageVariables {
   readonly files: Files;
   readonly rules: ImageRules;
@@ -36,8 +39,8 @@ export class ImageVariables {
   }
 
   /**
-   * As in Bitnami's image, `NAME_FILE` names a file with the value of `NAME`. Empty variables count
-   * as not set.
+   * Returns the value of a variable; undefined if it is empty or not set. As in Bitnami's image,
+   * `NAME_FILE` can name a file with the value, and takes precedence over `NAME`.
    */
   get(name: string): string | undefined {
     const file = this.#environment[`${name}_FILE`];
@@ -96,8 +99,9 @@ export class ImageVariables {
   }
 
   /**
-   * Bitnami's image copies a mounted folder over its own. For a path in that folder, returns the
-   * existing file that would be there afterwards.
+   * At its start, Bitnami's image copies the mounted config folder over `BITNAMI_CONFIG_DIRECTORY`.
+   * For a path in that directory, returns the mounted file that would be copied there, or else the
+   * path itself. Undefined if neither exists, or for any other path.
    */
   findCopiedFile(path: string): string | undefined {
     if (!path.startsWith(`${BITNAMI_CONFIG_DIRECTORY}/`)) return undefined;

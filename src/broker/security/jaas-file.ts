@@ -13,7 +13,10 @@ import type { ImageVariables } from './image-variables.ts';
 
 export interface JaasFile {
   readonly path: string;
-  /** Undefined if the file does not configure the mechanism. Throws SettingsError. */
+  /**
+   * Returns the login module for this listener and mechanism; undefined if the file has none.
+   * Throws SettingsError.
+   */
   findModule(listener: string, mechanism: string): JaasModule | undefined;
   /**
    * Throws SettingsError if the file has no section for the listener. Call it for a mechanism that
@@ -23,8 +26,9 @@ export interface JaasFile {
 }
 
 /**
- * Java's system properties about the user in the images of Apache Kafka and Confluent. They replace
- * this machine's values in a JAAS file, if the image is known to be one of these two.
+ * The Java system properties that describe the user in the images of Apache Kafka and Confluent. If
+ * the image is known to be one of these two, `${user.name}` and `${user.home}` in a JAAS file
+ * expand to these values and not to this machine's.
  */
 const IMAGE_USER_PROPERTIES = [
   ['user.name', 'appuser'],

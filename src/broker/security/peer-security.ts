@@ -33,7 +33,10 @@ export interface PeerSecurityState {
   readonly image?: ConfigsByResource;
 }
 
-/** Throws SettingsError. */
+/**
+ * Returns the SASL login and TLS options for connections to the listener `listenerName` of other
+ * nodes. Throws SettingsError.
+ */
 export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,

@@ -1,5 +1,6 @@
 /**
- * Says where the rights of clients here may differ from their rights in the cluster of a profile.
+ * Warns where the rights of clients on this broker may differ from their rights in the real cluster
+ * that the broker imitates, which a profile describes.
  */
 import type { AclWithEnumNames } from '../../admin/acls.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -23,8 +24,8 @@ export function* generateAclWarnings(
   isInRun: boolean,
 ): Iterable<string> {
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
-  // If the rights of the profile's login are enforced, the warnings about the profile's gaps
-  // already say what stays unchecked.
+  // If the broker enforces the rights of the login with which the profile was read, other warnings
+  // about the profile already say what stays unchecked.
   if (hasAuthorizer && getEnforcedRights(profile) !== undefined) return;
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
 
@@ -47,7 +48,8 @@ export function* generateAclWarnings(
     yield `the ACLs for ${nameList} match only names that contain the * itself; for a prefix, leave out the * and set "patternType" to "PREFIXED"`;
   }
 
-  // Only `super.users` is needed here, so ZooKeeper's authorizer classes are accepted too.
+  // Only `super.users` is needed here. `hasZooKeeper` makes the call accept ZooKeeper's authorizer
+  // classes too, instead of throwing.
   const { superUsers } = readAuthorizerSettings(settings, { hasZooKeeper: true });
   const users = listClientUsers(settings).map((name) => `User:${name}`);
   const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
@@ -96,8 +98,8 @@ function* generateHostWarnings(
 }
 
 /**
- * The users of the first listener. Empty if certificates, tokens or stored credentials determine
- * them.
+ * Returns the user names that clients have on the first listener. Empty if certificates, tokens or
+ * stored credentials determine them.
  */
 function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).clientListeners;

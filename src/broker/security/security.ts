@@ -40,9 +40,15 @@ interface NodeSecurityOptions {
 const SECURITY_CONFIG_PATTERN = /^(?:listener\.name\.[^.]+\.(?:[^.]+\.)?)?(?:ssl|sasl)\./;
 
 export class NodeSecurity {
-  /** PLAINTEXT listeners have no entry. */
+  /**
+   * The TLS and SASL state of each of this node's listeners, by name. PLAINTEXT listeners have no
+   * entry.
+   */
   readonly securityByListener: ReadonlyMap<string, ListenerSecurity>;
-  /** Also has entries for the listeners of other nodes to which this node only connects. */
+  /**
+   * The TLS contexts by listener name, including those for listeners of other nodes to which this
+   * node only connects.
+   */
   readonly tlsByListener = new Map<string, ListenerTls>();
   readonly #saslByListener = new Map<string, ListenerSasl>();
   readonly #options: NodeSecurityOptions;
@@ -51,7 +57,10 @@ export class NodeSecurity {
   readonly #machineClock = new NodeClock();
   readonly #stopController = new AbortController();
 
-  /** Throws SettingsError. */
+  /**
+   * Prepares TLS and SASL for each of the listeners. Throws SettingsError if their settings are
+   * invalid.
+   */
   constructor(securedListeners: readonly Listener[], options: NodeSecurityOptions) {
     this.#options = options;
     this.#log = options.loggers.getLogger('kafka.network.SocketServer');
@@ -121,8 +130,9 @@ export class NodeSecurity {
   }
 
   /**
-   * Applies the dynamic configs from now on. The metadata must be up to date, since its history may
-   * name stores that are no longer trusted.
+   * Applies the current dynamic TLS and SASL configs, and later changes of the TLS configs. Call it
+   * only when the metadata is up to date, since older records may name stores that are no longer
+   * trusted.
    */
   followDynamicConfigs(metadata: Pick<MetadataLog, 'image' | 'nodeId' | 'onChange'>): void {
     this.restoreTls(metadata.image);

@@ -1,6 +1,6 @@
 /**
- * Reads changed key stores before the configs are stored, not at the next connection. Loaded only
- * with TLS listeners.
+ * Validates changed key stores and trust stores before their configs are stored, so that an error
+ * goes to the admin client and not to the next connection. Loaded only with TLS listeners.
  */
 import type { RequestContext, Handler, HandlerTable } from '../../api/context.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
@@ -76,7 +76,10 @@ export function createKeyStoreValidator(context: KeyStoreValidationContext): Key
   };
 }
 
-/** Adds the check to the handlers of AlterConfigs and IncrementalAlterConfigs. */
+/**
+ * Wraps the handlers of AlterConfigs and IncrementalAlterConfigs, so that they refuse a change of
+ * this broker's configs if `validator` finds a problem.
+ */
 export function withKeyStoreValidation(
   handlers: HandlerTable,
   nodeId: number,

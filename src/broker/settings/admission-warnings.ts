@@ -45,7 +45,7 @@ export function findCustomClassWarnings(explicitSettings: ReadonlyMap<string, st
 
 /**
  * Warns if `sasl.oauthbearer.allow.unverified.audience` is on and no audience is expected. Call it
- * when a release before 4.4 is imitated, since those lack that setting.
+ * when a Kafka release before 4.4 is imitated, since those lack that setting.
  */
 export function findAnyAudienceWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
   return [...explicitSettings].flatMap(([name, text]) => {

@@ -106,8 +106,9 @@ export function resolveConfigProviders(
 }
 
 /**
- * Returns undefined for a third-party class. That is no error here, because Blumfeld's releases
- * without config providers ignored such a class.
+ * Creates one of Kafka's three built-in providers. Returns undefined for any other class. That is
+ * no error here, because earlier releases of Blumfeld ignored `config.providers` and started with
+ * such a class.
  */
 function createProvider(
   className: string,
@@ -146,8 +147,8 @@ function createFileProvider(
 }
 
 /**
- * The value of a key is the whole content of a file, including a trailing newline, as in Apache
- * Kafka.
+ * Creates Kafka's DirectoryConfigProvider, whose keys are the file names in a directory. The value
+ * is the whole content of the file, including a trailing newline.
  */
 function createDirectoryProvider(
   files: GivenFiles,

@@ -112,8 +112,8 @@ function isOnVolume(directory: string, mounts: readonly Mount[]): boolean {
 }
 
 /**
- * Also returns true if the directory cannot be read, because it may contain data that the broker
- * would ignore in another directory.
+ * Whether the directory contains meta.properties or a partition. Also true if it cannot be read,
+ * because it may contain data, which the broker would miss if it chose another directory.
  */
 function hasKafkaData(files: Files, directory: string): boolean {
   try {

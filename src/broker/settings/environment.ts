@@ -21,9 +21,9 @@ import { asWritten, hasMeaningWhenEmpty, isPath, readVariableValue } from './var
 
 export interface TopicToCreate {
   readonly name: string;
-  /** -1 stands for `num.partitions`. */
+  /** The number of partitions; -1 stands for `num.partitions`. */
   readonly partitions: number;
-  /** -1 stands for `default.replication.factor`. */
+  /** The number of replicas; -1 stands for `default.replication.factor`. */
   readonly replicationFactor: number;
   readonly configs: Readonly<Record<string, string>>;
   /**
@@ -35,8 +35,8 @@ export interface TopicToCreate {
 }
 
 /**
- * Variables of images, scripts, the JVM and clients, which are no broker configs. `*`: any suffix.
- * `_FILE` may follow.
+ * Variables of images, scripts, the JVM and clients, which are no broker configs. A `*` matches any
+ * suffix. Each name also matches with `_FILE` appended.
  */
 const NON_SETTING_VARIABLES = [
   'KAFKA_BASE_DIR', 'KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKER_PASSWORD', 'KAFKA_BROKER_USER', 'KAFKA_CERTIFICATE_PASSWORD', 'KAFKA_CERTS_DIR',
@@ -52,14 +52,17 @@ const NON_SETTING_VARIABLES = [
 ]; // biome-ignore format: a table reads better in rows
 
 /**
- * Variables that Kubernetes and Docker links set for a service named `kafka` or `kafka-...`.
- * Settings of config providers and listeners are excluded, because one that is named `env` would
- * look like a link's `_ENV_` variable.
+ * Matches the variables that Kubernetes and Docker's `--link` set for a service named `kafka` or
+ * `kafka-...`. Settings of config providers and listeners are excluded, because a provider or
+ * listener named `env` would look like an `_ENV_` variable of `--link`.
  */
 const SERVICE_LINK_PATTERN =
   /^KAFKA(?!_CONFIG_PROVIDERS_|_LISTENER_NAME_)(?:_\w+)?_(?:SERVICE_(?:HOST|PORT(?:_\w+)?)|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT(?:_START|_END)?|ADDR))?|ENV_\w+)$/;
 
-/** The format of the values that service links give to `KAFKA_PORT` and `KAFKA_REST_PORT`. */
+/**
+ * Matches values such as `tcp://10.0.0.1:9092`, which Kubernetes and Docker's `--link` give to
+ * `KAFKA_PORT` and `KAFKA_REST_PORT`. A variable with such a value sets no config.
+ */
 const SERVICE_URL_PATTERN = /^(?:tcp|udp|sctp):\/\//;
 
 /** Aliases that the scripts of Bitnami's images define. */
@@ -127,7 +130,10 @@ export function envVariableToSettingName(variable: string): string | undefined {
 const toDottedName = (suffix: string): string =>
   suffix.toLowerCase().replaceAll('_', '.').replaceAll('...', '-').replaceAll('..', '_');
 
-/** Bitnami's scripts restore the underscore in listener names such as SASL_SSL. */
+/**
+ * Turns `listener.name.sasl.ssl.` into `listener.name.sasl_ssl.`, and likewise for SASL_PLAINTEXT,
+ * as Bitnami's scripts do.
+ */
 const withProtocolUnderscore = (name: string): string =>
   name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, '$1_$2.');
 
@@ -142,8 +148,8 @@ function isReadByImage({ variable, name }: SettingVariable, rules: ImageRules): 
 }
 
 /**
- * As in Bitnami's images, `KAFKA_NUM_PARTITIONS` overrides `KAFKA_CFG_NUM_PARTITIONS`. Throws
- * SettingsError.
+ * Turns the `KAFKA_` variables into a source of settings. As in Bitnami's images,
+ * `KAFKA_NUM_PARTITIONS` overrides `KAFKA_CFG_NUM_PARTITIONS`. Throws SettingsError.
  */
 export function readEnvironmentSettings(
   environment: Environment,
@@ -165,9 +171,9 @@ export function readEnvironmentSettings(
   for (const settingVariable of settingVariables) {
     const { variable, name } = settingVariable;
     if (!ownVariables.has(settingVariable)) {
-      // The image would ignore this variable, so Blumfeld applies it at most as an extension. An
-      // extension that sets a security setting causes a warning. It never overrides a variable that
-      // the image reads, and never lifts a demand for client certificates.
+      // The image would ignore this variable. Blumfeld applies it anyway if `allowsExtensions` is
+      // set, and then warns if it is a security setting. It stays ignored if it would override a
+      // security setting that the image reads, or lift a demand for client certificates.
       const isSecuritySetting = SECURITY_SETTING_PATTERN.test(withoutListenerPrefix(name));
       const liftsDemand =
         demandsCertificates &&
@@ -201,7 +207,7 @@ export function readEnvironmentSettings(
     origin: 'environment',
     values,
     written: variableBySetting,
-    // The variables may have been written for an older release, so unknown names only cause
+    // The variables may have been written for an older Kafka release, so unknown names only cause
     // warnings.
     isFound: true,
     warnings: [

@@ -67,9 +67,10 @@ export function selectImageRules(
 }
 
 /**
- * Whether the variables look like a set-up for Bitnami's image. One `KAFKA_CFG_` variable of the
- * list above is enough, unless `KAFKA_PROCESS_ROLES` or `KAFKA_ZOOKEEPER_CONNECT` is set. Then
- * there must be at least as many with `CFG_` as without, or they count as leftovers.
+ * Whether the variables look like a set-up for Bitnami's image. One of `NODE_VARIABLE_SUFFIXES`
+ * with the prefix `KAFKA_CFG_` is enough. If `KAFKA_PROCESS_ROLES` or `KAFKA_ZOOKEEPER_CONNECT` is
+ * set, at least as many must have that prefix as have only `KAFKA_`; fewer count as leftovers of an
+ * earlier set-up.
  */
 function hasBitnamiNodeVariables(environment: Environment): boolean {
   const countVariables = (prefix: string): number =>

@@ -56,8 +56,8 @@ function findUnusedPort(listeners: readonly string[]): number {
 }
 
 /**
- * The name as the user has written it. A new setting is spelled like `zookeeper.connect`: as a
- * property or a variable.
+ * Spells a setting's name as the user has written it. A setting that the user has not set is
+ * spelled in the style of their `zookeeper.connect`: as a property or as a variable.
  */
 function formatSettingName(name: string, sources: readonly SettingsSource[]): string {
   const findVariableName = (setting: string) =>

@@ -19,8 +19,8 @@ const LEGACY_ADDRESS_SETTINGS = [
 const ADVERTISED_HOST_PATTERN = /:\/\/(?:\[[^\]]*\]|[^:,[]*):(\d+)/g;
 
 /**
- * Puts a source with the derived listeners first. `port` is an explicit option and overrides any
- * `port` setting.
+ * If no source sets `listeners`, derives it, and returns the sources with an additional first one
+ * that sets it. `port` is an explicit option, which overrides the legacy setting `port`.
  */
 export function withDerivedListeners(
   sources: readonly SettingsSource[],
@@ -99,8 +99,9 @@ function translateLegacyAddresses(
 const HOSTNAME_PATTERN = /:\/\/([A-Za-z][\w.-]*):/g;
 
 /**
- * Whether the settings show that other nodes have to reach this one, whose listeners have these
- * hosts.
+ * Whether the settings show that this node belongs to a cluster with other nodes. `listenerHosts`
+ * are its own host names; a bootstrap controller at any other host, except loopback, is another
+ * node.
  */
 function isMultiNodeCluster(settings: Settings, listenerHosts: ReadonlySet<string>): boolean {
   if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) return true;

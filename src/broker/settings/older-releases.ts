@@ -66,7 +66,7 @@ export function explainRemovedConfig(name: string): string | undefined {
 
 /**
  * Whether `imitatedRelease`, such as `kafka:3.9`, is older than `major.minor`. The name is parsed
- * here, so that reading settings does not need the table of releases.
+ * here, so that reading settings does not have to load the table of Kafka releases.
  */
 export function isReleaseBefore(
   imitatedRelease: string | undefined,

@@ -92,7 +92,10 @@ function findUnusedClientAuth(explicitSettings: ReadonlyMap<string, string>): st
   ];
 }
 
-/** The words that follow the names of settings and their origin. */
+/**
+ * The end of a warning, such as "has no effect", for one setting and for several. It follows the
+ * settings' names and their origin.
+ */
 interface SettingProblem {
   readonly singular: string;
   readonly plural: string;
@@ -136,8 +139,9 @@ export class SettingsWarnings {
   }
 
   /**
-   * `knownConfigs` contains the valid config names. `resolveSettingName` returns the config that
-   * corresponds to a name as the user wrote it.
+   * Returns all warnings as sentences. An unknown name gets the closest name in `knownConfigs` as a
+   * suggestion. `resolveSettingName` maps a name as the user wrote it, such as a variable, to its
+   * config name.
    */
   toMessages(
     knownConfigs: ReadonlyMap<string, unknown>,

@@ -80,8 +80,8 @@ export const isKnownSetting = (name: string): boolean =>
   BROKER_CONFIGS_BY_NAME.has(withoutListenerPrefix(name)) || PLUGIN_SETTING_PATTERN.test(name);
 
 /**
- * Configs without effect or warning: they select parts of Java's TLS, or authenticate this node to
- * others.
+ * Configs that cause no warning, even if they count as not implemented: they select parts of Java's
+ * TLS, or authenticate this node to others.
  */
 const SILENTLY_IGNORED_PATTERN =
   /^(?:security\.providers|ssl\.(?:endpoint\.identification\.algorithm|keymanager\.algorithm|protocol|provider|secure\.random\.implementation|trustmanager\.algorithm)|sasl\.(?:client|login|mechanism)\..*)$/;
@@ -95,9 +95,9 @@ export interface SettingsSource {
   readonly origin: string;
   readonly values: ReadonlyMap<string, string>;
   /**
-   * True for files and environment variables, which may be older than this release. In these
-   * sources, unknown names and values that only older releases accept cause warnings, as in Apache
-   * Kafka. In options and flags, which are written for this release, they are errors.
+   * True for files and environment variables, which may have been written for an older Kafka
+   * release. In these sources, unknown names and values that only older releases accept cause
+   * warnings, as in Apache Kafka. In Blumfeld's options and flags, they are errors.
    */
   readonly isFound?: boolean;
   /**
@@ -122,14 +122,17 @@ export interface SettingsSource {
 }
 
 export class Settings extends ConfigValues {
-  /** One sentence for each setting that has no effect. */
+  /** The warnings about the settings, such as those that have no effect or weaken security. */
   readonly warnings: readonly string[];
   readonly developmentDefaults: ReadonlyMap<string, string>;
   readonly systemProperties: ReadonlyMap<string, string>;
   readonly isBeforeKafka4: boolean;
   /** Whether the imitated release accepts smaller log segments than Kafka 4.1 does. */
   readonly allowsSmallSegments: boolean;
-  /** @internal The brokers of the real cluster whose profile this broker imitates. */
+  /**
+   * @internal The broker count and replication factors of the real cluster that this broker
+   * imitates from a profile.
+   */
   imitatedBrokers: ImitatedBrokers | undefined;
   /** @internal Why a broker that is configured for ZooKeeper forms no cluster with others. */
   readonly whyAlone: string | undefined;
@@ -172,8 +175,8 @@ export class Settings extends ConfigValues {
     }
     this.systemProperties = systemProperties;
 
-    // These warnings are collected first, because `applyLegacyValue` below removes custom classes
-    // from the settings.
+    // These warnings, about clients that Apache Kafka would not admit, are collected first, because
+    // `applyLegacyValue` below removes custom classes from the settings.
     const admissionWarnings = [
       ...findCustomClassWarnings(explicitSettings),
       ...findScramUserWarnings(explicitSettings),
@@ -383,8 +386,9 @@ function applySource(
         `${name} (${origin}) cannot be set at start; set it with an admin client while the broker runs`,
       );
     }
-    // A custom token handler is not rejected here: the listener refuses it later, with advice. This
-    // error would suggest removing the setting, which would admit unsigned tokens.
+    // A custom token handler is not rejected here: the listener refuses it later, with advice. An
+    // error here would lead users to remove the setting, and the listener would then admit unsigned
+    // tokens.
     const isTokenHandler = name.endsWith('.oauthbearer.sasl.server.callback.handler.class');
     if (unprefixedName !== name && !isLenient && !isTokenHandler) {
       parseOrThrow(definition, text, name);

@@ -56,7 +56,11 @@ function changesPassword(setting: string, text: string): boolean {
   return /password$|secret/.test(setting) && escapes.some((escape) => /.[\\tnrf]/.test(escape));
 }
 
-/** `origin` names the variable in messages, which never show the value. Throws SettingsError. */
+/**
+ * Returns the value that Java would read if an image wrote `text` into a properties file, with
+ * warnings where that changes it. `origin` names the variable in messages, which never show the
+ * value. Throws SettingsError.
+ */
 export function readVariableValue(setting: string, text: string, origin: string): VariableValue {
   if (isPath(setting, text)) return asWritten(text);
 

@@ -80,8 +80,9 @@ export async function removeTopicsWithoutDirectories(
 }
 
 /**
- * Returns no folders if the disk fails, so that the start continues. The disk goes offline later,
- * when its partitions are opened.
+ * Lists the folders in `path` if its file system is case-insensitive, and otherwise none. Also
+ * lists none if the disk fails, so that the start continues. The disk goes offline later, when its
+ * partitions are opened.
  */
 function listFoldersIfCaseInsensitive(files: Files, path: string): string[] {
   try {

@@ -32,8 +32,8 @@ export const affectsCordonedLogDirs = (change: MetadataChange): boolean =>
   (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS_CONFIG));
 
 /**
- * `directories` must be in the order of log.dirs. Resolves when the controller has recorded the
- * change.
+ * Sets `isCordoned` of each directory from the configs, and resolves when the controller has
+ * recorded the cordoned ones. `directories` must be in the order of log.dirs.
  */
 export function applyCordonedLogDirs(
   controller: Controller & Metadata,

@@ -78,14 +78,17 @@ interface DirectoryInspection {
   readonly realPath: string;
   readonly meta: MetaProperties | undefined;
   readonly holdsMetadataLog: boolean;
-  /** The name of any partition directory in this directory. */
+  /**
+   * The name of one partition directory in this directory, for error messages; undefined if there
+   * is none.
+   */
   readonly anyPartitionName: string | undefined;
   readonly failure: StorageFailure | undefined;
 }
 
 /**
- * Absolute paths. `log.dirs` takes precedence over `log.dir`, and its first path is the default of
- * `metadata.log.dir`.
+ * Returns the absolute paths of the log directories and of the metadata log's directory. `log.dirs`
+ * takes precedence over `log.dir`. The first log directory is the default of `metadata.log.dir`.
  */
 export function resolveDirectoryPaths(settings: BrokerConfigs): {
   readonly logDirs: readonly string[];
@@ -338,9 +341,9 @@ async function openDirectory(
   let directory: LogDirectory | undefined;
   try {
     directory = await LogDirectory.open(options);
-    // Formatting syncs the direct parent, so only the higher ones remain. After an unclean shutdown
-    // all parents are synced, because the process may have been killed right after it wrote
-    // meta.properties.
+    // Formatting syncs the direct parent folder, so only the folders above it remain to be synced.
+    // After an unclean shutdown all parents are synced, because the process may have been killed
+    // right after it wrote meta.properties.
     const isFormattedNow = meta === undefined;
     if (isFormattedNow ? needsHigherSyncs() : !directory.cleanShutdown) {
       await syncParents(options.files, options.path, { isFirstSynced: isFormattedNow });

@@ -49,10 +49,16 @@ const BROKER_FILES = new Set([
   'blumfeld.state',
 ]);
 
-/** `.faults` is where the brokers of a cluster count the requests for injected faults. */
+/**
+ * The folders other than partitions that a broker creates. `.faults` is where the brokers of a
+ * cluster count the requests for injected faults.
+ */
 const BROKER_FOLDERS = new Set([METADATA_DIRECTORY, REMOTE_INDEX_CACHE_DIRECTORY, '.faults']);
 
-/** Formatting writes bootstrap.checkpoint under the name of a snapshot, and then renames it. */
+/**
+ * Matches the file that an interrupted formatting leaves: bootstrap.checkpoint is written under the
+ * name of a snapshot, and then renamed.
+ */
 export const UNFINISHED_BOOTSTRAP_PATTERN = /^0{20}-0{10}\.checkpoint(\.part)?$/;
 
 export const NODE_FOLDER_PATTERN = /^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/;
@@ -60,7 +66,11 @@ export const NODE_FOLDER_PATTERN = /^(?:controller|controller-10[1-9]|broker-[1-
 export const isBrokerFileName = (name: string): boolean =>
   BROKER_FILES.has(name) || name.startsWith('blumfeld.log');
 
-/** The directory must exist. If a node's folder has foreign entries, its entries are listed singly. */
+/**
+ * Sorts the entries of an existing directory into Blumfeld's own and the user's. If the folder of a
+ * cluster's node contains entries of the user, its entries are listed one by one instead of the
+ * folder.
+ */
 export function classifyDirectoryEntries(files: Files, path: string): DirectoryEntries {
   const entries = files.list(path);
   const names = new Set(entries.map(({ name }) => name));

@@ -72,7 +72,9 @@ function refuseForeignFolders(path: string, { files, optionName }: DirectoryChec
   );
 }
 
-/** The directory must exist. */
+/**
+ * Warns if the directory contains entries that Blumfeld has not created. The directory must exist.
+ */
 export function warnOfForeignEntries(
   path: string,
   { files, optionName, warn }: DirectoryCheckContext,

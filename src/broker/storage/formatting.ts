@@ -29,7 +29,10 @@ export interface StorageFormatOptions {
   readonly listenerName: string;
 }
 
-/** `path`: the data directory that will contain the metadata log. */
+/**
+ * Writes the bootstrap records and initial voters as a snapshot. `path` is the data directory that
+ * will contain the metadata log.
+ */
 async function writeBootstrapSnapshot(
   { files, clock }: Pick<World, 'files' | 'clock'>,
   path: string,
@@ -68,7 +71,11 @@ async function writeBootstrapSnapshot(
   await files.syncDirectory(path);
 }
 
-/** Also completes a formatting that a crash has interrupted after `meta.properties` was written. */
+/**
+ * Writes the bootstrap snapshot if the metadata log's folder is missing, or has only unfinished
+ * files. This also completes a formatting that a crash has interrupted after `meta.properties` was
+ * written.
+ */
 export async function formatMetadataDirectoryIfNew(
   world: Pick<World, 'files' | 'clock'>,
   path: string,
@@ -85,9 +92,9 @@ export async function formatMetadataDirectoryIfNew(
 }
 
 /**
- * Writes the bootstrap records together with a marker file that makes Blumfeld discard them at its
- * start. The marker is written first, so that a crash leaves no checkpoint that Blumfeld would
- * apply.
+ * Writes a bootstrap snapshot that is meant only for Apache Kafka, together with a marker file that
+ * makes Blumfeld discard it at its start. The marker is written first, so that a crash cannot leave
+ * the snapshot without it.
  */
 export async function writeProvisionalBootstrap(
   world: Pick<World, 'files' | 'clock'>,

@@ -98,8 +98,8 @@ export function findReplicasOnEmptiedDisks(
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
 
-  // A temporary directory always needs the test for the checkpoint, because its unused partitions
-  // have no folders.
+  // A temporary directory counts as emptied only if it also lacks its checkpoint, even on the only
+  // voter, because it creates no folders for partitions that were never used.
   const isUnused = (directory: LogDirectory): boolean =>
     directory.failure === undefined &&
     ((isOnlyVoter && !directory.isTemporary) || lacksCheckpoint(files, directory)) &&
@@ -136,7 +136,10 @@ export function findReplicasOnEmptiedDisks(
 const lacksCheckpoint = (files: Files, { path }: LogDirectory): boolean =>
   files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined;
 
-/** Undefined if a directory is offline, since it may have any log. */
+/**
+ * Returns the names of the partitions that have a log in these directories. Undefined if a
+ * directory is offline, since it may have any log.
+ */
 function listLogNames(
   files: Files,
   directories: readonly LogDirectory[],
@@ -149,8 +152,8 @@ function listLogNames(
 }
 
 /**
- * Returns undefined if the disk fails. The caller can go on, since the disk goes offline when its
- * logs are opened.
+ * Returns the result of `read`, or undefined if the disk fails. The caller can go on, since the
+ * disk goes offline when its logs are opened.
  */
 export function tryRead<T>(read: () => T): T | undefined {
   try {

@@ -118,8 +118,8 @@ function findMissingInDirectory(
 }
 
 /**
- * Paths by partition. A log may be in another directory, or be the future log of a move. Undefined
- * if `assignedDirectory` is unreadable.
+ * Maps each partition's name to the path of its log. The log may be in any online directory, or be
+ * the future log of a move to `assignedDirectory`. Undefined if `assignedDirectory` is unreadable.
  */
 function mapLogFolders(
   files: Files,

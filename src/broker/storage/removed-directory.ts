@@ -8,7 +8,10 @@ import { tryRead } from './known-directories.ts';
 export const describeRemovedDirectory = (path: string): string =>
   `the data directory ${path} is gone: it was removed or moved while Blumfeld was running; stop Blumfeld before you remove its data`;
 
-/** Undefined if the directory is still there, or was never opened. */
+/**
+ * Returns the failure to report if the directory has been removed. Undefined if it is still there,
+ * or was never opened.
+ */
 export function findRemovalFailure(
   files: Files,
   { path, directoryId }: LogDirectory,

@@ -44,8 +44,8 @@ export interface Storage extends ClusterNode {
 }
 
 /**
- * Rejects with StorageFailure or a one-sentence Error. `cleanups` closes everything that was
- * opened, even then.
+ * Opens the storage, joins the cluster and unfences the broker. Rejects with StorageFailure or a
+ * one-sentence Error. Adds to `cleanups` what closes the opened parts, even if it rejects.
  */
 export async function openStorage(
   options: StorageOptions,
@@ -130,7 +130,8 @@ export async function openStorage(
       throw findRemovalFailure(world.files, directories.metadata) ?? error;
     }
 
-    // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
+    // The shutdown counts as clean only now that the metadata log has closed, because the next
+    // start trusts the clean shutdown marker and skips recovery.
     stopOptions.clean = true;
     stopOptions.isOnlyBroker = isOnlyBroker();
   });
@@ -216,7 +217,10 @@ export async function openStorage(
   return { ...node, runControlledShutdown, directories, partitions, configs };
 }
 
-/** A node without data and without a cluster id gets the id from the other nodes. */
+/**
+ * Chooses the cluster id and the metadata directory's id for unformatted directories. A node of a
+ * cluster that was given no cluster id gets it from the other nodes.
+ */
 function createNewDirectoryIdentity(
   options: StorageOptions,
   nodeListeners: NodeListeners,
@@ -247,7 +251,10 @@ function createNewDirectoryIdentity(
   return { resolveClusterId, metadataDirectoryId: localVoter?.directoryId };
 }
 
-/** Loads the cluster code only if the broker is in a cluster. */
+/**
+ * Opens the metadata log, and sets up this node's role in its cluster. The cluster code is loaded
+ * only if there are or may be other nodes.
+ */
 async function openNode(
   options: StorageOptions,
   nodeListeners: NodeListeners,
@@ -295,7 +302,10 @@ function logDirectoryStates({ logDirs, newlyFormattedPaths }: DataDirectories, l
   }
 }
 
-/** Logs no warning while a directory is offline, since that may be the missing directory. */
+/**
+ * Warns of directories that the metadata knows and log.dirs lacks. Logs nothing while a directory
+ * is offline, since that may be the missing one.
+ */
 function warnOfMissingDirectories(
   { settings, ...options }: StorageOptions,
   { logDirs, metadata }: DataDirectories,
@@ -429,7 +439,7 @@ function openMetadata(
     },
     isEndpointGuessed: isWildcardHost(host),
     onFailure: (error) => {
-      // The data directory reports its own failures.
+      // A StorageFailure is not logged here, because the data directory reports it.
       if (!(error instanceof StorageFailure)) {
         log.error(`this node can no longer follow the metadata log: ${error.message}`);
       }
@@ -481,7 +491,10 @@ async function stopDirectories(
   if (failures.length > 0) throw failures[0];
 }
 
-/** The returned function logs the warnings that are new since its last call. */
+/**
+ * Returns a function that warns of invalid dynamic configs, which this node ignores. It logs only
+ * the warnings that are new since its last call.
+ */
 function createIgnoredConfigLogger(
   { settings, loggers }: StorageOptions,
   controller: Controller & Metadata,
