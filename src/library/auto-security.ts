@@ -19,7 +19,7 @@ import { createIgnoredDirectory } from '../log/directories/ignored-directory.ts'
 import { willBeRemoved } from '../world/node/node-temporary.ts';
 
 export interface AutoSecurity {
-  /** Overrides all other sources. */
+  /** The settings for TLS and the users. They override all other sources. */
   readonly source: SettingsSource;
   readonly certificates: StoredCertificates | undefined;
 }

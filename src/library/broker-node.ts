@@ -80,7 +80,10 @@ export interface RestartOptions {
   readonly pauseMs?: number | undefined;
 }
 
-/** Starts the parts of the broker. `extraSources` overrides settings. */
+/**
+ * Starts the parts of the broker, at the first start and at each restart. `extraSources` overrides
+ * settings.
+ */
 type AssembleBroker = (extraSources?: readonly SettingsSource[]) => Promise<RunningBroker>;
 
 /** The HTTP servers beside the broker's listeners. */
@@ -104,7 +107,10 @@ function listInitialTopics({
   return imitation?.mergeTopics(configuredTopics) ?? configuredTopics;
 }
 
-/** How clients reach a broker. `Broker` describes the members. */
+/**
+ * The addresses, certificate and token with which clients reach a broker. `Broker` has public
+ * members of the same names.
+ */
 type BrokerAddresses = {
   readonly bootstrapServers: string;
   readonly containerBootstrapServers?: string;
@@ -133,12 +139,15 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   readonly addresses: BrokerAddresses;
   readonly dataDirs: readonly string[];
   readonly settings: Settings;
-  /** Replaced by each restart. */
+  /** The parts of the broker that currently run. Each restart replaces them. */
   runningBroker: RunningBroker;
   readonly #assembleBroker: AssembleBroker;
   readonly #world: Pick<World, 'clock' | 'files'>;
   readonly #options: BrokerSources;
-  /** The metadata when the broker became ready, to which `reset` returns. */
+  /**
+   * The configs, quotas, ACLs and users at the time when the broker became ready. `reset` restores
+   * them.
+   */
   readonly #initialAdminRecords: readonly MetadataRecordDraft[];
   readonly #initialMetadataOffset: number;
   readonly #removeData: () => Promise<void>;
@@ -150,7 +159,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   /** For each attached set of faults, the function that removes it from the running broker. */
   readonly #detachByFaults = new Map<Faults, () => void>();
   #virtualClock: VirtualClock | undefined;
-  /** Set only under `blumfeld run`. */
+  /**
+   * Saves what this node has observed for the report of `blumfeld run`. Undefined outside that
+   * command.
+   */
   #summaryWriter: NodeSummaryWriter | undefined;
   #isDown = false;
   #restartPromise: Promise<void> | undefined;
@@ -365,8 +377,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
       const summaryWriter = createSummaryWriter?.(broker);
       broker.#summaryWriter = summaryWriter;
-      // Also finish the summary if the node is killed, since a cluster in this process kills its
-      // nodes without calling `stop`.
+      // Also finish the summary if the node is killed, since `kill` of a cluster's node in this
+      // process does not call `stop`.
       const killableWorld = options.world as Partial<KillableWorld> | undefined;
       void killableWorld?.whenKilled?.then(() => summaryWriter?.finish());
 
@@ -375,7 +387,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         broker.attachFaults(options.faults);
       }
       if (options.requests === true) {
-        // The first call starts the recording.
+        // The first call of `requests` starts the recording.
         const laboratory = await broker.laboratory;
         await laboratory.requests();
       }
@@ -536,7 +548,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
 
     // `copies` is an alias of `snapshotStore`, for programs that were written against an earlier
-    // release.
+    // release of Blumfeld.
     return Object.defineProperty(laboratory, 'copies', { get: () => laboratory.snapshotStore });
   }
 

@@ -123,8 +123,8 @@ export class Broker extends TestKafka {
   }
 
   /**
-   * Applies faults that several brokers share to this broker as well, until the returned function
-   * is called.
+   * Applies a set of faults, which other brokers may share, to this broker, until the returned
+   * function is called.
    */
   hold(faults: Faults): () => void {
     return this.#target.requireInProcess('a fault', 'faults').attachFaults(faults);
@@ -156,7 +156,9 @@ export class Broker extends TestKafka {
     return this.#target.requireInProcess('services').runningBroker.services;
   }
 
-  /** @internal The broker's laboratory: faults, snapshots, recorded requests and explanations. */
+  /**
+   * @internal The broker's tools for tests: faults, snapshots, recorded requests and explanations.
+   */
   get laboratory(): Promise<Laboratory> {
     return this.#target.requireInProcess('laboratory').laboratory;
   }

@@ -12,7 +12,10 @@ export type KafkaAddresses = Pick<Broker, 'bootstrapServers'> &
 
 export const isVariableName = (name: string): boolean => /^[^=\s\0]+$/.test(name);
 
-/** Returns a copy of `environment` with the variables added. */
+/**
+ * Returns a copy of `environment` with the variables for the broker's address, login, registry and
+ * control interface. Each name in `addressVariables` gets the bootstrap servers.
+ */
 export function buildClientVariables(
   broker: KafkaAddresses,
   addressVariables: readonly string[],

@@ -28,11 +28,11 @@ export interface PartitionState {
 }
 
 export class Cluster extends TestKafka {
-  /** Ids are 1, 2, 3 and so on. */
+  /** The brokers, with the ids 1, 2, 3 and so on. */
   readonly brokers: readonly ClusterBroker[];
   /**
-   * Ids are 100, 101, 102 and so on. Unless a majority of them runs, no leader is elected and no
-   * topic is created.
+   * The controllers, with the ids 100, 101, 102 and so on. Unless a majority of them runs, no
+   * leader is elected and no topic is created.
    */
   readonly controllers: readonly ClusterBroker[];
   /** The first of `controllers`, whether it is the active one or not. */
@@ -54,7 +54,8 @@ export class Cluster extends TestKafka {
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     if (process.env['BLUMFELD_KAFKA']?.trim()) {
       const { NeedsBlumfeld } = await import('../other-kafka/needs-blumfeld.ts');
-      // The variable selects an external Kafka. This error names a feature that only Blumfeld has.
+      // BLUMFELD_KAFKA selects an external Kafka, which cannot stand in for a cluster whose nodes
+      // tests control.
       throw new NeedsBlumfeld('a cluster');
     }
 
@@ -137,8 +138,8 @@ export class Cluster extends TestKafka {
   }
 
   /**
-   * Puts the replica first in the assignment and elects it. Resolves when the metadata of all
-   * running brokers has the change.
+   * Makes the broker the leader of the partition: puts its replica first in the assignment, and
+   * elects it. Resolves when the metadata of all running brokers has the change.
    */
   async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
     checkArguments('moveLeader', topic, partition, brokerId);
@@ -148,8 +149,9 @@ export class Cluster extends TestKafka {
   }
 
   /**
-   * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or
-   * `{ transactionalId: 'payments' }`. Resolves like `moveLeader`.
+   * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or `{
+   * transactionalId: 'payments' }`. Resolves when the metadata of all running brokers has the
+   * change.
    */
   async moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
     checkArguments('moveCoordinator', coordinatorKey, brokerId);

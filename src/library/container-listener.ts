@@ -21,13 +21,19 @@ const LISTENER_PATTERN = /^([\w-]+):\/\/\[?(.*?)\]?:(\d+)$/;
 
 type SettingValues = ReadonlyMap<string, string>;
 
-/** The port for containers that belongs to a port for the host's clients. */
+/**
+ * Returns the port for containers: PORT_DISTANCE above the port for the host's clients, or below it
+ * if that would be too high. 0 stays 0.
+ */
 export function deriveContainerPort(hostPort: number): number {
   if (hostPort === 0) return 0;
   return hostPort + (hostPort + PORT_DISTANCE > MAX_PORT ? -PORT_DISTANCE : PORT_DISTANCE);
 }
 
-/** Leaves out malformed listeners, which the validation of the settings reports. */
+/**
+ * Parses `listeners`. Malformed entries are left out, since the validation of the settings reports
+ * them.
+ */
 function parseListeners(settings: SettingValues) {
   return splitCommaList(settings.get('listeners') ?? '').flatMap((text) => {
     const [, name, host = '', port] = LISTENER_PATTERN.exec(text) ?? [];
@@ -68,8 +74,9 @@ export function buildContainerListenerSettings(
 }
 
 /**
- * For a single broker, whose listeners the user may have configured. `listenersOrigin` is where
- * they come from. Throws SettingsError.
+ * Returns the settings that add the listener for containers to a single broker, whose listeners the
+ * user may have configured. `listenersOrigin` names the flag or file that set them. Throws
+ * SettingsError if they conflict with the flag.
  */
 export function createContainerListenerSource(
   sources: readonly SettingsSource[],

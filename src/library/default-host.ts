@@ -7,10 +7,16 @@ import type { Logger } from '../server/logger.ts';
 import type { NodeNetworkOptions } from '../world/node/node-network.ts';
 import type { BrokerSources } from './options.ts';
 
-/** The libraries in clients/ set it to `true`, since their `--host` is not the user's choice. */
+/**
+ * Blumfeld's libraries for other languages (clients/) set this variable to `true`. It says that the
+ * `--host` which they pass is a default, and not the user's choice.
+ */
 export const DEFAULT_HOST_VARIABLE = 'BLUMFELD_HAS_DEFAULT_HOST';
 
-/** `blumfeld cluster` and the library for Java find the warning by these words, and show it. */
+/**
+ * Part of the warning below. `blumfeld cluster` and Blumfeld's library for Java look for these
+ * words in a node's output, and show that line to the user.
+ */
 export const IPV6_PORT_IN_USE_TEXT = 'is in use by another process on ::1';
 
 export function createIpv6LoopbackOption(

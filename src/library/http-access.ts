@@ -23,7 +23,10 @@ type RegistryTerms = Pick<OwnRegistryConfig, 'host' | 'demandsLogin'>;
 export interface HttpAccess {
   /** Whether reading the console and the metrics needs the token. Changes always need it. */
   readonly needsToken: boolean;
-  /** The listener whose logins and ACLs apply to the registry. Undefined: it refuses the client. */
+  /**
+   * The listener whose logins and ACLs apply to the client in the registry. Undefined if the
+   * registry refuses the client.
+   */
   readonly registryListener: Listener | undefined;
 }
 
@@ -41,7 +44,7 @@ export function decideHttpAccess(
   registry: RegistryTerms = {},
 ): HttpAccess {
   const { clientListeners, controllerListeners } = parseListenerConfigs(settings);
-  // The clients of a dedicated controller are the brokers.
+  // A dedicated controller has no client listeners, so its controller listeners decide.
   const listeners = clientListeners.length > 0 ? clientListeners : controllerListeners;
   // A client on this machine can reach every listener.
   const reachableListeners = listeners.filter(
@@ -53,8 +56,8 @@ export function decideHttpAccess(
     listeners.some(({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT) ||
     settings.string('authorizer.class.name') !== '';
 
-  // A registry without its own `host` listens on a listener's address, and otherwise only on the
-  // bridge networks of containers. So an address that no listener has must be that of a bridge.
+  // A registry without its own `host` listens on a listener's address, and also on the bridge
+  // networks of containers. So an address that no listener has must be that of a bridge.
   const isBridge = reachableListeners.length === 0 && registry.host === undefined;
   const portListener = selectRegistryPortListener(settings, registry);
   const isUsable = (listener: Listener): boolean =>
@@ -63,8 +66,8 @@ export function decideHttpAccess(
     isBridge ? listeners.filter(({ name }) => name === CONTAINER_LISTENER_NAME) : reachableListeners
   ).filter(isUsable);
 
-  // If a usable listener needs no login, prefer the node's first listener. Its logins cannot be
-  // less strict than none.
+  // If a usable listener needs no login, the node's first listener is preferred. That is safe,
+  // since it cannot demand less than no login.
   const admitsEveryone = usableListeners.some((listener) => !demandsLogin(listener, settings));
   const firstListeners = admitsEveryone ? listeners.slice(0, 1).filter(isUsable) : [];
   const registryListener = [...firstListeners, ...usableListeners].find(
@@ -83,7 +86,10 @@ export const hasRegistryLogin = ({ schemaRegistry }: RegistryConfig): boolean =>
   URL.canParse(schemaRegistry) &&
   new URL(schemaRegistry).username !== '';
 
-/** Returns `decideHttpAccess` for the local address of a connection. */
+/**
+ * Resolves the listeners' hosts, and returns a function that gives the `HttpAccess` for the local
+ * address of a connection.
+ */
 export async function loadHttpAccess(
   settings: BrokerConfigs,
   registry?: RegistryTerms,
@@ -130,7 +136,10 @@ export function selectRegistryPortListener(
 export const demandsLogin = (listener: Listener, settings: BrokerConfigs): boolean =>
   usesSasl(listener.securityProtocol) || readClientAuth(listener, settings) === 'required';
 
-/** Whether the handshake of `portListener` checks all that the one of `listener` does. */
+/**
+ * Whether the TLS of `portListener` is at least as strict as that of `listener`: it has TLS if that
+ * does, and demands certificates from the same trust store if that demands any.
+ */
 function hasTlsOf(portListener: Listener, listener: Listener, settings: BrokerConfigs): boolean {
   if (!usesTls(listener.securityProtocol)) return true;
   if (!usesTls(portListener.securityProtocol)) return false;
@@ -144,7 +153,10 @@ function hasTlsOf(portListener: Listener, listener: Listener, settings: BrokerCo
   return hasSameTruststore && readClientAuth(portListener, settings) === 'required';
 }
 
-/** KIP-684: with SASL, only the listener's own `ssl.client.auth` counts. */
+/**
+ * Returns the listener's effective `ssl.client.auth`. With SASL, only the setting with the
+ * listener's prefix counts (KIP-684).
+ */
 function readClientAuth(listener: Listener, settings: BrokerConfigs): string {
   if (!usesTls(listener.securityProtocol)) return 'none';
 

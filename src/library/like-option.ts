@@ -1,6 +1,6 @@
 /**
- * Resolves the option `like`, the Kafka release or cluster profile to imitate. Only a file loads
- * the code for profiles.
+ * Resolves the option `like`: a Kafka release to imitate, or the path of a profile, which describes
+ * a real cluster. The code for profiles is loaded only for a path.
  */
 import type { BrokerSources } from './options.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
@@ -8,16 +8,20 @@ import { isVirtualClockOption } from './laboratory/clock-option.ts';
 
 const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/i;
 
-/** `blumfeld check` gives its brokers a copy of the profile in a folder with this name. */
+/**
+ * `blumfeld check` gives its brokers a copy of the profile in a folder with this name. The brokers
+ * recognize by this name that they run under `check`.
+ */
 export const CHECKED_PROFILE_FOLDER = 'blumfeld-checked-profile';
 
 export const isProfilePath = (like: string | undefined): like is string =>
   like !== undefined && !RELEASE_PATTERN.test(like);
 
 /**
- * Reads the profile, if there is one. In the result, `like` is its release, so forks and restarts
- * do not read the file again. `registry` serves the profile's schemas, unless the options have a
- * registry. Rejects with SettingsError.
+ * If `like` is the path of a profile, reads it into `imitation`, and replaces `like` by the
+ * profile's Kafka release, so that forks and restarts do not read the file again. If the profile
+ * has schemas and the options have no registry, `registry` becomes their registry. Rejects with
+ * SettingsError.
  */
 export async function withLoadedClusterProfile<
   Options extends Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry' | 'clock'>,

@@ -154,10 +154,11 @@ export interface BrokerSources
     'port' | 'settings' | 'topics' | 'control' | 'schemaRegistry' | 'schemas'
   > {
   readonly port?: number;
-  /** The layers of settings. */
+  /** The sources of the settings. Later ones override earlier ones. */
   readonly sources: readonly SettingsSource[];
   /**
-   * @internal Settings that a profile and `worstCase` override, which they do not do to `sources`.
+   * @internal Settings with a lower precedence than `sources`. Unlike those, they are overridden by
+   * a profile and by `worstCase`.
    */
   readonly baseSources?: readonly SettingsSource[];
   /** @internal The file system with the files that settings name, if it is not this machine's. */
@@ -166,9 +167,9 @@ export interface BrokerSources
   readonly hasDefaultHost?: boolean;
   /** @internal Adds a listener for the containers of this machine. */
   readonly forContainers?: boolean;
-  /** Undefined: no control interface. */
+  /** The HTTP control interface to open; undefined for none. */
   readonly control?: ControlConfig;
-  /** Undefined: the broker has no schema registry of its own. */
+  /** The broker's own schema registry; undefined for none. */
   readonly schemaRegistry?: OwnRegistryConfig;
   /** In a container: the address for clients that connect through a published port. */
   readonly published?: PublishedAddress;
@@ -183,7 +184,7 @@ export interface BrokerSources
   readonly topics: readonly TopicToCreate[];
   /** For the controller of a cluster in this process: the topics that it creates after a reset. */
   readonly topicsOfCluster?: readonly TopicToCreate[];
-  /** @internal The profile that `like` has named. */
+  /** @internal The loaded profile of the cluster to imitate, if `like` was the path of one. */
   readonly imitation?: LoadedProfile | undefined;
   /**
    * @internal For a node of a cluster that one program starts: the number of brokers that start
@@ -195,8 +196,8 @@ export interface BrokerSources
   /** For a node of a cluster in this process: the clock of all nodes. */
   readonly time?: VirtualClock;
   /**
-   * True if no other program shares the event loop. Only then does the broker warn of long turns
-   * and of a slow stop.
+   * True if no other program shares the event loop. Only then does the broker warn of long turns of
+   * the event loop, and of a stop that takes more than one second instead of ten.
    */
   readonly ownsProcess?: boolean;
   /** @internal Lets the simulation and containers treat their data directories as temporary. */
@@ -206,14 +207,14 @@ export interface BrokerSources
 type PlainObject = Readonly<Record<string, unknown>>;
 
 export interface OptionValidator {
-  /** Completes the error message "... takes". */
+  /** Describes a valid value, for error messages of the form "OPTION takes DESCRIPTION". */
   readonly description: string;
   readonly isValid: (value: unknown) => boolean;
   /** If true, error messages do not show the value. */
   readonly isSecret?: boolean;
   /** If true, null counts as left out as well. */
   readonly isNullable?: boolean;
-  /** If true, a fixture on another Kafka refuses the option. */
+  /** If true, the option is refused if the tests use an external Kafka (BLUMFELD_KAFKA). */
   readonly needsBlumfeld?: boolean;
 }
 
@@ -250,8 +251,8 @@ export const positiveIntegerValidator: OptionValidator = {
 };
 
 /**
- * Checks the shape of the value, not its prototype, since some test runners give each test its own
- * Object.
+ * Whether the value is an object that is no array or other iterable. The prototype is not checked,
+ * since some test runners give each test its own `Object`.
  */
 export const isPlainObject = (value: unknown): value is PlainObject =>
   typeof value === 'object' &&
@@ -455,8 +456,9 @@ export function parseBrokerOptions(
 }
 
 /**
- * Returns the known options. Unknown ones cause only a warning, since existing programs pass them.
- * `ownerName` says in messages whose options these are, such as `Broker.start`.
+ * Returns the known options, and throws SettingsError for an invalid value. Unknown ones cause only
+ * a warning, since existing programs pass them. `ownerName` says in messages whose options these
+ * are, such as `Broker.start`.
  */
 export function validateOptions(
   ownerName: string,
@@ -550,7 +552,10 @@ function parseTopicOption(
   return { name, partitions, replicationFactor, configs: stringifyValues(ownerName, configs) };
 }
 
-/** Accepts a string as well, since environment variables are strings. */
+/**
+ * Whether the value is a port from 0 to 65535. A string of digits counts too, since environment
+ * variables are strings.
+ */
 function isPort(value: unknown): boolean {
   const port = typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value;
   return Number.isInteger(port) && Number(port) >= 0 && Number(port) <= 65535;

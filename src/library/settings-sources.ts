@@ -1,11 +1,17 @@
-/** Orders everything that gives a broker its settings: what it imitates, its sources and options. */
+/**
+ * Puts the sources of a broker's settings in their order of precedence: the defaults of what it
+ * imitates, then the user's sources, then options.
+ */
 import type { OlderRelease } from '../api/context.ts';
 import type { SettingsSource } from '../broker/settings/settings.ts';
 import type { Files } from '../world/files.ts';
 import type { BrokerSources } from './options.ts';
 import { buildOptionOverrides } from './setup.ts';
 
-/** `like` names the release of Apache Kafka to imitate. */
+/**
+ * Loads the definition of the Apache Kafka release that `like` names; undefined without that
+ * option.
+ */
 export async function loadOlderRelease({
   like,
   imitation,
@@ -24,7 +30,10 @@ interface SourceInputs {
   readonly files: Files;
 }
 
-/** Later sources override earlier ones. The settings for `tls` and `users` derive from the result. */
+/**
+ * Returns the sources, of which later ones override earlier ones. The settings for `tls` and
+ * `users` are not included, since they are derived from this result.
+ */
 export function listSettingsSources(
   options: BrokerSources,
   { olderRelease, worstCaseDefaults, ephemeralDir, files }: SourceInputs,

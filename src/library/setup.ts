@@ -64,8 +64,8 @@ export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): L
 }
 
 /**
- * Creates the broker's network. Kafka's default of `socket.listen.backlog.size` is not applied:
- * Node.js's longer default is kept, because a single thread accepts all connections.
+ * Creates the broker's network. Unless `socket.listen.backlog.size` is set, Node.js's default
+ * backlog applies and not Kafka's smaller one, because a single thread accepts all connections.
  */
 export function createNetwork(settings: Settings, options: BrokerSources, log: Logger): Network {
   const { world, published: publishedAddress } = options;
@@ -106,7 +106,10 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   return { clock, files: disk, random, threads: world.threads ?? threads };
 }
 
-/** If no data directory is configured, the data is deleted when the broker stops. */
+/**
+ * Whether the data is temporary, because no data directory is configured. It is then deleted when
+ * the broker stops.
+ */
 export const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
   dataDir === undefined &&
   !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));

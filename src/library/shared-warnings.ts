@@ -1,18 +1,23 @@
 /**
- * The broker of `blumfeld run` and those of the command's fixtures load the same profile. Each of
- * its warnings appears once, because the first broker leaves a mark in BLUMFELD_REPORT_DIR.
+ * The broker of `blumfeld run` and the brokers that its tests start load the same profile (the
+ * description of a cluster to imitate). To print each warning about it only once, the first broker
+ * leaves a marker file near BLUMFELD_REPORT_DIR.
  */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { SharedDirectory } from '../world/node/node-shared-directory.ts';
 
-/** The returned function is true for a warning that no broker of this run has claimed before. */
+/**
+ * Returns a function that marks a warning as printed. That function returns true if no broker of
+ * this run has marked it before.
+ */
 export function createWarningClaimer(
   runDirectory: string,
   profilePath: string,
 ): (message: string) => boolean {
-  // The marks go into the directory of the run's own brokers. Fixtures get a sibling of it as
-  // `runDirectory`, so this path is the same for all.
+  // The marker files go into `brokers`, the directory of the brokers that `blumfeld run` itself
+  // starts. The brokers of tests get a sibling of it as `runDirectory`, so this path is the same
+  // for all.
   const directory = new SharedDirectory(resolve(runDirectory, '../brokers'));
 
   return (message) => {

@@ -26,15 +26,23 @@ import type { TopicOptions } from './options.ts';
 
 const SET_UP_SNAPSHOT_NAME = 'before-each';
 
-/** What a broker, a cluster or another Kafka supplies. */
+/**
+ * What a broker, a cluster or an external Kafka has to provide for the functions of `TestKafka`.
+ */
 export interface TestTarget
   extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
   /** Waits until every change that was acknowledged to a client is visible on the brokers. */
   settle(topic?: string): Promise<unknown>;
   getInspectionSource(): Promise<InspectionSource>;
-  /** Runs a function that writes. Default: with the client of the inspection source. */
+  /**
+   * Runs `change` with a Kafka client that may write. If this member is absent, the client of
+   * `getInspectionSource` is used.
+   */
   applyChange?<T>(change: (kafka: Kafka) => Promise<T>): Promise<T>;
-  /** Keeps the data of a set-up in another Kafka, which has no snapshots. */
+  /**
+   * Saves and restores the data that a test suite's set-up has written. Only an external Kafka
+   * needs it, since it has no snapshots.
+   */
   readonly setUpStore?: Pick<SnapshotStore, 'snapshot' | 'restore'>;
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
   /** The running brokers in this process. */
@@ -237,9 +245,9 @@ export abstract class TestKafka {
   }
 
   /**
-   * Says why a test may have failed: the injected faults, the races of `worstCase`, the last errors
-   * in the recorded requests, and the most likely cause. Empty if there is nothing to report. Never
-   * rejects.
+   * Says why a test may have failed: the injected faults, the races that `worstCase` has provoked,
+   * the last errors in the recorded requests, and the most likely cause. Empty if there is nothing
+   * to report. Never rejects.
    */
   async report(options?: ReportOptions): Promise<string> {
     return (await this.#target.report(options)).text;
@@ -279,8 +287,8 @@ export abstract class TestKafka {
   }
 
   /**
-   * Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`: once in
-   * the whole cluster.
+   * Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`. In a
+   * cluster, the brokers share them, so `once()` means once in the whole cluster.
    */
   get faults(): Faults {
     return this.#target.faults;
@@ -295,8 +303,8 @@ export abstract class TestKafka {
   }
 
   /**
-   * @internal The real time. It is read on the broker's side, because a runner may have replaced
-   * the clock of the tests.
+   * @internal The real time. It is read in the broker's thread, because a test runner may have
+   * replaced the clock in the thread of the tests.
    */
   getMachineTimeMs(): number {
     return new NodeClock().now();

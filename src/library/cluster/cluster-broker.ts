@@ -68,7 +68,7 @@ export class ClusterBroker {
     this.#address = options.address;
   }
 
-  /** The address stays the same across restarts. */
+  /** The node's `host:port`, which stays the same across restarts. */
   get bootstrapServers(): string {
     return this.#address;
   }
@@ -95,7 +95,10 @@ export class ClusterBroker {
     return this.#incarnation?.world.isBusy === true;
   }
 
-  /** @internal The parts of the running broker; undefined while the node does not run. */
+  /**
+   * @internal The parts of the running broker, for the cluster's clock and test functions;
+   * undefined while the node does not run.
+   */
   get timed(): Broker['timed'] | undefined {
     return this.#incarnation?.broker?.timed;
   }
@@ -108,7 +111,10 @@ export class ClusterBroker {
     return this.#incarnation?.broker?.registryHost;
   }
 
-  /** @internal Works like `services` of `Broker`. Throws while the broker does not run. */
+  /**
+   * @internal The internal services of the running node, such as its metadata and partitions.
+   * Throws while it does not run.
+   */
   get services(): BrokerServices {
     const broker = this.#incarnation?.broker;
     if (broker === undefined) throw new Error(`node ${this.id} does not run; call restart()`);
@@ -124,7 +130,10 @@ export class ClusterBroker {
     return broker === undefined ? Promise.resolve([]) : broker.requests(filter);
   }
 
-  /** @internal The broker's laboratory; undefined while the broker does not run. */
+  /**
+   * @internal The broker's tools for tests, such as snapshots and recorded requests; undefined
+   * while the broker does not run.
+   */
   get laboratory(): Promise<Laboratory> | undefined {
     return this.#incarnation?.broker?.laboratory;
   }
@@ -153,7 +162,8 @@ export class ClusterBroker {
   }
 
   /**
-   * Works like `kill -9`, also for a controller. Resolves when the node's ports and files are free.
+   * Ends this broker or controller abruptly, like `kill -9`. Resolves when the node's ports and
+   * files are free.
    */
   kill(): Promise<void> {
     const incarnation = this.#incarnation;
@@ -166,9 +176,9 @@ export class ClusterBroker {
   }
 
   /**
-   * Stops the node first. Resolves when it serves clients: after `kill`, once its previous session
-   * has expired. If no majority of the controllers runs, the restart of a controller resolves as
-   * soon as this controller waits for the others.
+   * Stops the node if it runs, and starts it again. Resolves when it serves clients; after `kill`,
+   * that takes until its previous broker session has expired. If no majority of the controllers
+   * runs, the restart of a controller resolves as soon as this controller waits for the others.
    */
   async restart(): Promise<void> {
     await this.stop();

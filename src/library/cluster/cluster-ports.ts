@@ -10,7 +10,7 @@ const LOWEST_PORT = 20_000;
 const PORT_RANGE_SIZE = 12_000;
 const MAX_ATTEMPTS = 20;
 
-/** The port is reserved until the socket is closed. */
+/** Listens on a free port, which keeps it reserved until the returned socket is closed. */
 export async function reserveFreePort(network: Network, host: string): Promise<ListeningSocket> {
   const random = new NodeRandom();
   for (let i = 0; i < MAX_ATTEMPTS; i++) {

@@ -1,6 +1,6 @@
 /**
  * Routes questions about a whole cluster, such as `explain`, to the responsible coordinator or
- * partition leaders.
+ * to all running brokers.
  */
 import {
   explainErrorsSentToClients,
@@ -25,7 +25,10 @@ export async function getRunningLaboratories(
   return [firstLaboratory, ...otherLaboratories];
 }
 
-/** Returns the coordinator of a group or transaction, or all leaders of a topic. */
+/**
+ * Returns the test interfaces (`Laboratory`) of the brokers that can answer: the coordinator of a
+ * group or transaction, or all running brokers for a topic.
+ */
 async function findResponsibleLaboratories(
   brokers: readonly ClusterBroker[],
   question: Question,

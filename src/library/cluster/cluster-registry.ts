@@ -8,7 +8,7 @@ import type { RegistryHost } from '../registry/registry-access.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-/** Returns undefined unless the options enable the registry. */
+/** Opens the registry. Returns undefined if the options do not enable it. */
 export async function openClusterRegistry(
   { schemaRegistry, log }: BrokerSources,
   brokers: readonly ClusterBroker[],

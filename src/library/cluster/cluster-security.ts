@@ -27,8 +27,8 @@ import { CONTAINER_LISTENER_NAME, isWildcardHost } from '../../server/listener-c
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
   /**
-   * `nodeSettings`: the node's other settings, which the returned settings override. Throws
-   * SettingsError.
+   * Returns the security settings for one node. They override its other settings, which are passed
+   * as `nodeSettings`. Throws SettingsError.
    */
   buildSettings(nodeSettings: ReadonlyMap<string, string>): ReadonlyMap<string, string>;
 }

@@ -58,7 +58,10 @@ export function rejectPerNodeSettings(settings: Iterable<string>, origin: string
   }
 }
 
-/** Replaces the settings that must differ between nodes with warnings. */
+/**
+ * Removes the settings that the cluster sets for each node from `source`, and adds a warning for
+ * each.
+ */
 export function dropPerNodeSettings(source: SettingsSource): SettingsSource {
   const names = [...source.values.keys()].filter((name) => PER_NODE_SETTINGS.has(name));
   return {
@@ -76,8 +79,7 @@ export interface ClusterSecurityOptions {
 }
 
 /**
- * Nodes authenticate to each other if clients have to authenticate, or if an authorizer is
- * configured.
+ * Whether the cluster uses TLS, users or an authorizer. Its nodes then authenticate to each other.
  */
 export const hasTlsUsersOrAuthorizer = (
   { tls, users = {} }: ClusterSecurityOptions,
@@ -121,8 +123,8 @@ export function buildClusterDefaults({
 }
 
 /**
- * `address`: the `host:port` on which the node listens. `controllers`: the addresses of all
- * controllers, by ascending id.
+ * Returns the role, id, listener and quorum settings of one node. `address` is the `host:port` on
+ * which it listens. `controllers` has the addresses of all controllers, by ascending id.
  */
 export function buildNodeSettings(
   id: number,
@@ -138,7 +140,10 @@ export function buildNodeSettings(
   ]);
 }
 
-/** The voters are static, because their ports may change whenever the cluster starts. */
+/**
+ * Returns the settings with which a node finds the controllers. The quorum is static
+ * (`controller.quorum.voters`), because the voters' ports may change whenever the cluster starts.
+ */
 function buildQuorumSettings(
   id: number,
   controllers: readonly string[],

@@ -304,7 +304,10 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   }
 }
 
-/** If there is no `dataDir`, the data is temporary and is deleted when the cluster stops. */
+/**
+ * Returns the cluster's directory, with functions for the path of a node's folder and for the
+ * removal. Without `dataDir`, the directory is temporary; otherwise `remove` does nothing.
+ */
 function resolveClusterDirectory(dataDir: string | undefined, name: string, files: NodeFiles) {
   if (dataDir !== undefined) {
     return {
@@ -595,7 +598,10 @@ export class RunningCluster implements RestorableKafka {
     );
   }
 
-  /** `move` returns the topic whose leaders it has changed. */
+  /**
+   * Runs `move`, which changes partition leaders and returns their topic. Then waits until the
+   * running brokers know the new leaders.
+   */
   async #moveAndWait(
     move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>,
   ): Promise<void> {

@@ -1,4 +1,7 @@
-/** What a cluster in this process supplies to the test functions. */
+/**
+ * Adapts a cluster in this process to the test functions of `TestKafka`, such as `explain`, `reset`
+ * and `report`.
+ */
 import type { RestorableKafka } from '../../lab/snapshots/restorable.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from '../test-kafka.ts';
 import type { ClusterBroker } from './cluster-broker.ts';

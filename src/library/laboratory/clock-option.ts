@@ -19,7 +19,7 @@ export function resolveClockOption(option: ClockOption): Clock {
 export const isVirtualClockOption = (option: unknown): boolean =>
   option === 'virtual' || parseVirtualStartMs(option) !== undefined;
 
-/** Start time of a virtual clock, in milliseconds. */
+/** Returns the start time of `{ virtual: time }` in milliseconds; undefined for any other value. */
 function parseVirtualStartMs(option: unknown): number | undefined {
   if (typeof option !== 'object' || option === null || !('virtual' in option)) return undefined;
 

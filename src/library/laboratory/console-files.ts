@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url';
 import type { ConsoleFileReader } from '../../control/pages.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 
-/** In unbundled code, the pages are next to the folder of the programs, not inside it. */
+/**
+ * Where the pages may be, relative to this file's folder or one of its ancestors. `bin/console` is
+ * for code that runs unbundled, outside the folder `bin`.
+ */
 const CANDIDATE_FOLDERS = ['console', 'bin/console'];
 
 export function createConsoleFileReader(): ConsoleFileReader {

@@ -1,6 +1,6 @@
 /**
- * Addresses of the control interface. The library's types refer to this file, so it imports no
- * package.
+ * Configuration of the HTTP control interface. The library's public types refer to this file, so it
+ * imports no other package.
  */
 
 /** The schema registry from which the console gets record schemas. */

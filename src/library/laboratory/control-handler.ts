@@ -10,7 +10,7 @@ import { hasRegistryLogin } from '../http-access.ts';
 import type { ControlConfig } from './control-config.ts';
 
 export interface AccessSettings extends Pick<AccessPolicy, 'isSecured'> {
-  /** The host names in the settings. */
+  /** The host names from the broker's settings that requests may have in their Host header. */
   readonly names: readonly string[];
 }
 
@@ -82,7 +82,10 @@ export async function createControlRequestHandler(
   });
 }
 
-/** `ca`: the certificate that the client trusts, as PEM text. */
+/**
+ * Creates a client for the schema registry at `url`. `ca` is the certificate that it trusts, as PEM
+ * text.
+ */
 export async function createRegistryClient(
   url: string,
   ca: string | undefined,

@@ -26,8 +26,8 @@ const DEFAULT_PORTS = Array.from({ length: 20 }, (_unused, index) => 9080 + inde
 const TOKEN_BYTES = 16;
 
 /**
- * If the port cannot be opened, rejects with SettingsError if it is configured, and otherwise
- * resolves with undefined.
+ * Opens the port of the control interface. If that fails, rejects with SettingsError if the user
+ * has chosen the port, and otherwise warns and resolves with undefined.
  */
 export async function openControlServer(
   config: ControlConfig,
@@ -73,8 +73,8 @@ async function listen(
 }
 
 /**
- * Returns the brokers of this process, by id. Each function returns undefined while its broker does
- * not run.
+ * Wraps the brokers of this process for the control interface. The map has a function for each
+ * broker id, which returns that broker's test tools, or undefined while it does not run.
  */
 export async function createControlledBrokers(
   laboratoryGetterById: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
@@ -92,7 +92,8 @@ export async function readControlAccessSettings(settings: Settings): Promise<Acc
 
   return {
     isSecured: (localAddress) => getAccessAt(localAddress).needsToken,
-    // Host names that requests may have in their Host header. Containers get no access to the console.
+    // The advertised hosts, which requests may have in their Host header. The host name for
+    // containers is left out, so that containers get no access to the console.
     names: [...advertisedByListener.values()]
       .filter(({ name }) => name !== CONTAINER_LISTENER_NAME)
       .map(({ host }) => host),

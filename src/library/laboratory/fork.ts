@@ -101,7 +101,7 @@ function inheritSources(
   };
 }
 
-/** Returns the source with the same listeners on free ports. */
+/** Returns the source with its listeners on free ports, and without `UNINHERITED_SETTINGS`. */
 function withFreePorts(source: SettingsSource): SettingsSource {
   const values = new Map(
     [...source.values].filter(([name]) => !UNINHERITED_SETTINGS.includes(name)),

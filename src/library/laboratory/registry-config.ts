@@ -5,7 +5,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 
-/** Completes the error message "... takes". */
+/** Describes a valid value, for error messages of the form "OPTION takes DESCRIPTION". */
 export const REGISTRY_ADDRESS_DESCRIPTION =
   'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081';
 

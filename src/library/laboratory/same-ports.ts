@@ -2,7 +2,10 @@
 import type { ListenerAddress } from '../../server/listener-config.ts';
 import type { Settings, SettingsSource } from '../../broker/settings/settings.ts';
 
-/** `boundListeners`: the listeners before the restart. */
+/**
+ * Returns a source that sets `listeners` to the ports of `boundListeners`, which the broker had
+ * before the restart.
+ */
 export function pinListenerPorts(
   settings: Settings,
   boundListeners: readonly ListenerAddress[],

@@ -1,6 +1,6 @@
 /**
- * Moves the clock of brokers for tests. The clock waits for their disks, and client requests wait
- * while it moves.
+ * Lets tests move the clock of brokers. The clock waits for their pending disk writes and
+ * compactions, and client requests are held back while it moves.
  */
 import { createRequestGate } from '../../lab/gate.ts';
 import type { LogDirectory } from '../../log/directories/log-directory.ts';
@@ -27,7 +27,10 @@ const INTER_BROKER_APIS: ReadonlySet<string> = new Set([
   'writeTxnMarkers',
 ]);
 
-/** `exemptApis`: APIs whose requests are handled even while the clock moves. */
+/**
+ * Returns the clock that tests advance: `clock` itself if it is virtual, or else a wrapper that
+ * moves the system clock. While the wrapper moves, only requests of `exemptApis` are handled.
+ */
 export function createTestClock(
   clock: Clock,
   getBrokers: () => readonly ClockControlledBroker[],

@@ -15,7 +15,7 @@ import { isVirtualClockOption } from './clock-option.ts';
 
 export interface WorstCaseSetup {
   readonly defaults: SettingsSource;
-  /** Each start of the broker gets its own delays. */
+  /** Creates the injector of the delays. Each start of the broker needs a new one. */
   create(): WorstCase;
 }
 
@@ -71,8 +71,8 @@ function findHiddenRaceWarnings({ delays }: DelaySelection): string[] {
 }
 
 /**
- * Returns the initial rebalance delays of the worst case. A delay is left out if a profile or
- * Apache Kafka's defaults give one that is at least as long.
+ * Returns the initial rebalance delays for `worstCase`. A delay is left out if the imitated
+ * cluster's profile, or Apache Kafka's defaults, already give one that is at least as long.
  */
 function buildRebalanceSettings(
   options: BrokerSources,

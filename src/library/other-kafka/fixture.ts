@@ -1,9 +1,9 @@
 /**
- * Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP
- * servers.
+ * Assembles a test fixture that uses the external Kafka in BLUMFELD_KAFKA in place of a broker,
+ * with its own control interface and schema registry.
  *
- * `Broker.start` returns it as `stand-in.ts`. The libraries for Java and Python run it with
- * `cli/fixture.ts`, and call its control interface (`control/other-kafka.ts`).
+ * `Broker.start` wraps it in a `Broker` (`stand-in.ts`). Blumfeld's libraries for Java and Python
+ * run it with `cli/fixture.ts`, and call its control interface (`control/other-kafka.ts`).
  */
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { KafkaClient } from '../../client/kafka-client.ts';
@@ -37,9 +37,9 @@ export interface ExternalKafkaFixture {
   readonly nodeId: number;
   readonly control: ControlServer | undefined;
   readonly schemaRegistryUrl: string | undefined;
-  /** Tells people which Kafka the tests use. */
+  /** A message for the user that says which Kafka the tests use, and that they delete its data. */
   readonly kafkaInUseNotice: string;
-  /** Leaves the cluster empty. Call it once. */
+  /** Closes the HTTP servers, empties the cluster and releases it. Call it once. */
   stop(): Promise<void>;
 }
 
@@ -66,8 +66,9 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
   );
 
 /**
- * Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if
- * it is no throwaway cluster. `options` are those of `Broker.start`, parsed.
+ * Connects to the Kafka in `envValue`, locks it and resets it. `options` are those of
+ * `Broker.start`, parsed. Rejects with NeedsBlumfeld for options that an external Kafka cannot
+ * provide, and with SettingsError if the cluster's data may not be deleted.
  */
 export async function openExternalKafkaFixture(
   envValue: string,

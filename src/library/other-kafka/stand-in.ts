@@ -18,8 +18,8 @@ import { buildBrokersReport, buildExternalClusterReport } from '../../lab/failur
  */
 const THREAD_ID = new NodeRandom().bytes(8).toString('hex');
 /**
- * The key under which `process.stderr` remembers the last notice, so that it is printed once. Jest
- * loads this file again for each test file, but gives all of them the same stream.
+ * The key of a property on `process.stderr` that holds the last notice, so that it is printed once.
+ * Jest loads this file again for each test file, but gives all of them the same stream.
  */
 const LAST_ANNOUNCEMENT_KEY = Symbol.for('blumfeld.announced');
 
@@ -31,8 +31,8 @@ function throwNeedsBlumfeld(feature: string, requiredCapability?: string): never
 }
 
 /**
- * Only adding a fault throws. The calls with which tests clean up succeed, since there is nothing
- * to undo.
+ * An external Kafka cannot inject faults, so adding one throws. The calls with which tests clean up
+ * succeed, since there is nothing to undo.
  */
 class UnsupportedFaults extends Faults {
   override on = (): never => throwNeedsBlumfeld('a fault', 'faults');

@@ -29,7 +29,10 @@ import { openRegistryServer, type RegistryServer } from './registry-server.ts';
 import { getLeaderTopicEnd } from '../../broker/registry/topic-end.ts';
 
 export interface EmbeddedRegistry extends RegistryServer {
-  /** The client needs no password, since it calls the registry without a connection. */
+  /**
+   * Returns a client for this registry. It needs no password, since it calls the registry without a
+   * connection.
+   */
   createClient(): Promise<SchemaRegistry>;
   /**
    * Registers the schemas of the config, unless they exist. Rejects with SettingsError if one of
@@ -41,13 +44,16 @@ export interface EmbeddedRegistry extends RegistryServer {
 interface EmbeddedRegistryContext {
   readonly settings: BrokerConfigs;
   /**
-   * Resolves when the broker runs. In a cluster, the function returns another broker if the
-   * previous one has stopped.
+   * Resolves, once the broker runs, with a function that returns the broker which stores the
+   * schemas. In a cluster, that function returns another broker if the previous one has stopped.
    */
   readonly hostBrokerReady: Promise<() => RegistryHost>;
   readonly log: Logger;
   readonly threads: Threads;
-  /** Default: the clock of the broker, which stops with it. */
+  /**
+   * The clock for the registry's Kafka client. Default: the clock of the broker, which stops when
+   * the broker does.
+   */
   readonly clock?: Clock;
 }
 
@@ -131,8 +137,8 @@ export async function openEmbeddedRegistry(
     const registerSchemas = async (): Promise<void> => {
       if (schemaRegistrar === undefined) return;
 
-      // A reset holds back the registry's requests until it ends. Registering the schemas is the
-      // reset's last step, so release them first.
+      // A reset of the broker holds back the registry's requests until it ends. Registering the
+      // schemas is the reset's last step, so let these requests through first.
       const { endTopicReplacement } = await import('../../lab/snapshots/replacing.ts');
       const getHost = await context.hostBrokerReady;
       endTopicReplacement(getHost());

@@ -35,8 +35,7 @@ export class PasswordLogin {
   }
 
   /**
-   * Takes the value of the header `Authorization`. Returns undefined if the client does not
-   * authenticate successfully.
+   * Returns the principal for the value of an `Authorization` header; undefined if the login fails.
    */
   async authenticate(header: string): Promise<Principal | undefined> {
     const now = this.#services.clock.monotonic();

@@ -34,7 +34,10 @@ const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = 
   configure: AclOperation.ALTER_CONFIGS,
 };
 
-/** A client with the token of `config` as its user name may do everything. */
+/**
+ * Creates the registry's authenticator, which applies the logins and ACLs of the listener at the
+ * address that a client has used. A client with `config.token` as its user name may do everything.
+ */
 export async function loadRegistryAuthenticator(
   settings: BrokerConfigs,
   config: OwnRegistryConfig,
@@ -71,7 +74,11 @@ function createAddressError(address: string, { demandsLogin }: OwnRegistryConfig
   return new RegistryError(403, `The schema registry serves no clients at ${address}: ${reason}`);
 }
 
-/** For the clients of one listener. Returns undefined if each of them may do everything. */
+/**
+ * Creates the authenticator for clients to whom the logins of this listener apply. Returns
+ * undefined if it has no SASL and the broker has no authorizer, so that every client may do
+ * everything.
+ */
 export function createRegistryAuthenticator(
   { name: listenerName, securityProtocol }: Listener,
   getHost: () => RegistryHost,
@@ -112,7 +119,10 @@ export function createRegistryAuthenticator(
   };
 }
 
-/** Without a topic, the permission concerns the whole registry. */
+/**
+ * Checks the permission against the ACLs of the topic. Without a topic, the permission concerns the
+ * whole registry, and the ACLs of the cluster apply.
+ */
 function isAllowed(
   authorizer: Authorizer,
   requester: Requester,

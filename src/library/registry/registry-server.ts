@@ -11,7 +11,7 @@ export interface RegistryServerConfig {
   readonly port: number;
   /** Empty: all addresses. */
   readonly host: string;
-  /** If it is set, connections use TLS. */
+  /** Loads the server's TLS settings. If it is set, connections use TLS. */
   readonly tls?: HttpListenOptions['loadTlsListener'];
   readonly openPort?: HttpListenOptions['openPort'];
 }
@@ -22,7 +22,10 @@ export interface RegistryServer {
   close(): Promise<void>;
 }
 
-/** Throws SettingsError if the port cannot be opened. */
+/**
+ * Opens the port, and calls `loadHandler` with the first connection. Throws SettingsError if the
+ * port cannot be opened.
+ */
 export async function openRegistryServer(
   { port, host, tls, openPort }: RegistryServerConfig,
   loadHandler: () => Promise<HttpHandler>,

@@ -49,7 +49,10 @@ export function createSchemaRegistrar(
   return (registry) => registerAll(schemas, registry);
 }
 
-/** A schema that uses the name of another subject in the list gets a reference to it. */
+/**
+ * Registers all schemas, each after those that it refers to. A schema that uses the name of another
+ * subject in `schemas` gets a reference to it.
+ */
 async function registerAll(
   schemas: ReadonlyMap<string, FileSchema>,
   registry: SchemaRegistry,

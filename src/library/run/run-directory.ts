@@ -9,8 +9,8 @@ import type { ReviewNotes } from '../../lab/needs-and-risks/review-observer.ts';
 /** A fixture creates this file if it uses the Kafka in BLUMFELD_KAFKA. */
 export const OTHER_KAFKA_FILE = 'other-kafka';
 /**
- * If this file exists, the nodes also record which ACLs their clients need, and which risks they
- * take.
+ * If this file exists, the nodes also record which ACLs their clients need, and which risky
+ * behavior these clients show.
  */
 export const REVIEW_REQUESTED_FILE = 'review';
 /**
@@ -21,29 +21,29 @@ export const COMMAND_ENDED_FILE = 'ended';
 
 export const SUMMARY_SUFFIX = '.json';
 /**
- * The version of the summary's format, since `blumfeld run` and a fixture may come from different
- * releases. Raise it for any change other than a new optional member.
+ * The version of the summary's format, since `blumfeld run` and a test's broker may come from
+ * different releases of Blumfeld. Raise it for any change other than a new optional member.
  */
 export const SUMMARY_FORMAT = 1;
 
 export interface NodeSetup {
   /**
-   * `checked`: the profile of `blumfeld check`, under which the broker refuses nothing. `strict`:
-   * any other profile, under which the broker refuses what the profile's cluster would.
+   * Whether the broker imitates a real cluster from a profile. `checked`: it has the profile of
+   * `blumfeld check`, under which it refuses nothing. `strict`: it has any other profile, and
+   * refuses what that cluster would.
    */
   readonly profile: 'checked' | 'strict' | 'none';
   /** The names of the topics that the broker's options create. */
   readonly topics: readonly string[];
   /**
-   * The same topics with their partitions and configs. A fixture of release 1.3 omits this member
-   * and `like`.
+   * The same topics with their partitions and configs. Blumfeld 1.3 omits this member and `like`.
    */
   readonly requestedTopics?: readonly RequestedTopic[];
-  /** The imitated release. */
+  /** The Kafka release that the broker imitates. */
   readonly like?: string | undefined;
   /**
-   * True if the node applies `--test-name`. A fixture of a release before 1.5 omits this member,
-   * and ignores that flag.
+   * True if the node applies `--test-name`. Blumfeld before 1.5 omits this member, and ignores that
+   * flag.
    */
   readonly appliesTestNames?: boolean;
 }
@@ -52,9 +52,12 @@ export interface NodeSummary {
   readonly format: number;
   readonly pid: number;
   readonly bootstrapServers: string;
-  /** By the machine's clock. */
+  /** When the summary was saved, by the machine's clock. */
   readonly savedAtMs: number;
-  /** False until the node stops or the command ends, and so for good after `kill -9`. */
+  /**
+   * True once the node has stopped or the command has ended. It stays false if the node's process
+   * is killed.
+   */
   readonly isFinal: boolean;
   /** Whether a client or the control interface has used the node. */
   readonly isUsed: boolean;

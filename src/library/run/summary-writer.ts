@@ -1,7 +1,7 @@
 /**
- * Keeps the summary of one node for `blumfeld run`. The file is written from the node's start on,
- * and says whether it is final. So a killed node leaves most of what it saw, and the reader can
- * tell that the rest is missing.
+ * Saves a summary of what one node has observed, for the report of `blumfeld run`. The file is
+ * rewritten periodically from the node's start on, and says whether it is final. So a killed node
+ * leaves most of what it saw, and the reader can tell that the rest is missing.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
@@ -30,7 +30,10 @@ const MAX_SAVING_TIME_SHARE = 0.005;
  * too high.
  */
 const MAX_SAVE_INTERVAL_MS = 10_000;
-/** Keeps the names of files within the limits of file systems. */
+/**
+ * Only this many bytes of the cluster id go into a file name, to stay within the limits of file
+ * systems.
+ */
 const MAX_CLUSTER_KEY_BYTES = 40;
 
 interface SummarizedNode {
@@ -41,8 +44,8 @@ interface SummarizedNode {
 type SummaryWriterFactory = (node: SummarizedNode) => NodeSummaryWriter | undefined;
 
 /**
- * Returns undefined if the run's directory is gone. BLUMFELD_REPORT_DIR can outlive its run, as in
- * the daemon of a build tool.
+ * Returns a function that creates the writer for a node; undefined if the directory `path` is gone.
+ * BLUMFELD_REPORT_DIR can outlive its run, as in the daemon of a build tool.
  */
 export async function loadSummaryWriterFactory(
   path: string,
@@ -128,7 +131,7 @@ export class NodeSummaryWriter {
     this.#save();
   }
 
-  /** Call it after each restart of the node. */
+  /** Starts to observe the node's running broker. Call it again after each restart of the node. */
   attach(): void {
     const { runningBroker } = this.#node;
     observeHarms(runningBroker);
@@ -178,7 +181,7 @@ export class NodeSummaryWriter {
     this.#pollsUntilSave = saveIntervalMs / POLL_INTERVAL_MS;
   }
 
-  /** Never throws, because a report must not fail the tests. */
+  /** Writes the summary file. Never throws, because a report must not fail the tests. */
   #save(): void {
     try {
       this.#directory.replaceFile(this.#fileName, JSON.stringify(this.#summarize()));

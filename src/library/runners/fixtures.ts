@@ -32,11 +32,20 @@ export interface Fixtures {
    * `thread` or `env`, use the result only in hooks and tests.
    */
   readonly useBroker: (options?: BrokerOptions & FixtureOptions) => Broker;
-  /** The same for a cluster. Its stopped nodes start again before the next test. */
+  /**
+   * Runs a cluster for the tests of this file or `describe`. Its stopped nodes start again before
+   * the next test, unless `beforeEach` is `keep`.
+   */
   readonly useCluster: (options?: ClusterOptions & FixtureOptions) => Cluster;
-  /** Returns the result of the first `useBroker` for this file, which is that of a set-up file. */
+  /**
+   * Returns the broker of the earliest `useBroker` that has not stopped, which is usually that of
+   * the runner's set-up file.
+   */
   readonly getBroker: () => Broker;
-  /** The same for `useCluster`. */
+  /**
+   * Returns the cluster of the earliest `useCluster` that has not stopped, which is usually that of
+   * the runner's set-up file.
+   */
   readonly getCluster: () => Cluster;
 }
 
@@ -50,7 +59,10 @@ const FIXTURE_OPTION_NAMES = Object.keys({
   skipOnOtherKafka: true,
 } satisfies Record<keyof FixtureOptions, true>);
 
-/** A set-up file and a test file may each get their own copy of this module. */
+/**
+ * The key of the list of fixtures on `globalThis`. The list is global, because a set-up file and a
+ * test file may each get their own copy of this module.
+ */
 const DECLARED_FIXTURES_KEY = Symbol.for('blumfeld.declaredFixtures');
 /**
  * How many lines of a stack trace identify a call site: the message, two frames of this file, and
@@ -120,9 +132,9 @@ function createSuiteFixture(
   dropMisspelledOptions(className, startOptions);
 
   const defaultLike = startOptions.like === undefined && process.env['BLUMFELD_LIKE']?.trim();
-  // With BLUMFELD_LIKE on an external Kafka, fail the tests instead of skipping them. The variable
-  // applies to all fixtures, so the run would pass without any test. Clusters are exempt, since
-  // they are skipped there anyway.
+  // An external Kafka cannot imitate what BLUMFELD_LIKE names. Fail the tests then instead of
+  // skipping them: the variable applies to all fixtures, so the run would pass without any test.
+  // Clusters are exempt, since they are skipped on an external Kafka anyway.
   if (defaultLike && className === 'Broker') rules.skipOnOtherKafka ??= false;
 
   // Record requests by default, because the report of a failed test lists their errors.
@@ -135,7 +147,10 @@ function createSuiteFixture(
   return new SharedThreadFixture(open, rules, isClockObject(options.clock ?? options.world?.clock));
 }
 
-/** `register` adds the hooks of a runner. */
+/**
+ * Creates `useBroker` and the other functions for one test runner. `register` adds that runner's
+ * hooks for a fixture.
+ */
 export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtures {
   function useFixture(
     className: KafkaClassName,

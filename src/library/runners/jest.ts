@@ -18,7 +18,7 @@ interface Jest
 }
 
 interface JestState {
-  /** An item is an error, or a list that begins with one. */
+  /** Each item of `errors` is an error, or a list that begins with one. */
   readonly currentlyRunningTest?: { readonly errors: unknown[] } | null;
   readonly currentDescribeBlock?: { readonly hooks: { readonly fn: unknown }[] };
 }

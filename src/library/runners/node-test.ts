@@ -18,14 +18,22 @@ type TestFunction = (this: unknown, ...args: unknown[]) => unknown;
 /** The fixtures that have begun to start, and have not stopped. */
 const activeFixtures = new Set<SuiteFixture>();
 
-/** The fixtures that have neither begun a test nor reported on their set-up. */
+/**
+ * The fixtures that have neither begun a test nor printed a report about a failed `before` hook.
+ */
 const fixturesInSetUp = new WeakSet<SuiteFixture>();
 
-/** A fixture has a `skipError` if it needs a feature that the external Kafka lacks. */
+/**
+ * Returns the error of an active fixture that needs a feature which the external Kafka
+ * (BLUMFELD_KAFKA) lacks.
+ */
 const findSkipError = () =>
   [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
 
-/** A function with a second parameter ends with that callback, and must not return a promise. */
+/**
+ * Whether a test or hook takes a `done` callback as its second parameter. Such a function must not
+ * return a promise.
+ */
 const hasCallback = (run: TestFunction): boolean => run.length > 1;
 
 /**
@@ -77,7 +85,10 @@ function withFixturesStarted(run: TestFunction): TestFunction {
   };
 }
 
-/** Returns `declare`, whose function arguments pass through `wrap`. */
+/**
+ * Returns a proxy of `declare`, such as `test` or `before`, that applies `wrap` to each argument
+ * which is a function.
+ */
 function wrapCallbackArguments<F extends object>(
   declare: F,
   wrap: (run: TestFunction) => TestFunction,
@@ -99,7 +110,7 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   const stop = (): Promise<void> => {
     activeFixtures.delete(fixture);
     // If no test has begun, print the report on the set-up. That is the only sign that a hook has
-    // timed out, or that an unwrapped `before` has failed.
+    // timed out, or that a `before` imported directly from `node:test` has failed.
     if (!fixturesInSetUp.delete(fixture)) return fixture.stop();
     return fixture.printSetUpReport().then(() => fixture.stop());
   };

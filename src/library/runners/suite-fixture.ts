@@ -18,13 +18,14 @@ export interface FixtureRules {
    */
   readonly beforeEach?: 'reset' | 'restore' | 'clear' | 'keep' | undefined;
   /**
-   * Whether the waits that a passed test leaves end before the next test, like those of a failed
-   * one. Without this option, they continue with a warning.
+   * Whether a `waitFor` or `tail` that a passed test leaves pending is ended before the next test,
+   * as it is after a failed test. Without this option, it continues with a warning.
    */
   readonly endWaits?: boolean | undefined;
   /**
-   * With BLUMFELD_KAFKA: whether an option that needs Blumfeld skips the tests, or fails them.
-   * Without this option, they fail for BLUMFELD_LIKE and settings, and with `thread` or `env`.
+   * With an external Kafka (BLUMFELD_KAFKA): whether the tests are skipped (`true`) or fail
+   * (`false`) if an option needs Blumfeld. By default they are skipped, but they fail if the cause
+   * is BLUMFELD_LIKE or `settings`, or if the fixture has `thread` or `env`.
    */
   readonly skipOnOtherKafka?: boolean | undefined;
 }
@@ -41,14 +42,20 @@ const HOOK_TIMEOUT_MS = 120_000;
  * other files, and that wait has its own limit.
  */
 const NO_TIMEOUT_MS = 2 ** 31 - 2;
-/** An explanation may take seconds. When many tests fail, only the first ones get one. */
+/**
+ * Only the reports of this many failures explain the broker's state, because an explanation may
+ * take seconds.
+ */
 const MAX_EXPLAINED_FAILURES = 10;
 const MAX_CAUSE_DEPTH = 50;
 
-/** Empty if the tests use Blumfeld. */
+/** The address of the external Kafka that the tests use; empty if they use Blumfeld. */
 export const getExternalKafkaAddress = (): string => process.env['BLUMFELD_KAFKA']?.trim() ?? '';
 
-/** Also finds the error if another one has wrapped it, or if a runner has copied its fields. */
+/**
+ * Returns the NeedsBlumfeld error in `thrown`, also if it is the cause of another error, or if a
+ * runner has copied its fields.
+ */
 export function findNeedsBlumfeldError(thrown: unknown, depth = 0): NeedsBlumfeld | undefined {
   if (typeof thrown !== 'object' || thrown === null || depth > MAX_CAUSE_DEPTH) return undefined;
   if ('code' in thrown && thrown.code === 'needs-blumfeld') return thrown as NeedsBlumfeld;
@@ -115,7 +122,10 @@ export class SuiteFixture {
     throw this.skipError ?? new Error(`the broker of the fixture has not started; ${remedy}`);
   }
 
-  /** Returns a member of the broker or cluster, as tests get it. */
+  /**
+   * Returns a member of the broker or cluster for tests. `waitFor` and `tail` are wrapped, so that
+   * they can be ended with their test.
+   */
   getMember(name: string | symbol): unknown {
     if (name === 'waitFor') return this.#waits.waitFor.bind(this.#waits, this.kafka);
     if (name === 'tail') return this.#waits.tail.bind(this.#waits, this.kafka);
@@ -130,8 +140,8 @@ export class SuiteFixture {
   }
 
   /**
-   * Cleans the data, unless a concurrent or enclosing test still needs it. `test` is any object
-   * that stands for the test.
+   * Registers a test as running, and first cleans the data unless a concurrent or enclosing test
+   * still needs it. `test` is any object that stands for the test.
    */
   async beginTest(test: object): Promise<void> {
     await this.start();
@@ -143,7 +153,8 @@ export class SuiteFixture {
   }
 
   /**
-   * Returns the report of a failed test, which may be empty. Only the first call for a test counts.
+   * Registers the end of a test, and returns Blumfeld's report if it has failed, or else an empty
+   * string. Only the first call for a test counts.
    */
   async endTest(test: object, outcome: TestOutcome): Promise<string> {
     const sinceMs = this.#startMsByRunningTest.get(test);

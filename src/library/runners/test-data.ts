@@ -1,4 +1,7 @@
-/** Gives each test its data, and notices if that deletes what a set-up has prepared. */
+/**
+ * Resets, restores or clears the broker's data before each test, and warns if that deletes what a
+ * set-up hook has prepared.
+ */
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { DataFingerprints } from '../../lab/snapshots/fingerprints.ts';
 import type { Broker } from '../broker.ts';
@@ -30,7 +33,10 @@ export class TestData {
     this.#warn = warn;
   }
 
-  /** Call it whenever a set-up may follow: after the start, and after a test. */
+  /**
+   * Records fingerprints of the data, to find out later what a set-up hook has added. Call it
+   * whenever such a hook may follow: after the start, and after a test.
+   */
   async noteStateBeforeSetUp(): Promise<void> {
     const mayDeleteSetUp =
       this.#mode === undefined || (this.#mode === 'restore' && !this.#isBeforeFirstTest);
@@ -57,7 +63,10 @@ export class TestData {
     this.#isBeforeFirstTest = false;
   }
 
-  /** Undefined if a test has stopped the brokers. */
+  /**
+   * Returns fingerprints that change with the data; undefined if they cannot be read, as after a
+   * test has stopped the brokers.
+   */
   #readFingerprints(): Promise<DataFingerprints | undefined> {
     return this.#kafka
       .fingerprintData(this.#isBeforeFirstTest ? 'contents' : 'topicNames')

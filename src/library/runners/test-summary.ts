@@ -5,7 +5,10 @@
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 
-/** `requiredCapabilities` has an item for each skipped test. */
+/**
+ * Returns the line with the counts of executed and skipped tests. `requiredCapabilities` has, for
+ * each skipped test, the feature that it needs.
+ */
 export function formatTestSummary(
   address: string,
   executedCount: number,

@@ -1,6 +1,7 @@
 /**
- * Ends the waits of a test with that test. A runner only abandons a test at its timeout, so the
- * wait would resolve with the data of the next test, and the abandoned test would go on.
+ * Tracks the `waitFor` and `tail` calls of tests, and ends those of a failed test. At its timeout,
+ * a runner only abandons a test, so the wait would resolve with the data of the next test, and the
+ * abandoned test would go on.
  *
  * No runner says which test makes a call. A wait belongs to all tests that run when it begins.
  */
@@ -12,9 +13,12 @@ import type { TestKafka } from '../test-kafka.ts';
 interface PendingWait {
   readonly runningOwners: Set<object>;
   readonly abortController: AbortController;
-  /** Resolves with what was awaited and what was there, if that is known. */
+  /**
+   * Resolves with a text that says what was awaited and what the actual state was, if that is
+   * known.
+   */
   readonly describe: () => Promise<string | undefined>;
-  /** Call it when the wait is over. */
+  /** Stops tracking the wait. Call it when the wait is over. */
   readonly release: () => void;
   hasFailedOwner: boolean;
   isEnded: boolean;
@@ -85,7 +89,10 @@ export class TestWaits {
     }
   }
 
-  /** Returns the lines for the report of a failed test. */
+  /**
+   * Removes the test as an owner of its waits. A wait is ended once it has no owner left and one of
+   * them has failed. Returns the lines about these waits for the report of a failed test.
+   */
   async endTest(test: object, hasFailed: boolean): Promise<readonly string[]> {
     const descriptionPromises: Promise<string | undefined>[] = [];
     for (const wait of this.#pendingWaits) {
@@ -108,7 +115,7 @@ export class TestWaits {
       .slice(0, MAX_REPORTED_WAITS);
   }
 
-  /** Returns the lines for the report of a failed set-up. */
+  /** Ends the waits of a failed set-up, and returns the lines about them for its report. */
   endSetUp(): Promise<readonly string[]> {
     return this.endTest(SET_UP, true);
   }

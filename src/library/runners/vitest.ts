@@ -26,7 +26,10 @@ const OUTCOME_BY_STATE: Readonly<Record<string, TestOutcome>> = { pass: 'passed'
 const listSuites = (task: Task): readonly Task[] =>
   task.tasks === undefined ? [] : [task, ...task.tasks.flatMap(listSuites)];
 
-/** The state of `beforeAll` stays `run` in Vitest if the hook throws or times out. */
+/**
+ * Whether the suite's `beforeAll` has not finished. Vitest also leaves its state at `run` if the
+ * hook throws or times out.
+ */
 const hasUnfinishedSetUp = ({ result }: Task): boolean => result?.hooks?.beforeAll === 'run';
 
 export const fixturesOf = (vitest: Vitest): Fixtures =>

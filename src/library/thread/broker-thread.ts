@@ -80,7 +80,10 @@ export class BrokerThread {
     if (this.#deathCause !== undefined) throw this.#createEndError();
   }
 
-  /** Also ends the brokers that still run, such as forks. */
+  /**
+   * Ends the thread and removes its temporary directory. This also ends the brokers that still run
+   * in it, such as forks.
+   */
   async end(): Promise<void> {
     this.#isEnding = true;
     await this.#thread.end();

@@ -1,4 +1,7 @@
-/** The option `env` of fixtures, which gives the application the variables of `blumfeld run`. */
+/**
+ * The option `env` of fixtures, which sets the environment variables that tell an application where
+ * its broker is, such as KAFKA_BOOTSTRAP_SERVERS.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../client-variables.ts';
 
@@ -9,7 +12,7 @@ import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../client-variables.
 const variablesByFixture = new Map<object, Environment>();
 const originalValueByName = new Map<string, string | undefined>();
 
-/** Returns the variables for the address, which are none if the option is off. */
+/** Returns the names of the variables that get the broker's address; none if the option is off. */
 export function parseEnvOption(option: unknown): readonly string[] {
   if (option === undefined || option === false) return [];
   if (option === true) return [BOOTSTRAP_SERVERS_VARIABLE];
@@ -58,8 +61,9 @@ function replaceVariables(changeFixtures: () => void): void {
 }
 
 /**
- * Merges the variables of all fixtures. Of the earlier ones, only the variables with the address
- * remain, because their login would not fit the last fixture's broker.
+ * Merges the variables of all fixtures. The last fixture contributes all of its variables. Earlier
+ * ones contribute only those with their address, because their login would not fit the last
+ * fixture's broker.
  */
 function mergeVariables(): Environment {
   const environments = [...variablesByFixture.values()];

@@ -3,7 +3,10 @@ import type { ReferenceRelease } from './references.ts';
 import type { MemberKey, ObjectShape } from './shapes.ts';
 import type { Encoded } from './values.ts';
 
-/** An object that comes back to its own thread. */
+/**
+ * Refers to an object that is sent back to the thread that owns it, which looks up the original by
+ * `id`.
+ */
 interface ReturnedReference {
   readonly kind: 'returned';
   readonly id: number;
@@ -37,14 +40,20 @@ interface Settlement<Reference> extends CallResult<Reference> {
   readonly promiseId: number;
 }
 
-/** The only message that gets a reply. */
+/**
+ * Asks the broker's thread to read a property or call a function. It is the only message for whose
+ * reply the sender blocks.
+ */
 export interface ForwardRequest {
   readonly kind: 'forward';
-  /** Undefined: the thread's `ThreadFunctions`. */
+  /**
+   * The id of the object or function in the broker's thread; undefined for that thread's
+   * `ThreadFunctions`.
+   */
   readonly targetId: number | undefined;
-  /** Undefined: the target itself is called. */
+  /** The member of the target to read or call; undefined to call the target itself. */
   readonly key: MemberKey | undefined;
-  /** Undefined: the member is read. */
+  /** The arguments of the call; undefined to read the member instead of calling it. */
   readonly args: Encoded<TestReference>;
   /** Whether the reply waits until a returned promise has settled. */
   readonly shouldAwait: boolean;

@@ -16,14 +16,15 @@ interface OpenThread {
  */
 const OPEN_THREADS_KEY = Symbol.for('blumfeld.openThreads');
 
-/** Returns the function to call when the thread has ended. */
+/** Registers the thread for the cleanup, and returns the function to call when it has ended. */
 export function trackOpenThread(thread: OpenThread): () => void {
   const realProcess: NodeJS.Process & { [OPEN_THREADS_KEY]?: Map<OpenThread, object> } =
     getRealProcess();
   const sandboxByThread = realProcess[OPEN_THREADS_KEY] ?? new Map<OpenThread, object>();
 
   if (realProcess[OPEN_THREADS_KEY] === undefined) {
-    // A getter, because Jest copies the values of `process` deeply.
+    // The map is stored behind a getter, because Jest deep-copies the values of `process` for each
+    // test file, and all files need the same map.
     Object.defineProperty(realProcess, OPEN_THREADS_KEY, { get: () => sandboxByThread });
     realProcess.once('exit', () => {
       for (const { directory } of sandboxByThread.keys()) removeProcessDirectory(directory);

@@ -20,8 +20,8 @@ export class OwnThreadFixture extends SuiteFixture {
   readonly #options: BrokerOptions;
   readonly #addressVariables: readonly string[];
   /**
-   * Set if the tests use an external Kafka. Fixtures take turns on it, so this one then starts with
-   * its suite, and not while the file loads.
+   * The address of the external Kafka that the tests use, or empty. Fixtures take turns on such a
+   * Kafka, so this one then starts with its suite, and not while the file loads.
    */
   readonly #externalAddress = getExternalKafkaAddress();
   #thread: BrokerThread | undefined;

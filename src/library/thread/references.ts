@@ -56,7 +56,10 @@ export class ImportedObjects {
     });
   }
 
-  /** The same id gives the same stand-in. */
+  /**
+   * Returns the stand-in for the other thread's object `id`, and counts the transfer. A new one is
+   * created only if none exists, or if it has been garbage-collected.
+   */
   add(id: number, createStandIn: () => object): object {
     const existingEntry = this.#entryById.get(id);
     const existingStandIn = existingEntry?.standIn.deref();

@@ -4,7 +4,10 @@
  */
 import { inspect, types } from 'node:util';
 
-/** Symbols cannot be sent, so these travel by name. */
+/**
+ * The well-known symbols whose members are forwarded. Symbols cannot be sent between threads, so
+ * their names are sent.
+ */
 const SYMBOL_NAMES = ['iterator', 'asyncIterator', 'asyncDispose'] as const;
 
 export type MemberKey = string | { readonly symbol: (typeof SYMBOL_NAMES)[number] };
@@ -16,7 +19,10 @@ interface Member {
 }
 
 export interface ObjectShape {
-  /** The same for all objects with this shape. */
+  /**
+   * Identifies the shape, so that the test's thread builds one prototype for all objects that have
+   * it.
+   */
   readonly id: number;
   readonly publicClass: string | undefined;
   readonly ownMembers: readonly Member[];
@@ -47,14 +53,20 @@ function listOwnMembers(object: object): Member[] {
   });
 }
 
-/** Overriding members come last. */
+/**
+ * Lists the members of the object's prototypes, those of base classes first, so that overriding
+ * members come last.
+ */
 function listInheritedMembers(object: object): Member[] {
   const prototype = Reflect.getPrototypeOf(object);
   if (prototype === null || prototype === Object.prototype) return [];
   return [...listInheritedMembers(prototype), ...listOwnMembers(prototype)];
 }
 
-/** Similar objects share their shape, so a message with thousands of them contains it once. */
+/**
+ * Returns a function that gives an object's shape. Objects with the same prototype and property
+ * names get the same shape object, so a message with thousands of them contains it once.
+ */
 export function createShapeDescriber(
   publicClasses: PublicClasses,
 ): (object: object) => ObjectShape {

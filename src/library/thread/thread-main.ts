@@ -141,8 +141,8 @@ parent.onRequest((message) => {
   }
 });
 
-// An exception from a listener of the test is passed to the test's thread. It is the test's
-// failure, and must not end the broker's thread.
+// If a callback from the test, such as a listener, throws and nobody handles that, pass the error
+// to the test's thread. It is the test's failure, and must not end the broker's thread.
 process.on('unhandledRejection', (reason, promise) => {
   const isFromTest = isObjectOrFunction(reason) && testObjects.findId(reason) !== undefined;
   if (!isFromTest && !callbackPromises.has(promise)) throw reason;

@@ -13,7 +13,10 @@ type EncodedField<Reference> = readonly [
   isEnumerable: boolean,
 ];
 
-/** A `Reference` stands for an object that stays in its thread. */
+/**
+ * A value in the form in which it is sent. A `Reference` stands for an object that is not copied,
+ * but stays in its thread.
+ */
 export type Encoded<Reference> =
   | Primitive
   | { readonly kind: 'reference'; readonly reference: Reference }
@@ -28,7 +31,10 @@ export type Encoded<Reference> =
       readonly fields: readonly EncodedField<Reference>[];
     };
 
-/** Returns undefined for an object whose fields are to be copied. */
+/**
+ * Encodes an object in a special way, such as by a reference. Returns undefined for an object whose
+ * fields are to be copied.
+ */
 export type ObjectEncoder<Reference> = (object: object, isCircular: boolean) => Encoded<Reference>;
 
 const errorClassByName = new Map<string, new () => Error>(
@@ -41,7 +47,10 @@ const errorClassByName = new Map<string, new () => Error>(
 export const isObjectOrFunction = (value: unknown): value is object =>
   typeof value === 'function' || (typeof value === 'object' && value !== null);
 
-/** Also works for an object of another realm. */
+/**
+ * Whether the object is an instance of a class, and not a plain object. Also works for an object of
+ * another realm, such as a test runner's sandbox.
+ */
 export function isClassInstance(object: object): boolean {
   const prototype = Reflect.getPrototypeOf(object);
   return prototype !== null && Reflect.getPrototypeOf(prototype) !== null;
@@ -52,7 +61,10 @@ export const toReference = <Reference>(reference: Reference): Encoded<Reference>
   reference,
 });
 
-/** `encodeObject` decides about functions, errors, and all objects that are no built-in data. */
+/**
+ * Encodes a value for another thread. Arrays, bytes, dates, regular expressions, sets and maps are
+ * copied. For all other objects and functions, and for circular ones, `encodeObject` decides.
+ */
 export function encodeValue<Reference>(
   rootValue: unknown,
   encodeObject: ObjectEncoder<Reference>,
@@ -161,7 +173,10 @@ export function decodeValue<Reference>(
   return decode(rootValue);
 }
 
-/** The package exports no error classes, so a class of the same name is as good as the original. */
+/**
+ * Creates an error of a class with this name, and defines that class if necessary. The package
+ * exports no error classes, so users cannot tell it from the original class.
+ */
 function createNamedError(name: string): Error {
   let errorClass = errorClassByName.get(name);
   if (errorClass === undefined) {
