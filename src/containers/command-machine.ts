@@ -1,6 +1,6 @@
 /**
  * The programs and files that a shell command in a container can use. The programs can connect only
- * to containers that Blumfeld serves.
+ * to the containers that Blumfeld simulates, and not to real ones.
  */
 import { basename, dirname, resolve } from 'node:path';
 import type { Environment } from '../basics/environment.ts';
@@ -64,7 +64,7 @@ export class CommandMachine implements ScriptMachine {
     return this.#isCancelled || !isRunning || startCount !== this.#startCount;
   }
 
-  /** Ends a tool that still runs. */
+  /** Cancels the command, and kills a tool that it still runs. */
   cancel(): void {
     this.#isCancelled = true;
     this.#container.waiters.recheckAll();
@@ -80,7 +80,7 @@ export class CommandMachine implements ScriptMachine {
     if (this.#isOver) throw new CancelledCommandError();
   }
 
-  /** Returns whether the condition was met in time. */
+  /** Polls `isMet` until it is true or the timeout has passed. Returns whether it was met. */
   async poll(isMet: () => boolean, timeoutMs: number): Promise<boolean> {
     const clock = new NodeClock();
     const deadlineMs = clock.monotonic() + timeoutMs;

@@ -27,20 +27,27 @@ import { findImageScripts, selectRelease } from './images.ts';
 import type { RunOutcome } from './run-outcome.ts';
 
 export interface ServerContext {
-  /** The options of the broker that `blumfeld run` starts. */
+  /**
+   * The broker options that result from the flags of `blumfeld run`. Some of them also apply to the
+   * brokers of containers.
+   */
   readonly runBroker: BrokerSources;
   /**
-   * Set if a container's own initial rebalance delay takes precedence over that of the run. The
-   * delays that were kept are added to this set, as `name=value`.
+   * If present, a container's own initial rebalance delay takes precedence over the one that
+   * `blumfeld run` would set. Each delay that is kept in this way is added to the set, as
+   * `name=value`.
    */
   readonly keptDelays?: Set<string>;
-  /** The further images to serve as brokers, from `--testcontainers=IMAGE`. */
+  /**
+   * The images from `--testcontainers=IMAGE`, whose containers Blumfeld replaces with brokers,
+   * besides the images that it knows.
+   */
   readonly furtherImages: readonly string[];
   readonly commandLine: CommandLine;
   readonly listContainers: () => readonly Container[];
-  /** Aborted when the run ends. */
+  /** Aborted when `blumfeld run` ends. */
   readonly signal: AbortSignal;
-  /** Prints each message once. */
+  /** Prints a warning to the user, but each message only once. */
   readonly warn: (message: string) => void;
   readonly outcome: RunOutcome;
 }
@@ -143,8 +150,8 @@ function chooseRunSettings(
 
   for (const [name, value] of ownDelays) keptDelays.add(`${name}=${value}`);
   return {
-    // Exclude the rebalance delay from the worst case, so that the flags that a report suggests do
-    // not override the container's own delay.
+    // Exclude the rebalance delay from `--worst-case`. Otherwise the flags that a failure report
+    // suggests for repeating the run would override the container's own delay.
     worstCase: worstCase && formatDelayExclusion(worstCase, 'rebalance'),
     sources: [{ origin: 'the container', values: new Map(ownDelays) }, ...overrides],
   };

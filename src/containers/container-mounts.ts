@@ -7,7 +7,10 @@ import type { ContainerConfig } from './messages.ts';
 export const VOLUME_NAME_PATTERN = /^[a-z\d][\w.-]*$/i;
 
 export interface ContainerMount extends Mount {
-  /** Set for a named volume, whose source is a folder of the run. */
+  /**
+   * Set for a named volume. Its `source` is then a temporary folder that lasts until `blumfeld run`
+   * ends.
+   */
   readonly volumeName?: string;
   readonly isReadOnly: boolean;
   /** The options after the target, such as `ro,z` in `SOURCE:TARGET:ro,z`. */

@@ -1,4 +1,7 @@
-/** The containers that a command reaches by name: its own, and Blumfeld's others in its networks. */
+/**
+ * The containers that a command can reach by name: the one in which it runs, and the other
+ * containers that Blumfeld simulates in the same networks.
+ */
 import { LOCAL_HOSTS } from './container-ports.ts';
 import type { Container } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
@@ -55,7 +58,10 @@ export class ContainerPeers {
     );
   }
 
-  /** Whether a tool's arguments name a broker's container that does not serve yet. */
+  /**
+   * Whether a tool in an init container has to wait, because its arguments name broker containers
+   * of which none serves yet.
+   */
   isAwaitingBroker(args: readonly string[]): boolean {
     const { isInit, ports } = this.#container;
     const hosts: readonly string[] = args.join(' ').match(/[\w.-]+(?=:\d)/g) ?? [];
@@ -69,8 +75,8 @@ export class ContainerPeers {
 
   /**
    * Returns the container whose broker handles a tool's `--zookeeper`. That is this container,
-   * unless it only runs a command. Then it is the only reachable broker that is configured for
-   * ZooKeeper.
+   * unless it is an init container, which has no broker. Then it is the reachable broker that is
+   * configured for ZooKeeper, if there is exactly one.
    */
   findZooKeeperOwner(): Container | undefined {
     if (!this.#container.isInit) return this.#container;

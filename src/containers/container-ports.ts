@@ -1,7 +1,7 @@
 /**
  * The ports of a container. Each has a TCP relay on loopback in front of the broker's real port,
- * because libraries need a published port before the broker starts, and because many containers use
- * the same ports inside.
+ * because Testcontainers needs a published port before the broker starts, and because many
+ * containers use the same ports inside.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { GivenNetwork } from '../world/network.ts';
@@ -28,7 +28,7 @@ export class ContainerPorts {
   readonly #formerHostPorts = new Map<number, number>();
   /**
    * Host ports of UDP and SCTP ports, such as `8125/udp`. No traffic is relayed for them, but
-   * libraries wait until each has a host port.
+   * Testcontainers waits until each has a host port.
    */
   readonly unrelayedHostPortByName = new Map<string, number>();
   readonly usesHostNetwork: boolean;
@@ -159,7 +159,10 @@ export class ContainerPorts {
     for (const relay of this.#relayByPort.values()) relay.setPaused(isPaused);
   }
 
-  /** The ports of a stopped container refuse connections. */
+  /**
+   * Closes all relays, so that the ports refuse connections like those of a stopped container.
+   * Remembers the published host ports for a restart.
+   */
   async close(): Promise<void> {
     const relays = [...this.#relayByPort];
     this.#relayByPort.clear();

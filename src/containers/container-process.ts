@@ -1,6 +1,7 @@
 /**
- * Runs one of Blumfeld's own commands for a container: a tool of Kafka, or the schema registry. The
- * child process reaches only the container's routes and files, and ends with its parent.
+ * Runs one of Blumfeld's own commands for a container in a child process: a Kafka tool, or the
+ * schema registry. The child sees only the container's files, connects only to the addresses in
+ * `routes`, and ends with its parent.
  */
 import type { Environment } from '../basics/environment.ts';
 import type { NameMapping } from '../basics/name-mapping.ts';
@@ -20,7 +21,10 @@ const CLIENT_VARIABLE_PATTERN =
 export interface ContainerMachine {
   readonly routes: Routes;
   readonly fileView: FileView;
-  /** The mappings of `blumfeld check --test-name`. */
+  /**
+   * The mappings of `blumfeld check --test-name`, from the names that tests use to those in
+   * production.
+   */
   readonly testNames?: readonly NameMapping[];
 }
 

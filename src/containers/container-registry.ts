@@ -27,7 +27,10 @@ const BROKER_TIMEOUT_MS = 10_000;
 const CONTAINER_ADDRESS = '127.0.0.1';
 const POLL_INTERVAL_MS = 20;
 const READY_PORT_PATTERN = /(?<=is ready on \S+:)\d+(?=\n)/;
-/** The line of Confluent's registry for which tests wait. */
+/**
+ * The line that Confluent's registry logs when it is ready. Tests wait for it in the container's
+ * log.
+ */
 const READY_LINE = 'INFO Server started, listening for requests...\n';
 
 export async function startContainerRegistry(

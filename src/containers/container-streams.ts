@@ -31,8 +31,9 @@ export function sendLog({ log, config }: Container, request: EngineRequest): Pro
 }
 
 /**
- * Returns the prefix of a log line. The timestamp has Docker's nine decimals, because clients cut
- * it off by its length. `details` adds only the separating blank, since lines have no details.
+ * Returns the prefix of a log line. The timestamp has Docker's nine decimals, because clients
+ * remove it by its length. The parameter `details` adds only the separating blank, since these
+ * lines have no extra attributes.
  */
 function formatLinePrefix({ timeMs }: OutputPiece, request: EngineRequest): string {
   const time = new Date(timeMs).toISOString().replace('Z', '000000Z');

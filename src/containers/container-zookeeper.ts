@@ -1,4 +1,7 @@
-/** Stands in for ZooKeeper's container if there is no engine. The brokers do not need it. */
+/**
+ * Stands in for ZooKeeper's container if there is no real container engine. Blumfeld's brokers do
+ * not need ZooKeeper.
+ */
 import type { Connection } from '../world/network.ts';
 import type { ServerContext } from './container-broker.ts';
 import { type Container, type ContainerServer, PORT_BY_IMAGE_KIND } from './container.ts';
@@ -12,8 +15,8 @@ const NOTICE =
   'no container engine runs ZooKeeper, so its container runs nothing and counts as healthy; the brokers do not need it';
 
 /**
- * Opens ZooKeeper's ports, because libraries and scripts wait until they accept connections. A
- * connection that sends data is noted and closed.
+ * Opens ZooKeeper's ports, because Testcontainers and scripts wait until they accept connections. A
+ * connection that sends data is closed, and recorded as a possible cause of a failed test.
  */
 export async function startContainerZooKeeper(
   container: Container,

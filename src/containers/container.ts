@@ -1,4 +1,7 @@
-/** The life cycle of a container that Blumfeld serves. `startServer` starts its program. */
+/**
+ * The life cycle of a container that Blumfeld simulates without a container engine. The option
+ * `startServer` starts its broker, registry or other program.
+ */
 import { join } from 'node:path';
 import { ConditionWaiters } from '../basics/conditions.ts';
 import type { Environment } from '../basics/environment.ts';
@@ -69,7 +72,10 @@ export class Container {
   variables: Environment;
   /** False if the start script skips the step in which the image sets its default variables. */
   hasImagePresets = true;
-  /** Whether its command starts no server, and the container ends with that command. */
+  /**
+   * True for an init container: its command starts no server, and the container ends with that
+   * command.
+   */
   isInit = false;
   zooKeeperPort: number | undefined;
   changedAdvertisedListeners: string | undefined;
@@ -147,7 +153,10 @@ export class Container {
     });
   }
 
-  /** The broker restarts, because it cannot change this setting while it runs. */
+  /**
+   * Restarts the broker with other `advertised.listeners`, because it cannot change this setting
+   * while it runs.
+   */
   changeAdvertisedListeners(listeners: string): Promise<void> {
     return this.#change(async () => {
       this.requireRunning();
@@ -173,7 +182,10 @@ export class Container {
     });
   }
 
-  /** The container is killed if it has not stopped after `timeoutMs`. */
+  /**
+   * Stops the container with `exitCode`. It is killed instead if it has not stopped after
+   * `timeoutMs`.
+   */
   stop(exitCode: number, timeoutMs?: number): Promise<void> {
     return this.#change(() =>
       this.#exit(timeoutMs === 0 ? EXIT_CODE_AFTER.kill : exitCode, timeoutMs),
@@ -203,8 +215,8 @@ export class Container {
 
   /**
    * Follows the start script as far as the container's files allow, and starts the server at its
-   * end. A failure rejects the Docker API request, because a library would otherwise wait minutes
-   * for a line in the log.
+   * end. A failure rejects the Docker API request, because Testcontainers would otherwise wait
+   * minutes for a line in the log.
    */
   async #followStartScript(): Promise<void> {
     try {

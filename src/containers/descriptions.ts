@@ -18,7 +18,10 @@ const formatTime = (timeMs: number | undefined): string =>
 
 export const formatNow = (): string => formatTime(new NodeClock().now());
 
-/** The name as Docker lists it. */
+/**
+ * Returns the image's name as Docker lists it: without `docker.io/`, and with `:latest` if it has
+ * no tag.
+ */
 export function toRepositoryTag(image: string): string {
   const name = image.replace(/^(?:index\.)?docker\.io\/(?:library\/)?/, '');
   return /:[^/]+$/.test(name) ? name : `${name}:latest`;

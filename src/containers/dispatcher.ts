@@ -1,4 +1,7 @@
-/** Gives each request of Docker's API either to Blumfeld's containers or to the engine. */
+/**
+ * Routes each request of Docker's API either to the containers that Blumfeld simulates, or to the
+ * container engine behind it.
+ */
 import { NodeClock } from '../world/node/node-clock.ts';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { checkContainerConfig } from './container-config.ts';
@@ -25,11 +28,13 @@ type Answer = Promise<ProxyResponse | undefined>;
 export class Dispatcher {
   hasServedBroker = false;
   /**
-   * The images of brokers that the real engine has run, so that Blumfeld has not checked their
-   * clients.
+   * The images of Kafka brokers whose containers went to the real engine. Blumfeld has not seen the
+   * requests of their clients, and so could not check them.
    */
   readonly uncheckedImages = new Set<string>();
-  /** The images of real containers in a network with one of Blumfeld's. */
+  /**
+   * The images of real containers that share a network with a container that Blumfeld simulates.
+   */
   readonly neighbourImages = new Set<string>();
 
   readonly #served: ServedContainers;

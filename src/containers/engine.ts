@@ -1,4 +1,6 @@
-/** The container engine behind the socket: a real one, or a stand-in. */
+/**
+ * The container engine behind Blumfeld's Docker socket: a real one, or a stand-in if there is none.
+ */
 import type { Environment } from '../basics/environment.ts';
 import type { ProxyResponse, TextResponse } from '../world/node/node-http-proxy.ts';
 import { type ContainerConfig, type EngineRequest, toJsonResponse } from './messages.ts';
@@ -14,7 +16,7 @@ export interface Volume extends Pick<ContainerConfig, 'Labels'> {
   readonly Driver: string;
 }
 
-/** The engine gets the requests that are not about Blumfeld's containers. */
+/** The engine gets the requests that are not about the containers that Blumfeld simulates. */
 export interface Engine {
   readonly canRunContainers: boolean;
   /** The environment variables that the Testcontainers libraries need for this engine. */
@@ -30,13 +32,19 @@ export interface Engine {
   exchange(request: EngineRequest): Promise<TextResponse>;
   findNetwork(idOrName: string): Promise<Network | undefined>;
   findVolume(name: string): Promise<Volume | undefined>;
-  /** `Name` in the result begins with a slash, as in Docker's API. */
+  /**
+   * Looks up a container of the engine. `Name` in the result begins with a slash, as in Docker's
+   * API.
+   */
   findContainer(
     idOrName: string,
   ): Promise<{ readonly Id: string; readonly Name: string } | undefined>;
 }
 
-/** Lets the engine answer, and changes its answer unless that is an error. */
+/**
+ * Gets the engine's response to the request, and replaces its JSON body by the result of `amend`. A
+ * response with another status than 200 is returned unchanged.
+ */
 export async function amendAnswer(
   engine: Engine,
   request: EngineRequest,

@@ -1,4 +1,7 @@
-/** A command in a container: one of `exec`, a health check, or that of an init container. */
+/**
+ * Runs a command in a container: that of a `docker exec`, of a health check, or of an init
+ * container.
+ */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { ServerContext } from './container-broker.ts';
 import { CancelledCommandError, CommandMachine } from './command-machine.ts';
@@ -16,7 +19,7 @@ import { ZOOKEEPER_READY_LINE } from './zookeeper.ts';
 
 /**
  * The exit code of a command that Blumfeld refuses to run. It is not a shell's 126 or 127, because
- * libraries would conclude that the image has no shell, and skip their check.
+ * Testcontainers would conclude that the image has no shell, and skip its readiness check.
  */
 export const EXIT_CODE_OF_REFUSAL = 125;
 
@@ -48,8 +51,8 @@ export class Exec {
   }
 
   /**
-   * Never rejects. If Blumfeld refuses the command, that is also reported in the output of
-   * `blumfeld run`, because tests often ignore the exit code.
+   * Runs the command and sets `exitCode`. Never rejects. If Blumfeld refuses the command, that is
+   * also reported in the output of `blumfeld run`, because tests often ignore the exit code.
    */
   async run(): Promise<void> {
     // An init container's command writes to the container's log, which is not closed here: the
@@ -71,7 +74,7 @@ export class Exec {
     ownOutput?.setOpen(false);
   }
 
-  /** Ends a tool that still runs. */
+  /** Cancels the command, and kills a tool that it still runs. */
   cancel(): void {
     this.#machine?.cancel();
   }

@@ -13,7 +13,10 @@ export class EngineError extends Error {
 /** Docker's status for a function that an engine lacks. */
 export const NOT_SUPPORTED_STATUS = 501;
 
-/** `action` completes the message "--testcontainers cannot …". */
+/**
+ * Creates the error for something that only a real container can do. `action` completes the message
+ * "--testcontainers cannot …".
+ */
 export function createUnsupportedError(action: string): EngineError {
   return new EngineError(
     NOT_SUPPORTED_STATUS,

@@ -53,13 +53,13 @@ export class Filters {
     if (value !== undefined) throw new EngineError(400, `invalid filter '${name}=${value}'`);
   }
 
-  /** Undefined if the filter is not given. */
+  /** Returns the value of a boolean filter; undefined if the filter is not given. */
   readBoolean(name: string): boolean | undefined {
     this.requireForm(name, /^(?:0|1|false|true)$/);
     return this.has(name) ? /1|true/.test(this.get(name).join()) : undefined;
   }
 
-  /** A filter that is not given accepts everything. */
+  /** Whether one of the filter's values satisfies `isMatch`. True if the filter is not given. */
   accepts(name: string, isMatch: (value: string) => boolean): boolean {
     return !this.has(name) || this.get(name).some(isMatch);
   }
@@ -95,7 +95,7 @@ function matchesPattern(text: string, pattern: string): boolean {
   }
 }
 
-/** Takes seconds since 1970, a date, or a duration before now. */
+/** Parses a value of the filter `until`: seconds since 1970, a date, or a duration before now. */
 function parseTimeMs(text: string): number {
   if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text) * 1000;
   if (/^(?:\d+(?:\.\d+)?(?:ms|[smh]))+$/.test(text)) {

@@ -1,6 +1,6 @@
 /**
- * The health check of a container. It runs each time a client asks for the container's state, and
- * no more once it has passed.
+ * The health check of a container. It runs when a client asks for the container's state. Once it
+ * has passed, it does not run again until the container's state is changed.
  */
 import { NodeClock } from '../world/node/node-clock.ts';
 import type { ServerContext } from './container-broker.ts';
@@ -24,12 +24,17 @@ export class HealthChecks {
     this.#context = context;
   }
 
-  /** Call it when the state of the container changes. */
+  /**
+   * Forgets that the container's check has passed. Call it when the state of the container changes.
+   */
   forget(container: Container): void {
     this.#healthyContainers.delete(container);
   }
 
-  /** Undefined if the container has no check, or has never run. */
+  /**
+   * Returns the container's health, and runs its check if necessary. Undefined if the container has
+   * no check, or has never run.
+   */
   async check(container: Container): Promise<Health | undefined> {
     const [form = 'NONE', ...words] = container.config.Healthcheck?.Test ?? [];
     if (form === 'NONE' || container.status === 'created') return undefined;

@@ -1,4 +1,7 @@
-/** The folders into which tests copy files. Blumfeld reads no image, so it knows only these. */
+/**
+ * The folders that the real images have, into which tests can copy files. Blumfeld never reads an
+ * image, so it knows only the folders listed here.
+ */
 import { isWithin } from '../world/node/node-file-view.ts';
 import { findImageKind, findImageScripts } from './images.ts';
 

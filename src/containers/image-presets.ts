@@ -69,7 +69,10 @@ const CONFIG_PARENTS_BY_IMAGE = {
   confluent: [],
 };
 
-/** Where the image looks for a mounted file. An unknown image may use any of these places. */
+/**
+ * The paths at which the image looks for a mounted server.properties. An unknown image may use
+ * those of any known one.
+ */
 export function listPropertiesFiles(image: KafkaImage | undefined): readonly string[] {
   const parents: readonly string[] =
     image === undefined
@@ -130,7 +133,10 @@ export function listDefaultDataDirectories(image: string): readonly string[] {
   }
 }
 
-/** The variable without which the real image would not start, although Blumfeld's broker does. */
+/**
+ * Returns a variable that the container lacks and without which the real image would not start,
+ * although Blumfeld's broker does.
+ */
 export function findMissingVariable(
   image: string,
   variables: Environment,

@@ -1,4 +1,7 @@
-/** The images whose containers Blumfeld serves, and the release of Apache Kafka in each tag. */
+/**
+ * The images whose containers Blumfeld replaces with its own broker or registry, and the release of
+ * Apache Kafka in each tag.
+ */
 import type { KafkaImage } from '../broker/settings/image-rules.ts';
 
 export type ImageKind = 'broker' | 'registry' | 'zookeeper';
@@ -49,15 +52,18 @@ function parseImageName(image: string): { readonly repository: string; readonly 
 }
 
 /**
- * Compares only the end of the repository's name, because a company's registry puts a prefix before
- * it.
+ * Whether the image is one of `names`, with any tag. Compares only the end of the repository's
+ * name, because a company's registry puts a prefix before it.
  */
 function isOneOf(image: string, names: readonly string[]): boolean {
   const path = `/${parseImageName(image).repository}`;
   return names.some((name) => path.endsWith(`/${parseImageName(name).repository}`));
 }
 
-/** The images of a family have the same start scripts. */
+/**
+ * Returns the image's family, whose images have the same start scripts; undefined for an unknown
+ * image.
+ */
 export const findImageFamily = (image: string): ImageFamily | undefined =>
   (Object.keys(IMAGES_BY_FAMILY) as ImageFamily[]).find((family) =>
     isOneOf(image, IMAGES_BY_FAMILY[family]),
@@ -91,8 +97,8 @@ export const looksLikeBroker = (image: string, variableNames: readonly string[])
   variableNames.some((name) => BROKER_VARIABLE_PATTERN.test(name));
 
 /**
- * Advice for a broker's image that Blumfeld does not serve, if no engine can run it. Undefined if
- * the image does not look like a broker's.
+ * Returns advice for a broker's image that Blumfeld does not replace and that no container engine
+ * can run. Undefined if the image does not look like a broker's.
  */
 export function findBrokerImageAdvice(image: string): string | undefined {
   if (isOneOf(image, ['redpanda'])) {
@@ -102,7 +108,10 @@ export function findBrokerImageAdvice(image: string): string | undefined {
   return `If it takes the variables of Apache Kafka's image, write --testcontainers=${parseImageName(image).repository}`;
 }
 
-/** Returns a value for `like`, or undefined for the newest release. */
+/**
+ * Derives from the image's tag which Kafka release to imitate, as a value for the option `like`,
+ * such as `kafka:3.9`. Undefined for the newest release, and with a warning for an unknown tag.
+ */
 export async function selectRelease(
   image: string,
   hasZooKeeper: boolean,

@@ -1,6 +1,4 @@
-/**
- * Serves an init container: one whose command starts no server, but creates topics, for example.
- */
+/** Runs an init container: one whose command starts no server, but creates topics, for example. */
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { ServerContext } from './container-broker.ts';
 import { CommandMachine } from './command-machine.ts';
@@ -10,7 +8,10 @@ import { withTopicAdvice } from './failures.ts';
 import { listCommandWords } from './messages.ts';
 import { checkCommand } from './script-check.ts';
 
-/** `onExit` is called if the command has ended by itself. */
+/**
+ * Starts the container's command, and stops the container when the command ends by itself. `onExit`
+ * is called after that.
+ */
 export function startInitContainer(
   container: Container,
   context: ServerContext,

@@ -6,7 +6,7 @@ import { EngineError } from './failures.ts';
 export const MIB = 1024 * 1024;
 const MAX_JSON_BYTES = 4 * MIB;
 
-/** Clients send `null` for any member. */
+/** Makes each member optional and nullable, since clients may send `null` for any of them. */
 type Optional<T> = { readonly [Name in keyof T]?: T[Name] | null };
 type Words = readonly string[] | string;
 
@@ -28,7 +28,7 @@ export type ContainerConfig = Optional<{
   Privileged: boolean;
   Labels: Readonly<Record<string, string>>;
   ExposedPorts: Readonly<Record<string, unknown>>;
-  /** Its times are in nanoseconds. */
+  /** The container's health check. Its times are in nanoseconds. */
   Healthcheck: Optional<{
     Test: readonly string[];
     Interval: number;
@@ -37,7 +37,7 @@ export type ContainerConfig = Optional<{
     StartPeriod: number;
   }>;
   StopSignal: string;
-  /** In seconds. */
+  /** The seconds after which a stopping container is killed. */
   StopTimeout: number;
   NetworkingConfig: Optional<{ EndpointsConfig: Readonly<Record<string, EndpointConfig | null>> }>;
   HostConfig: Optional<{
@@ -68,7 +68,7 @@ export interface EngineRequest {
   readonly route: string;
   readonly query: URLSearchParams;
   readonly http: ProxyRequest;
-  /** Whether the path names a version before 1.`minor`. */
+  /** Whether the request's path names a version of Docker's API before 1.`minor`. */
   readonly isBeforeApi: (minor: number) => boolean;
 }
 

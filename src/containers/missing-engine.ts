@@ -12,7 +12,10 @@ import { StandInNetworks } from './stand-in-networks.ts';
 import { StandInVolumes } from './stand-in-volumes.ts';
 
 const API_VERSION = '1.44';
-/** The release of Docker with that API. Libraries refuse an engine with a low version. */
+/**
+ * The release of Docker that has `API_VERSION`. Testcontainers refuses an engine with a low
+ * version.
+ */
 const ENGINE_VERSION = '25.0.0';
 
 const VERSION = {
@@ -36,15 +39,16 @@ const INFO = {
   NCPU: 1,
   Labels: [],
   Runtimes: {},
-  // Without this member, Compose would assume that a missing external network belongs to a swarm.
+  // Without this member, Docker Compose would assume that a missing external network belongs to a
+  // swarm.
   Swarm: { LocalNodeState: 'inactive' },
 };
 
 export class MissingEngine implements Engine {
   readonly canRunContainers = false;
   /**
-   * Turns off Ryuk (the cleanup of Testcontainers) and the startup checks of older libraries,
-   * because both need containers of their own.
+   * Turns off Ryuk (the cleanup of Testcontainers) and the startup checks of older Testcontainers
+   * versions, because both need containers of their own.
    */
   readonly variables = {
     TESTCONTAINERS_RYUK_DISABLED: 'true',
@@ -116,8 +120,8 @@ export class MissingEngine implements Engine {
     if (collection === 'volumes') return this.#volumes.answer(request);
     if (route === `POST /${collection}/prune`) return toJsonResponse({ SpaceReclaimed: 0 });
 
-    // An image gets this error and not 404, because after "no such image" libraries would retry a
-    // failing pull for minutes.
+    // A request for an image gets this error and not 404, because after "no such image"
+    // Testcontainers would retry a failing pull for minutes.
     const image = /^GET \/images\/(.+)\/json$/.exec(route)?.[1];
     if (image !== undefined) throw this.#createImageError(image);
 

@@ -1,4 +1,7 @@
-/** The networks and names of a container, real or not, and the hosts that it wants to reach. */
+/**
+ * The networks and host names of a container, real or simulated by Blumfeld, and the hosts that it
+ * wants to reach.
+ */
 import { type ContainerConfig, listCommandWords } from './messages.ts';
 
 export interface NetworkName {

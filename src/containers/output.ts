@@ -1,4 +1,7 @@
-/** The output of a container or of a command in it, which clients read in Docker's frames. */
+/**
+ * The output of a container or of a command in it. Clients read it in Docker's stream format, where
+ * a header before each piece names stdout or stderr.
+ */
 import { ConditionWaiters } from '../basics/conditions.ts';
 import { NodeClock } from '../world/node/node-clock.ts';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
@@ -36,7 +39,10 @@ export class Output {
     return this.#byteCount > MAX_OUTPUT_BYTES;
   }
 
-  /** Readers that follow the output wait for more while it is open. */
+  /**
+   * Sets whether more output may come. While it is open, readers that follow the output wait for
+   * more.
+   */
   setOpen(isOpen: boolean): void {
     this.#isOpen = isOpen;
     this.#waiters.recheckAll();
@@ -62,7 +68,10 @@ export class Output {
     return [bytes];
   }
 
-  /** With a signal, it follows the output until that is closed, or the signal is aborted. */
+  /**
+   * Yields the pieces from `firstIndex` on. With a signal, also waits for new pieces, until the
+   * output is closed or the signal is aborted.
+   */
   async *read(signal?: AbortSignal, firstIndex = 0): AsyncGenerator<OutputPiece> {
     signal?.addEventListener('abort', () => this.#waiters.recheckAll());
     const isFollowing = (): boolean => this.#isOpen && signal?.aborted === false;
@@ -92,7 +101,10 @@ export class Log extends Output {
 const withCarriageReturns = (bytes: Buffer): Buffer =>
   Buffer.from(bytes.toString('latin1').replaceAll('\n', '\r\n'), 'latin1');
 
-/** Only validates the request, because no output depends on the terminal's size. */
+/**
+ * Answers a request to resize the terminal. It only validates the request, because no output
+ * depends on the terminal's size.
+ */
 export function resizeTerminal({ query }: EngineRequest): ProxyResponse {
   if (['h', 'w'].every((name) => /^\d+$/.test(query.get(name) ?? ''))) return { status: 200 };
   throw new EngineError(400, 'the parameters h and w must be numbers');

@@ -1,4 +1,6 @@
-/** Recognizes the commands with which libraries and health checks probe a container's ports. */
+/**
+ * Recognizes the commands with which Testcontainers and health checks probe a container's ports.
+ */
 import { DISCARD_PATTERN } from './statements.ts';
 
 const MAX_PROBE_LENGTH = 4096;
@@ -16,7 +18,7 @@ const PORT_PROBES = [
       /(?:(?:\/bin\/)?(?:ba)?sh -c ')?(?:<|echo >) ?\/dev\/tcp\/(?<host>[\w.-]+)\/(?<port>\d+)'?/g,
   },
 ];
-/** What the libraries write between their probes. */
+/** The shell syntax that Testcontainers and health checks put around their probes. */
 const PROBE_SYNTAX_PATTERN =
   /while true; do|exit 0 \|\| sleep [\d.]+; done|\|\| exit 1|true +&&|&&|\|\||[()\s]/g;
 

@@ -17,14 +17,14 @@ const HOST_VARIABLE = 'TESTCONTAINERS_HOST_OVERRIDE';
 const TIMEOUT_MS = 10_000;
 
 /**
- * Returns a MissingEngine also if there is an engine, but the tests could not use it together with
- * Blumfeld's containers.
+ * Returns the engine that answers, or else a MissingEngine. Also returns a MissingEngine if there
+ * is an engine, but the tests could not use it together with Blumfeld's containers.
  */
 export async function findEngine(environment: Environment): Promise<Engine> {
   const propertiesFile = join(environment['HOME'] ?? '', '.testcontainers.properties');
   const properties = parseProperties(readTextIfPresent(propertiesFile), propertiesFile);
 
-  // The libraries prefer `tc.host` to DOCKER_HOST, so they would never connect to Blumfeld's
+  // Testcontainers prefers `tc.host` to DOCKER_HOST, so it would never connect to Blumfeld's
   // socket.
   if (properties.get('tc.host')?.trim()) {
     throw new Error(
@@ -37,7 +37,8 @@ export async function findEngine(environment: Environment): Promise<Engine> {
     environment['TC_HOST'] ||
     properties.get('host.override')
   )?.trim();
-  // The libraries use one host for the ports of all containers, and Blumfeld's are on loopback.
+  // Testcontainers uses one host for the ports of all containers, and Blumfeld's ports are on
+  // loopback.
   if (hostOverride && !isLoopback(hostOverride)) {
     return createUnusableEngine(`its ports are on the host ${hostOverride}`);
   }
@@ -111,7 +112,10 @@ function readContextUrl(folder: string, environment: Environment): string | unde
   return context.Endpoints?.docker?.Host;
 }
 
-/** Undefined for an engine on another host, or with TLS. */
+/**
+ * Returns the socket path or loopback address in the URL. Undefined for an engine on another host,
+ * or with TLS.
+ */
 function parseEngineUrl(url: string, environment: Environment): UpstreamAddress | undefined {
   if (url.startsWith('unix:')) return { path: url.replace(/^unix:(?:\/\/)?/, '') };
 

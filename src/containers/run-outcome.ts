@@ -1,6 +1,7 @@
 /**
- * Collects what `--testcontainers` has refused or could not serve. `blumfeld run` prints it at the
- * end, since test runners often hide such errors.
+ * Collects the commands that `--testcontainers` has refused, and the ports and health checks that
+ * it could not provide. `blumfeld run` prints them at the end, since test runners often hide such
+ * errors.
  */
 
 const MAX_NOTED_MESSAGES = 100;
@@ -20,7 +21,10 @@ export class RunOutcome {
     return this.#refusals.size > 0;
   }
 
-  /** Also prints the message at once, because the tests may go on, and even pass. */
+  /**
+   * Records a refusal for the end of the run. Also prints it at once, because the tests may go on,
+   * and even pass.
+   */
   noteRefusal(message: string): void {
     this.#warn(message);
     addUpToLimit(this.#refusals, message);

@@ -1,11 +1,16 @@
-/** The counters and durations in `$((…))`: `+ - * /` with decimal integers and variables. */
+/**
+ * Shell arithmetic in `$((…))`, as scripts use it for counters and durations: `+ - * /` with
+ * decimal integers and variables.
+ */
 import { createUnsupportedError } from './failures.ts';
 
 const OPERAND = /\s*(?:\$?[A-Za-z_]\w*|\$\d|\$\{\w+\}|0|[1-9]\d*)\s*/.source;
 export const ARITHMETIC_PATTERN = new RegExp(`^\\(\\((${OPERAND}(?:[-+*/]${OPERAND})*)\\)\\)$`);
 const NUMBER_PATTERN = /^(?:0|-?[1-9]\d{0,17})?$/;
 
-/** `formula` is the group of `ARITHMETIC_PATTERN`. */
+/**
+ * Evaluates `formula`, the text that `ARITHMETIC_PATTERN` captures between the double parentheses.
+ */
 export function calculate(formula: string, readVariable: (name: string) => string): bigint {
   let sum = 0n;
   let term = 0n;

@@ -7,7 +7,10 @@ import { createUnknownStatementError, SHELL_PATTERN } from './statements.ts';
 
 export const INLINE_SCRIPT_NAME = 'the command';
 
-/** For `sh -c SCRIPT`, `sh FILE`, and a file with or without `#!`. */
+/**
+ * Returns the parsed script with its options and arguments if `words` is `sh -c SCRIPT`, `sh FILE`,
+ * or the path of a script file. Undefined for any other command.
+ */
 export function findScriptCall(words: readonly string[], machine: ScriptMachine) {
   const [program = '', ...args] = words;
   if (!SHELL_PATTERN.test(program)) {

@@ -53,7 +53,7 @@ export function requireProgram(words: readonly string[], machine: ScriptMachine)
   const [program = ''] = words;
   if (BUILT_INS.includes(withoutFolder(program)) || machine.hasProgram(program)) return;
 
-  // An option in place of a program gets its own message. It occurs because Compose drops a
+  // An option in place of a program gets its own message. It occurs because Docker Compose drops a
   // backslash at the end of a line if the command is one string.
   const place = program.startsWith('--')
     ? 'as a program, at the start of a line'

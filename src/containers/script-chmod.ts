@@ -1,4 +1,4 @@
-/** `chmod` for copied and mounted files. */
+/** Implements `chmod` in a container's scripts, for files that the tests have copied or mounted. */
 import type { Context, ScriptMachine } from './script-shell.ts';
 
 /** Returns the exit code of `chmod`, or undefined if its arguments are not supported. */

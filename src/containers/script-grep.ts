@@ -1,4 +1,4 @@
-/** `grep` for a name in a tool's output. */
+/** A small `grep` for a container's scripts, enough to find a name in a tool's output. */
 
 /**
  * Parses the arguments of `grep`. Undefined if they have an option other than `-qiwxF`, a file, or

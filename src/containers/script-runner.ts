@@ -1,6 +1,6 @@
 /**
- * Interprets a container's script as bash would. It starts no real program: each command is a
- * built-in here, or a method of the `ScriptMachine`. An unsupported command ends the whole script,
+ * Interprets a container's script as bash would. It starts no program of the image: each command is
+ * a built-in here, or is left to the `ScriptMachine`. An unsupported command ends the whole script,
  * so that no `|| true` hides the refusal.
  */
 import type { Environment } from '../basics/environment.ts';

@@ -20,7 +20,7 @@ export interface ScriptMachine {
   readonly hasDashAsSh: boolean;
   readonly isInit: boolean;
   hasProgram(name: string): boolean;
-  /** The path at which the real image has a program that Blumfeld serves. */
+  /** The path at which the real image has the program `name`, which Blumfeld imitates. */
   findImagePath(name: string): string;
   /**
    * Resolves `name` as the real image's shell would, with `searchPath` as PATH. Undefined if that
@@ -28,13 +28,15 @@ export interface ScriptMachine {
    */
   locateProgram(name: string, searchPath?: string): string | undefined;
   statFile(path: string): { readonly mode: number } | undefined;
-  /** Returns false on a read-only mount. */
+  /** Sets the mode of a file. Returns false on a read-only mount. */
   changeMode(path: string, mode: number): boolean;
   runProgram(words: readonly string[], variables: Environment, streams: Streams): Promise<number>;
-  /** Undefined if the tests have neither copied nor mounted the file. */
+  /**
+   * Returns the file's content; undefined if the tests have neither copied nor mounted the file.
+   */
   readFile(path: string): Buffer | undefined;
   writeFile(path: string, content: Buffer, isAppended: boolean): Promise<void>;
-  /** Throws once the command is cancelled. */
+  /** Waits for this time. Rejects as soon as the command is cancelled. */
   sleep(durationMs: number): Promise<void>;
 }
 
@@ -43,7 +45,7 @@ export interface Shell {
   readonly valuesByName: Map<string, readonly string[]>;
   readonly exportedNames: Set<string>;
   readonly bodyByFunctionName: Map<string, Script>;
-  /** `e`, `u` and `pipefail`. */
+  /** The shell options that are turned on. Only `e`, `u` and `pipefail` have an effect. */
   readonly options: Set<string>;
   readonly isDash: boolean;
   lastExitCode: number;

@@ -23,7 +23,10 @@ const replaceEscapes = (text: string): string =>
     return CHARACTER_BY_ESCAPE[name] ?? escape;
   });
 
-/** Debian's `sh` knows only `-n`, and always replaces escapes. */
+/**
+ * Returns the output of `echo`. In dash, Debian's `sh`, it knows only the option `-n`, and always
+ * replaces escapes.
+ */
 export function formatEcho(args: readonly string[], isDash: boolean): string {
   const isOption = (arg: string, index: number): boolean =>
     isDash ? index === 0 && arg === '-n' : /^-[neE]+$/.test(arg);

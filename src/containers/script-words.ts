@@ -5,7 +5,10 @@
 import { createUnsupportedError, type EngineError } from './failures.ts';
 import { ARITHMETIC_PATTERN, calculate } from './script-arithmetic.ts';
 
-/** `expression` stands in `${…}` or `$((…))`. The `command` of `$(…)` is replaced by its `output`. */
+/**
+ * One part of a word: literal `text`, the `expression` inside `${…}` or `$((…))`, or the `command`
+ * inside `$(…)`. Once the command has run, a part with its `output` replaces it.
+ */
 type WordPart = { readonly isQuoted: boolean } & (
   | { readonly text: string }
   | { readonly expression: string }
@@ -15,7 +18,10 @@ type WordPart = { readonly isQuoted: boolean } & (
 
 export type Word = readonly WordPart[];
 
-/** Undefined if the variable is not set. An array and `@` have several values. */
+/**
+ * Returns the values of a variable; undefined if it is not set. Only an array and `@` can have
+ * several values.
+ */
 export type ReadVariable = (name: string, isRequired: boolean) => readonly string[] | undefined;
 
 export const MAX_SCRIPT_LENGTH = 64 * 1024;
@@ -51,7 +57,7 @@ export const createSyntaxError = (syntax: string): EngineError =>
 
 export const toLiteralWord = (text: string): Word => [{ text, isQuoted: true }];
 
-/** Undefined if the word has a `$`. */
+/** Returns the word's text; undefined if the word has a `$` expansion. */
 export const findLiteralText = (word: Word): string | undefined =>
   word.every((part) => 'text' in part) ? word.map((part) => part.text).join('') : undefined;
 
@@ -187,7 +193,8 @@ export function expandToFields(word: Word, read: ReadVariable): string[] {
   if (Number(first) <= Number(last)) return listRange(Number(first), Number(last));
   if (/\{[^{}]*(?:,|\.\.)[^{}]*\}/.test(unquotedText)) throw createSyntaxError('{…,…}');
 
-  // Undefined stands for a field that has not begun.
+  // The arguments that the word expands to. Undefined stands for one that has no text yet and is
+  // dropped if it gets none, unlike a quoted empty string.
   const fields: (string | undefined)[] = [undefined];
   for (const part of word) {
     const isSplit = !('text' in part) && !part.isQuoted;

@@ -1,4 +1,7 @@
-/** The containers that Blumfeld serves, and the requests of Docker's API about one of them. */
+/**
+ * The containers that Blumfeld simulates in place of a container engine, and the requests of
+ * Docker's API about one of them.
+ */
 import { join } from 'node:path';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { receiveArchive, sendArchive } from './container-archives.ts';
@@ -143,7 +146,10 @@ export class ServedContainers {
     await Promise.all(this.list().map((container) => this.remove(container)));
   }
 
-  /** `action` is the method with the last part of the path, such as `POST start`. */
+  /**
+   * Answers a request about this container. `action` is the method with the last part of the path,
+   * such as `POST start`.
+   */
   async answer(
     container: Container,
     action: string,
@@ -230,7 +236,10 @@ export class ServedContainers {
   }
 }
 
-/** The message is Docker's, because libraries that reuse containers match its text. */
+/**
+ * The error for a container name that is taken. The message is Docker's, because libraries that
+ * reuse containers match its text.
+ */
 export const createNameConflict = (name: string, id: string): EngineError =>
   new EngineError(
     409,

@@ -1,4 +1,7 @@
-/** Answers the requests about images. Those that Blumfeld serves are always present. */
+/**
+ * Answers the requests of Docker's API about images. The images whose containers Blumfeld simulates
+ * count as present without a pull.
+ */
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import { describeImage, imageIdOf, summarizeImage, toRepositoryTag } from './descriptions.ts';
 import { amendAnswer, type Engine } from './engine.ts';
@@ -10,7 +13,8 @@ const LIST_FILTERS = ['before', 'dangling', 'label', 'reference', 'since', 'unti
 
 export class ServedImages {
   /**
-   * The served images that a client has named in this run. Only these appear in the list of images.
+   * The simulated images that a client has named in this run. Of all simulated images, only these
+   * appear in the list of images.
    */
   readonly #names = new Set<string>();
   readonly #engine: Engine;
@@ -22,8 +26,8 @@ export class ServedImages {
   }
 
   /**
-   * Returns the image if Blumfeld serves it, and undefined if the real engine is responsible for
-   * it.
+   * Returns the image if Blumfeld simulates its containers, and undefined if the container engine
+   * is responsible for it.
    */
   find(idOrName: string): { readonly name: string; readonly kind: ImageKind } | undefined {
     const digits = /^(?:sha256:)?([\da-f]{12,})$/.exec(idOrName)?.[1];

@@ -1,4 +1,7 @@
-/** Adds Blumfeld's containers to the networks of the engine, which does not know of them. */
+/**
+ * Adds the containers that Blumfeld simulates to the networks of the container engine, which does
+ * not know of them.
+ */
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';
 import type { Container } from './container.ts';
 import { amendAnswer, type Engine, type Network } from './engine.ts';
@@ -58,7 +61,7 @@ export class ServedNetworks {
 
   async requireNetworks({ member }: Container): Promise<void> {
     for (const [name, { aliases }] of [...member.endpointByNetworkName]) {
-      // A built-in network need not be found, because Podman has other names for them.
+      // A missing built-in network is no error, because Podman has other names for them.
       const network = await this.#engine.findNetwork(name);
       if (network !== undefined) member.join({ Id: network.Id, Name: name }, aliases);
       else if (!BUILT_IN_NETWORKS.includes(name)) throw createNotFoundError(name);

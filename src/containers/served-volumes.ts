@@ -1,4 +1,7 @@
-/** The volumes that Blumfeld's containers mount. Each is a folder that lasts for the run. */
+/**
+ * The named volumes that Blumfeld's simulated containers mount. Each is a folder that lasts until
+ * `blumfeld run` ends.
+ */
 import { join } from 'node:path';
 import { NodeFiles } from '../world/node/node-files.ts';
 import type { ProxyResponse } from '../world/node/node-http-proxy.ts';

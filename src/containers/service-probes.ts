@@ -78,7 +78,7 @@ export async function runCurl(
 }
 
 /**
- * Confluent's `cub`, which waits for a service. This version waits only for the port, and so checks
+ * Imitates Confluent's `cub`, which waits for a service. It waits only for the port, and so checks
  * no login.
  */
 export async function runCub(
@@ -108,7 +108,7 @@ export async function runCub(
 
   const kind = { 'kafka-ready': 'broker', 'sr-ready': 'registry' }[command ?? ''] ?? 'zookeeper';
   const isReady = (address: string): boolean => {
-    // A path may follow ZooKeeper's port.
+    // Remove the chroot path that may follow ZooKeeper's port.
     const { host, port } = splitAddress(address.replace(/(?<=:\d+)\/.*/, ''));
     return machine.peers.findListener(host, Number(port))?.peer.kind === kind;
   };

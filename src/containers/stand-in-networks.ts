@@ -1,6 +1,6 @@
 /**
- * Stands in for Docker's networks if there is no engine. A network only determines which containers
- * can reach each other by name.
+ * Stands in for Docker's networks if there is no real container engine. A network only determines
+ * which containers can reach each other by name.
  */
 import type { TextResponse } from '../world/node/node-http-proxy.ts';
 import { createId } from './container.ts';

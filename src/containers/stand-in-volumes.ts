@@ -1,6 +1,6 @@
 /**
- * Stands in for Docker's volumes if there is no engine. Only their descriptions are kept here, and
- * no data.
+ * Stands in for Docker's volumes if there is no real container engine. Only their descriptions are
+ * kept here, and no data.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { TextResponse } from '../world/node/node-http-proxy.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads what a container's command asks of its image. The libraries' scripts wait for a file, set
- * variables, prepare ZooKeeper or the storage, and call the image's own start. Nothing is executed,
- * and any other statement is refused.
+ * Works out what a container's command would do before it starts the server. The scripts of
+ * Testcontainers wait for a file, set variables, prepare ZooKeeper or the storage, and call the
+ * image's own start script. Nothing is executed, and any other statement is refused.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { createUnsupportedError, withTopicAdvice } from './failures.ts';
@@ -20,7 +20,7 @@ import {
 export interface StartPlan {
   readonly variables: Record<string, string>;
   readonly echoedLines: string[];
-  /** Set if the script starts ZooKeeper in the container. */
+  /** ZooKeeper's client port, if the script starts ZooKeeper in the container. */
   zooKeeperPort?: number;
   /**
    * True if the script calls the image's `launch` directly, and so skips the step of `run` that
@@ -36,8 +36,8 @@ const DEFAULT_ZOOKEEPER_PORT = 2181;
 const ZOOKEEPER_FILE = 'zookeeper.properties';
 const CONFIGURE_SCRIPT = '/etc/confluent/docker/configure';
 /**
- * Collects the lines that commands append to `CONFIGURE_SCRIPT`, since that script exists only in
- * the real image.
+ * The file that collects the lines which commands append to `CONFIGURE_SCRIPT`, since that script
+ * exists only in the real image.
  */
 const CONFIGURE_ADDITIONS = `${CONFIGURE_SCRIPT}.additions`;
 const INIT_SCRIPTS_FOLDER = '/docker-entrypoint-initdb.d';
@@ -82,7 +82,10 @@ export function startsNoServer(command: readonly string[], files: ContainerFiles
   return command.length > 0 && !SERVER_SCRIPT_PATTERN.test(readAllScripts(command, files));
 }
 
-/** The command, and the files that it names or that those name, without their comments. */
+/**
+ * Returns one text with the command and the script files that it calls, directly or through each
+ * other, without their comments.
+ */
 function readAllScripts(command: readonly string[], files: ContainerFiles): string {
   const texts = [command.join(' '), readScriptFile(command, files) ?? ''];
   const seenPaths = new Set<string>();
@@ -133,7 +136,8 @@ function followStatements(command: readonly string[], files: ContainerFiles): St
     if (plan.outcome === 'launches') throw createUnknownStatementError(words, 'beside the broker');
 
     const [program = ''] = words;
-    // A copied start script may get its mode from a later command, so only a mounted one is checked.
+    // The execute bit is checked only for a mounted script, because a copied one may get its mode
+    // from a later command.
     const hasFinalMode = files.isInBindMount(program) && !files.modeByPath.has(program);
     if (
       hasFinalMode &&

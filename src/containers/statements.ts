@@ -1,4 +1,7 @@
-/** Cuts a start script into plain statements, so that they can be compared with the known ones. */
+/**
+ * Splits a container's start script into simple statements, so that `start-script.ts` can compare
+ * them with those that it supports.
+ */
 import { truncateText } from '../basics/shortened.ts';
 import { createUnsupportedError, type EngineError } from './failures.ts';
 import { parseScript } from './script-syntax.ts';
@@ -15,7 +18,7 @@ export interface Statement {
 const MAX_SHOWN_NAME_LENGTH = 80;
 
 export const SHELL_PATTERN = /^(?:(?:\/usr)?\/bin\/)?(?:ba)?sh$/;
-/** Such as `> /dev/null 2>&1`. */
+/** Matches a redirection that discards output, such as `> /dev/null 2>&1`. */
 export const DISCARD_PATTERN = /(?:[12&]?> ?\/dev\/null(?: +2>&1)?)(?=[\s;&|)']|$)/;
 
 /** The script of `sh -c SCRIPT`. */
@@ -23,7 +26,10 @@ export function findInlineScript([program = '', option = '', script]: readonly s
   return SHELL_PATTERN.test(program) && /^-[lx]*c$/.test(option) ? script : undefined;
 }
 
-/** The message names only the program, because arguments may be secrets. */
+/**
+ * Creates the error for a command that Blumfeld cannot run. The message names only the program,
+ * because arguments may be secrets.
+ */
 export function createUnknownStatementError(words: readonly string[], place: string): EngineError {
   const program = truncateText(words[0]?.split(/[=\s]/)[0] ?? '', MAX_SHOWN_NAME_LENGTH);
   return createUnsupportedError(`run "${program}" ${place}`);

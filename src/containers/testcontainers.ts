@@ -26,7 +26,10 @@ interface SocketOptions {
   readonly furtherImages: readonly string[];
   /** The options of the broker that `blumfeld run` starts. */
   readonly runBroker: BrokerSources;
-  /** Whether a container's initial rebalance delay wins over the profile and the worst case. */
+  /**
+   * Whether a container's own initial rebalance delay takes precedence over those of `--like
+   * PROFILE` and `--worst-case`.
+   */
   readonly keepsRebalanceDelay: boolean;
   readonly commandLine: CommandLine;
 }
@@ -34,7 +37,10 @@ interface SocketOptions {
 export interface TestcontainersSocket {
   /** The environment variables for the command under test, such as DOCKER_HOST. */
   readonly variables: Environment;
-  /** The initial rebalance delays that containers have kept, as `name=value`. */
+  /**
+   * The containers' own initial rebalance delays that took precedence because of
+   * `keepsRebalanceDelay`, as `name=value`.
+   */
   readonly keptDelays: ReadonlySet<string>;
   /** Removes all containers. */
   close(): Promise<void>;
@@ -63,8 +69,8 @@ export interface EndOfContainers {
 const MAX_SOCKET_PATH_BYTES = 103;
 const MAX_PRINTED_MESSAGES = 100;
 /**
- * Errors with these statuses do not count as refusals. Libraries expect them, for example if they
- * remove a container twice.
+ * Errors with these statuses are not reported as refusals. Testcontainers expects them, for example
+ * if it removes a container twice.
  */
 const ROUTINE_STATUSES = [404, 409];
 
@@ -77,8 +83,8 @@ const LIBRARY_VARIABLES: Environment = {
   DOCKER_TLS_VERIFY: undefined,
   DOCKER_CERT_PATH: undefined,
   TC_HOST: undefined,
-  // Make the libraries connect to localhost. If they run inside a container, they would otherwise
-  // look for the ports at its gateway.
+  // Make Testcontainers connect to localhost. If it runs inside a container, it would otherwise
+  // look for the ports at that container's gateway.
   TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
   TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
 };

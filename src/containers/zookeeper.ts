@@ -9,7 +9,10 @@ export interface ZooKeeperBroker {
   findPlaintextPort(): number | undefined;
 }
 
-/** Libraries wait for the words in quotes, with which ZooKeeper and its controller show progress. */
+/**
+ * Lines for the container's log. Testcontainers libraries wait for the words in quotes, which the
+ * real ZooKeeper and controller log when they are ready.
+ */
 export const ZOOKEEPER_READY_LINE =
   'Blumfeld needs no ZooKeeper, which would now log "Creating new log file"\n';
 export const LISTENERS_CHANGED_LINE =
