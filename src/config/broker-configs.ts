@@ -14,7 +14,10 @@ import {
   getExplicitBrokerConfig,
 } from './sources.ts';
 
-/** Dynamic updates of key stores and trust stores need the listener prefix. */
+/**
+ * Whether this is a config of a key store or trust store, whose dynamic update needs the listener
+ * prefix.
+ */
 const isPerListenerConfig = (name: string): boolean =>
   BROKER_CONFIGS_BY_NAME.has(name) && /^ssl\.(?:key|keystore|truststore)\./.test(name);
 

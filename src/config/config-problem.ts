@@ -1,9 +1,12 @@
-/** Names the config that an error or a warning is about, so that a caller can add its line. */
+/**
+ * A problem with one config. It has the config's name, so that a caller can add the line of the
+ * file that sets the config.
+ */
 import { SettingsError } from './settings-error.ts';
 
 export interface ConfigProblem {
   readonly configName: string;
-  /** Names the config, but not the file that sets it. */
+  /** The text of the error or warning. It names the config, but not the file that sets it. */
   readonly description: string;
 }
 

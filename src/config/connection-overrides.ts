@@ -16,7 +16,7 @@ export function parseColonPairs(
   return pairs;
 }
 
-/** Drops empty items at the end, as Java's String.split does. */
+/** Splits at commas, and drops empty items at the end, as Java's String.split does. */
 function splitAtCommas(text: string): string[] {
   const items = text.split(/\s*,\s*/);
   while (items[items.length - 1] === '') items.pop();
@@ -31,8 +31,9 @@ const CONFIG_NAME = 'max.connections.per.ip.overrides';
 const HOST_PATTERN = /^[0-9a-zA-Z\-%._:]*$/;
 
 /**
- * Source: AbstractKafkaConfig.maxConnectionsPerIpOverrides and KafkaConfig.validateValues in Apache
- * Kafka 4.4. Hosts are not resolved here.
+ * Parses the list into limits by host, or returns Kafka's error message. Hosts are not resolved
+ * here. Source: AbstractKafkaConfig.maxConnectionsPerIpOverrides and KafkaConfig.validateValues in
+ * Apache Kafka 4.4.
  */
 export function parseConnectionOverrides(text: string): ConnectionOverrides {
   const toFailure = (problem: string): ConnectionOverrides => ({ ok: false, problem });

@@ -115,8 +115,8 @@ export const ORDERED_CLIENT_METRICS_CONFIGS = orderDefinitions(CLIENT_METRICS_CO
 ]);
 
 /**
- * The first name that is not in the definition, in the order in which a Java HashMap iterates over
- * the names.
+ * Returns the first config name that `definitions` lacks. The names are searched in the order of a
+ * Java HashMap, so that the error names the same config as in Kafka.
  */
 export function findUnknownConfigName(
   configs: ReadonlyMap<string, string>,

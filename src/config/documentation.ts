@@ -5,8 +5,8 @@ import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 import { NO_EFFECT_MARKER } from '../basics/no-effect-marker.ts';
 
 /**
- * Undefined if Blumfeld does not act on the config. A group config has the effect of the broker
- * config that it overrides.
+ * Returns the text that says what the config does in Blumfeld; undefined if it has no effect. A
+ * group config has the effect of the broker config that it overrides.
  */
 export function describeConfigEffect({
   effectIndex,
@@ -20,8 +20,8 @@ export function describeConfigEffect({
 }
 
 /**
- * If Blumfeld does not act on a config, the documentation consists of the config's type and
- * default.
+ * Returns the description of the config's effect. For a config without effect, returns its type and
+ * default, and a note that it has none.
  */
 export function buildConfigDocumentation(definition: ConfigFact): string {
   const effect = describeConfigEffect(definition);

@@ -133,8 +133,8 @@ export function findGroupSettingsProblem(layers: ConfigLayers): string | null {
 }
 
 /**
- * Kafka checks the tags for duplicates before it parses the list, because parsing drops duplicates
- * at startup.
+ * Rejects duplicate tags. As in Kafka, it checks the unparsed text, because parsing drops
+ * duplicates at startup.
  */
 function findTagsProblem(name: string, text: string | undefined): string | null {
   const tags = splitCommaList(text ?? '');

@@ -9,20 +9,23 @@ const MIB = 1024 * KIB;
 const DEFAULT_SIZES = {
   /** The memory in which all logs of a broker keep their newest batches. */
   tailCacheBytes: 16 * MIB,
-  /** Record sets of this size or more are not cached. */
+  /** Record sets of this size or more are not put into the cache of the newest batches. */
   tailCacheBypassBytes: 64 * KIB,
   /**
    * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer
    * be in the page cache.
    */
   maxRecentBytes: 16 * MIB,
-  /** A larger read would block: its batches are sent from the file, or read in another thread. */
+  /**
+   * The largest synchronous read. A larger one would block, so its batches are sent from the file,
+   * or read in another thread.
+   */
   maxSyncReadBytes: MIB,
   /** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
   maxReadBytes: 8 * MIB,
   /**
-   * For smaller reads, copying the records takes no longer than checking whether they can be sent
-   * from the file.
+   * The smallest read that may be sent directly from the file. For smaller reads, copying the
+   * records takes no longer than checking whether that is possible.
    */
   minFileRangeBytes: 64 * KIB,
   /** A scan of a segment reads this much at once, which bounds its memory. */
@@ -33,7 +36,7 @@ const DEFAULT_SIZES = {
   readAheadChunkBytes: 2 * MIB,
   /** A log directory closes its unused files beyond this number, because the system limits them. */
   maxOpenFiles: 1000,
-  /** Longer work on one batch is left to a worker thread. */
+  /** If work on one batch is estimated to take longer than this, a worker thread does it. */
   maxBlockingNs: 4 * 1024 * 1024,
   /** If a request creates more partition folders than this, its response does not wait for them. */
   maxEagerlyCreatedFolders: 50,
@@ -42,13 +45,19 @@ const DEFAULT_SIZES = {
    * Apache Kafka, no reply does.
    */
   maxRenamesBeforeReply: 50,
-  /** Other requests may be served after this many partitions of a new topic. */
+  /**
+   * A new topic's partitions are created in steps of this size. Other requests may be served
+   * between the steps.
+   */
   newPartitionsPerStep: 100,
   /** A move between log directories copies this much in one step, which blocks the event loop. */
   moveStepBytes: 256 * KIB,
   /** A broker asks the controller for this many producer ids at once, as in Apache Kafka. */
   producerIdsPerBlock: 1000,
-  /** Other requests may be served after a coordinator has replayed this many records. */
+  /**
+   * A coordinator replays its log in steps of this many records. Other requests may be served
+   * between the steps.
+   */
   replayedRecordsPerStep: 200,
   /**
    * Longer lists of subscribed topics are prepared before the heartbeat is processed, this many
@@ -56,13 +65,14 @@ const DEFAULT_SIZES = {
    */
   subscribedTopicsPerStep: 2000,
   /**
-   * A larger group assignment is computed in a worker thread, because it would block the event loop
-   * for 10 ms or more.
+   * The largest group assignment, counted in members, subscriptions and partitions, that is
+   * computed on the event loop. A larger one would block it for 10 ms or more, so a worker thread
+   * computes it.
    */
   maxInlineAssignmentSize: 5000,
   /** A node that is behind reads this much committed metadata at once, which bounds its memory. */
   metadataReadBytes: MIB,
-  /** A batch of a metadata snapshot has as many records as in Apache Kafka. */
+  /** The number of records in a batch of a metadata snapshot. Apache Kafka uses the same number. */
   snapshotRecordsPerBatch: 1024,
 };
 
@@ -70,7 +80,7 @@ export type InternalSizes = Readonly<typeof DEFAULT_SIZES>;
 
 export const internalSizes: InternalSizes = { ...DEFAULT_SIZES };
 
-/** For tests: applies to all nodes of this thread. Omitted sizes get their defaults. */
+/** For tests: replaces the sizes for all nodes of this thread. Omitted sizes get their defaults. */
 export function setInternalSizes(sizes: Partial<InternalSizes>): void {
   Object.assign(internalSizes, DEFAULT_SIZES, sizes);
 }

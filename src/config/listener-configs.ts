@@ -8,9 +8,7 @@ import { SettingsError } from './settings-error.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 import { type ConfigValue, parseConfigValue } from './value.ts';
 
-/**
- * The effective configs at the time of each call. Reading an invalid value throws SettingsError.
- */
+/** Reads the configs of one listener. Reading an invalid value throws SettingsError. */
 export interface ListenerConfigReader extends ConfigReader {
   /**
    * The name under which the config is set, with or without the listener prefix. Used in error

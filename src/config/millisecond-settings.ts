@@ -1,6 +1,9 @@
 /** Broker configs that exist in several units of time. */
 
-/** The largest unit comes first, because a smaller one overrides it. */
+/**
+ * Each row has a config in hours or minutes, its counterpart in milliseconds, and the factor. The
+ * largest unit comes first, because a smaller one overrides it.
+ */
 const MILLISECOND_CONVERSIONS = [
   ['log.retention.hours', 'log.retention.ms', 3_600_000],
   ['log.retention.minutes', 'log.retention.ms', 60_000],
@@ -9,8 +12,9 @@ const MILLISECOND_CONVERSIONS = [
 ] as const;
 
 /**
- * Replaces hours and minutes by the milliseconds that are in effect, so that each value has one
- * form. Messages list settings in the order of the result.
+ * Replaces the configs in hours and minutes by their counterparts in milliseconds, so that each
+ * value has one form. `convertedPosition` puts the converted configs first or last in the result,
+ * which is the order in which messages list them.
  */
 export function normalizeTimeSettingsToMs(
   settings: ReadonlyMap<string, string>,

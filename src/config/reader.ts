@@ -15,7 +15,7 @@ type ConfigNameOfType<Type extends string> = {
 
 export interface ConfigReader {
   int(name: ConfigNameOfType<'INT' | 'SHORT'>): number;
-  /** Clamped to the range of safe integers. */
+  /** Returns the value clamped to the range of safe integers. */
   long(name: ConfigNameOfType<'INT' | 'LONG'>): number;
   double(name: ConfigNameOfType<'DOUBLE'>): number;
   boolean(name: ConfigNameOfType<'BOOLEAN'>): boolean;
@@ -26,12 +26,14 @@ export interface ConfigReader {
 }
 
 /**
- * The brokers of the real cluster that is imitated. The two functions are set only for releases
- * that do not cap min.insync.replicas at the replication factor.
+ * The brokers of the real cluster that this broker imitates. The two functions are set only for
+ * Kafka releases that do not cap min.insync.replicas at the replication factor.
  */
 export interface ImitatedBrokers {
   readonly count: number;
-  /** @internal Set under `blumfeld check`. */
+  /**
+   * @internal How tests may create topics of the imitated cluster. Set only under `blumfeld check`.
+   */
   readonly topicCreation?: TopicCreationRules;
   /** Receives the replication factor that was requested for a new topic. */
   recordReplicationFactor?(topic: string, topicId: string, replicationFactor: number): void;
@@ -49,17 +51,20 @@ export interface ImitatedBrokers {
   ): number;
 }
 
-/** Tests may create the topics of a profile, which then keep its partitions and configs. */
+/**
+ * Lets tests create topics that the profile, the description of the imitated cluster, already has.
+ * Such a topic keeps the profile's partitions and configs.
+ */
 export interface TopicCreationRules {
   /** The topics that a client has created since the start or the last reset. */
   readonly createdNames: Set<string>;
-  /** The mappings of `--test-name`. */
+  /** The mappings of `--test-name`, from the names that tests use to those in the profile. */
   readonly testNames: readonly NameMapping[];
   /** Whether the broker creates the topic before any client does. */
   isCreatedAtStart(name: string): boolean;
   /**
-   * Returns the profile's topic for `name`, also if `--test-name` maps `name` to it. The result is
-   * called `name`.
+   * Returns the profile's definition of the topic `name`, or of the topic to which `--test-name`
+   * maps `name`. The result has the name `name` in both cases.
    */
   findProfileTopic(name: string): CreateTopicsRequest['topics'][number] | undefined;
 }
@@ -74,11 +79,11 @@ export interface BrokerConfigs extends ConfigReader {
   readonly allowsSmallSegments?: boolean;
   /** @internal Whether the broker imitates a release of Apache Kafka older than `major.minor`. */
   imitatesReleaseBefore?(major: number, minor: number): boolean;
-  /** @internal Set only with a profile. */
+  /** @internal Set only if the broker imitates another cluster from a profile. */
   readonly imitatedBrokers?: ImitatedBrokers | undefined;
   /**
-   * @internal Why this broker runs standalone, without a full stop. Set only if the settings rely
-   * on ZooKeeper to find other brokers.
+   * @internal A sentence, without its final period, that says why this broker forms no cluster with
+   * others. Set only if the settings rely on ZooKeeper to find other brokers.
    */
   readonly whyAlone?: string | undefined;
   /**

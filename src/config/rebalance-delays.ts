@@ -1,4 +1,7 @@
-/** The broker configs with which a new group waits for further members. */
+/**
+ * The broker configs that set how long a new group waits for further members before its first
+ * rebalance.
+ */
 
 export const INITIAL_REBALANCE_DELAY_SETTINGS: readonly string[] = [
   'group.initial.rebalance.delay.ms',

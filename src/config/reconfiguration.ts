@@ -53,8 +53,8 @@ export function validateReconfiguration(
 }
 
 /**
- * Apache Kafka fills in this message wrongly: the exception is in the place of the value, and a
- * text in the place of the config's name.
+ * Wraps a problem in Apache Kafka's message, including its mistake: the exception stands where the
+ * value belongs, and a fixed text where the config's name belongs.
  */
 const formatDynamicConfigError = (problem: string): string =>
   `Invalid value org.apache.kafka.common.config.ConfigException: ${problem} for configuration Invalid dynamic configuration`;
@@ -70,7 +70,10 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
   return `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
 }
 
-/** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
+/**
+ * Returns an error message if a dynamic connection limit is zero or less. A broker may start with a
+ * limit of zero, but a dynamic update to zero is refused.
+ */
 export function findConnectionLimitProblem(name: string, text: string | undefined): string | null {
   const baseName = getListenerConfigBaseName(name) ?? name;
   const isLimit = baseName === 'max.connections' || baseName === 'max.connection.creation.rate';
@@ -137,8 +140,9 @@ const UNLIMITED_RETENTION = -1n;
 const SAME_AS_TOTAL_RETENTION = -2n;
 
 /**
- * Checked only when a log config changes, as in Apache Kafka. A broker can start with configs that
- * fail this check.
+ * Checks that local retention does not exceed total retention, and that the remote copy lag does
+ * not exceed local retention. As in Apache Kafka, this is checked only when one of these configs
+ * changes, so a broker can start with values that fail it.
  */
 function findLocalRetentionProblem(
   oldLayers: ConfigLayers,

@@ -25,7 +25,10 @@ interface ConfigChange {
   readonly configOperation?: number;
 }
 
-/** The changes to store for those that a request makes to a topic. */
+/**
+ * Rewrites a request's changes to a topic's configs for storage: a `segment.bytes` below 1 MiB is
+ * stored as 1 MiB, and the requested value as `internal.segment.bytes`.
+ */
 export function rewriteSmallSegmentBytesConfigs<C extends ConfigChange>(
   changes: readonly C[],
 ): C[] {
@@ -41,8 +44,8 @@ export function rewriteSmallSegmentBytesConfigs<C extends ConfigChange>(
     const clampedChange = isSmall ? { ...change, value: String(MIN_SEGMENT_BYTES) } : change;
     if (changesInternalConfig || (!isSmall && configOperation === undefined)) return clampedChange;
 
-    // The internal config takes precedence. Unless it is deleted, an earlier small size would hide
-    // the new value.
+    // `internal.segment.bytes` takes precedence over `segment.bytes`. So it is deleted if the new
+    // size is not small; otherwise an earlier small size would hide the new value.
     return [
       clampedChange,
       {
@@ -54,7 +57,10 @@ export function rewriteSmallSegmentBytesConfigs<C extends ConfigChange>(
   });
 }
 
-/** The configs of a topic as the older release would have stored them. */
+/**
+ * Returns a topic's configs as a release before 4.1 would show them: with the value of
+ * `internal.segment.bytes` as `segment.bytes`.
+ */
 export function restoreLegacySegmentBytes(
   storedConfigs: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {

@@ -41,7 +41,10 @@ export interface ConfigLayers {
 
 /** Dynamic configs by resource, as the metadata image holds them. */
 export interface ConfigsByResource {
-  /** Grows when a map of `configsOf` changes. Undefined if the maps never change. */
+  /**
+   * A counter that rises when a map of `configsOf` changes, so that results derived from the maps
+   * can be cached. Undefined if the maps never change.
+   */
   readonly configChangeCount?: number;
   configsOf(type: number, name: string): ReadonlyMap<string, string>;
 }
@@ -125,7 +128,10 @@ export function listBrokerConfigSynonyms(
   return firstExactMatchIndex === -1 ? [] : synonyms.slice(firstExactMatchIndex);
 }
 
-/** Undefined for a dynamic-only config, because Kafka does not show its default. */
+/**
+ * Returns the built-in default. Undefined for a dynamic-only config, because Kafka does not show
+ * its default.
+ */
 function getDefaultValue(name: string): string | null | undefined {
   const definition = BROKER_CONFIGS_BY_NAME.get(name);
   return definition?.dynamicOnly === true ? undefined : definition?.default;
@@ -141,7 +147,7 @@ export function getListenerConfigBaseName(name: string): string | undefined {
   return LISTENER_PREFIXED_NAME_PATTERN.exec(name)?.[1];
 }
 
-/** The name of a mechanism may stand between the listener and these configs. */
+/** The configs that can be set per SASL mechanism, as `listener.name.LISTENER.MECHANISM.CONFIG`. */
 const MECHANISM_CONFIGS = [
   'connections.max.reauth.ms',
   'sasl.jaas.config',

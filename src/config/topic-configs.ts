@@ -27,7 +27,8 @@ export const TOPIC_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
 );
 
 /**
- * The broker configs that set the default. `factor` converts their unit to the topic config's unit.
+ * The broker configs from which a topic config takes its default. `factor` converts their unit to
+ * the topic config's unit.
  */
 const listBrokerFallbacks = ({ broker: brokerFallbacks = [] }: ConfigFact) =>
   typeof brokerFallbacks === 'string' ? [] : brokerFallbacks;

@@ -2,8 +2,8 @@
  * The configs that a node applies. A controller stores dynamic broker configs without checking
  * them, so each node ignores the invalid ones. Otherwise one typo would stop the whole cluster.
  *
- * Source: DynamicBrokerConfig in Apache Kafka 4.4. If values break a rule together, Apache Kafka
- * ignores the whole update.
+ * Source: DynamicBrokerConfig in Apache Kafka 4.4. If several values together break a rule, Apache
+ * Kafka ignores the whole update, whereas this file ignores only the configs that cause it.
  */
 import { findProviderReferenceProblem } from './broker-configs.ts';
 import { findBrokerRequirementProblem } from './broker-requirements.ts';
@@ -89,8 +89,8 @@ function listInvalidValues(layers: ConfigLayers): IgnoredConfig[] {
       const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
       if (definition === undefined) return [];
 
-      // Small segment sizes are accepted, because the data may come from a broker that imitated an
-      // older release.
+      // Small segment sizes are accepted, because the data may come from a broker that imitated a
+      // Kafka release before 4.1.
       const result = parseConfigValue(withLegacyMinSegmentBytes(definition), text);
       return result.ok ? [] : [{ layer, name, problem: result.message }];
     }),

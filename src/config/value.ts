@@ -14,7 +14,7 @@ export type ConfigValueParseResult =
   | {
       readonly ok: true;
       readonly value: ConfigValue;
-      /** As DescribeConfigs shows it. */
+      /** The value as text, in the form that DescribeConfigs returns. */
       readonly displayValue: string | null;
     }
   | { readonly ok: false; readonly message: string };
