@@ -1,4 +1,6 @@
-/** Undoes what tests have done to the quotas, ACLs, users and dynamic configs of another Kafka. */
+/**
+ * Undoes what tests have done to the quotas, ACLs, users and dynamic configs of an external Kafka.
+ */
 import { listMatchingAcls, listAcls, createAcls, deleteMatchingAcls } from '../admin/acls.ts';
 import {
   alterConfigs,
@@ -17,7 +19,9 @@ interface AdminResource {
   readonly key: string;
   readonly value?: unknown;
   remove(): Promise<void>;
-  /** Missing for secrets, which Kafka does not reveal. */
+  /**
+   * Sets the resource back to its saved value. Missing for secrets, which Kafka does not reveal.
+   */
   readonly restore?: (() => Promise<void>) | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** `clear` for another Kafka. It deletes nothing if Kafka would refuse a part of the work. */
+/**
+ * Implements `clear()` for an external Kafka: deletes the records, and moves groups to the end. It
+ * first checks that Kafka allows all of this, and otherwise deletes nothing.
+ */
 import { describeConfigs } from '../admin/configs.ts';
 import { alterGroupOffsets } from '../admin/group-changes.ts';
 import { findGroup, sumLag, listGroups, fetchGroupProgress } from '../admin/groups.ts';
@@ -25,7 +28,10 @@ interface PartitionEnd extends TopicPartition {
  */
 const COMMIT_WAIT_TIMEOUT_MS = 7000;
 
-/** Returns the sum of the new start offsets of each topic. */
+/**
+ * Deletes the records and advances the groups. Returns, for each cleared topic, the sum of its
+ * partitions' new start offsets.
+ */
 export async function clearExternalKafka(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
   const groupIds = (await listGroups(kafka)).map(({ groupId }) => groupId);
   const initialEnds = await fetchClearablePartitionEnds(kafka);

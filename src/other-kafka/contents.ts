@@ -1,6 +1,6 @@
 /**
- * Lists the topics and groups of another Kafka, with facts that change whenever a client writes to
- * them.
+ * Lists the topics and groups of an external Kafka, with fingerprints that change when a client
+ * writes records or commits offsets.
  */
 import { describeConfigs } from '../admin/configs.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
@@ -20,15 +20,19 @@ export interface ClusterResource {
   readonly name: string;
   readonly description: string;
   /**
-   * A topic's id with its end offsets and own configs, or each committed offset of a group. Missing
-   * for a topic without an id, which cannot be told from a later one with its name.
+   * Texts that identify the current state: one with a topic's id, end offsets and own configs, or
+   * one for each committed offset of a group. Undefined for a topic without an id, which cannot be
+   * told from a later one with its name.
    */
   readonly stateFingerprints: readonly string[] | undefined;
   /** Whether a client may have created this without writing or reading a record. */
   mayBeAutoCreated(): Promise<boolean>;
 }
 
-/** Throws a transient Refusal while a partition has no leader. */
+/**
+ * Lists the non-internal topics and the groups. Throws a transient Refusal while a partition has no
+ * leader.
+ */
 export async function listClusterResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
   const topics = await listTopicResources(kafka);
   const groups = await listGroupResources(kafka);

@@ -1,6 +1,6 @@
 /**
- * Removes the transactions, topics and groups of another Kafka, while clients may still be using
- * them.
+ * Removes the transactions, topics and groups of an external Kafka, while clients may still be
+ * using them.
  */
 import { deleteGroup } from '../admin/group-changes.ts';
 import type { GroupDescription, GroupType, GroupMemberDescription } from '../admin/group-kinds.ts';
@@ -77,8 +77,9 @@ export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
 }
 
 /**
- * Deletes all topics and groups, and creates `topicsToCreate` anew. Returns descriptions of the
- * clients that were still active, for a warning, since Kafka does not help them to recover.
+ * Deletes all groups and non-internal topics, and creates `topicsToCreate` anew. Returns
+ * descriptions of the clients that were still active. The caller warns of them, since they may not
+ * recover from the deletion.
  */
 export async function wipeCluster(
   topicsToCreate: readonly NewTopic[],
@@ -158,7 +159,7 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
   return groupIds.filter((_, index) => hadMembers[index]);
 }
 
-/** Returns whether the group had members. */
+/** Removes the group's members and deletes it. Returns whether it had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
   const backoff = new RetryBackoff(kafka, RETRY_TIMEOUT_MS, POLL_INTERVAL_MS);
@@ -184,7 +185,7 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
 }
 
 /**
- * Sends the member's own request to leave the group. The response is not checked, since the
+ * Sends a request to leave the group in the member's name. The response is not checked, since the
  * deletion of the group shows whether it has worked.
  */
 function removeMember(

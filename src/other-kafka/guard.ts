@@ -1,8 +1,9 @@
 /**
- * Decides whether a fixture may use an external cluster, and so wait for its lock. The cluster must
- * have no topics and groups, or must have been used by fixtures before. This check only reads, and
- * refuses a cluster that it cannot see completely. The contents of a used cluster may be those of a
- * running test, so `inventory.ts` examines them once the fixture has the lock.
+ * Decides whether a test fixture may use an external cluster, whose data it would delete. The
+ * cluster must have no topics, groups and ACLs, or must have been used by fixtures before. This
+ * check only reads, and refuses a cluster that it cannot see completely. The contents of a used
+ * cluster may be those of a running test, so `inventory.ts` examines them later, once the fixture
+ * has locked the cluster.
  */
 import { escapeControlCharacters } from '../basics/control-characters.ts';
 import { listAcls } from '../admin/acls.ts';
@@ -21,7 +22,7 @@ export type KafkaConnector = (brokers: readonly Address[]) => Kafka & { close():
 
 export interface VerifiedThrowawayCluster {
   readonly clusterId: string;
-  /** The advertised addresses, all of which the guard has examined. */
+  /** The advertised addresses, all of which `verifyThrowawayCluster` has examined. */
   readonly brokers: readonly Address[];
   /** The given addresses that have responded, separated by commas. */
   readonly bootstrapServers: string;
@@ -47,18 +48,18 @@ const GROUP_LOADING_TIMEOUT_MS = 10_000;
 export const ACLS_PRESENT_REASON = 'ACLs, which may hide topics and groups';
 
 /**
- * The name of the note (see `notes.ts`) that marks a cluster as used by fixtures. The note alone
- * permits no deletion. It contains the cluster id, so that quotas that are copied to another
- * cluster do not mark that one.
+ * The name of the note that marks a cluster as used by fixtures. A note is stored as the quota of
+ * an unused client id. The marker alone permits no deletion. It contains the cluster id, so that
+ * quotas that are copied to another cluster do not mark that one.
  */
 export const buildClusterMarkerName = (clusterId: string): string => `used-${clusterId}`;
 
-/** The marker note of release 1.0.0, whose fixtures delete everything in a cluster that has it. */
+/** The marker note of Blumfeld 1.0.0, whose fixtures delete everything in a cluster that has it. */
 export const buildLegacyClusterMarkerName = (clusterId: string): string => `mark-${clusterId}`;
 
 /**
- * Examines each given and each advertised address, since they may lead to different clusters.
- * Throws SettingsError.
+ * Checks that all given and advertised addresses lead to the same cluster, and that it is empty or
+ * marked as used by fixtures. Throws SettingsError otherwise.
  */
 export async function verifyThrowawayCluster(
   bootstrapAddresses: readonly Address[],

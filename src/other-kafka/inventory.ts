@@ -32,7 +32,10 @@ type DigestKind = 'names' | 'states';
 const UPDATE_INTERVAL_MS = 1000;
 const LISTING_TIMEOUT_MS = 30_000;
 const DIGEST_LENGTH = 8;
-/** The digests are part of a note's client id, which has at most 32,767 bytes. */
+/**
+ * How many digests one note holds. They are part of the note's client id, which has at most 32,767
+ * bytes.
+ */
 const DIGESTS_PER_NOTE = 500;
 const MAX_RETAINED_NAMES = DIGESTS_PER_NOTE;
 const MAX_LISTED_RESOURCES = 20;
@@ -53,8 +56,8 @@ export class TestDataInventory {
   readonly #kafka: Kafka;
   readonly #lock: ClusterLock;
   /**
-   * The names of the notes in the cluster. They are tracked here, because a broker may still show
-   * older ones.
+   * The names of the digest notes in the cluster, by kind. They are tracked here and not read
+   * again, because a broker may still return outdated ones.
    */
   readonly #notes: Readonly<Record<DigestKind, Set<string>>>;
   #pendingUpdate: Promise<void> = Promise.resolve();
@@ -71,8 +74,8 @@ export class TestDataInventory {
   }
 
   /**
-   * Needs the lock. Throws SettingsError unless tests have written all contents, which the caller
-   * then has to delete.
+   * Examines the cluster, whose lock the caller must hold. Throws SettingsError unless tests have
+   * written all its contents. Otherwise the caller has to delete these contents next.
    */
   static async openIfOnlyTestData(
     kafka: Kafka,
@@ -107,7 +110,10 @@ export class TestDataInventory {
     return inventory;
   }
 
-  /** From now until `stop`, all contents count as those of tests. */
+  /**
+   * Stores the digests of the contents every second until `stop`. Whatever is written in that time
+   * counts as data of tests.
+   */
   start(): void {
     if (this.#isStopped) return;
     this.#timer = this.#kafka.clock.after(
@@ -145,7 +151,8 @@ export class TestDataInventory {
 
     const nonTestResources: string[] = [];
     for (const resource of contents) {
-      // A group without offsets has no states, and no data to lose.
+      // For a group without offsets, the list of fingerprints is empty, so it passes. It has no
+      // data to lose.
       const isInNotedState =
         resource.stateFingerprints?.every((state) => stateDigests.has(computeDigest(state))) ===
         true;
@@ -191,7 +198,8 @@ export class TestDataInventory {
       existingNoteNames.add(name);
     }
 
-    // Remove last, so that a run that is killed in between leaves its data noted.
+    // Obsolete notes are removed after the new ones are written, so that a run that is killed in
+    // between still leaves digests of its data.
     const obsoleteNoteNames = [...existingNoteNames].filter(
       (name) => !desiredNoteNames.includes(name),
     );

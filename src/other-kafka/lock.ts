@@ -32,7 +32,10 @@ export interface LockRequester {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Fixtures of all releases share a cluster, so this name must not change. */
+/**
+ * Begins the name of each fixture's ticket note. Fixtures of different Blumfeld releases may share
+ * a cluster, so it must not change.
+ */
 const TICKET_PREFIX = 'turn ';
 const HEARTBEAT_INTERVAL_MS = 1000;
 const PROPAGATION_POLL_INTERVAL_MS = 2;
@@ -42,7 +45,10 @@ const PROPAGATION_TIMEOUT_MS = 30_000;
  * dead after its machine was suspended.
  */
 const POLL_INTERVAL_MS = 100;
-/** Polls until the wait is logged, a silent fixture counts as dead, and the wait times out. */
+/**
+ * Numbers of polls: until the wait is logged, until a fixture without heartbeats counts as dead,
+ * and until the wait times out for a holder in the same thread or elsewhere.
+ */
 const POLL_COUNT_LIMITS = { untilNotice: 10, untilDead: 150, forOwnThread: 200, forOthers: 36_000 };
 
 const pollsToSeconds = (pollCount: number): number => (pollCount * POLL_INTERVAL_MS) / 1000;
@@ -61,7 +67,10 @@ export class ClusterLock {
   #timer: Timer | undefined;
   #isReleased = false;
 
-  /** `clusterMarkerName`: the note without which the cluster must not be changed. */
+  /**
+   * `clusterMarkerName` names the note that marks the cluster as one for tests. The cluster must
+   * not be changed if that note is missing.
+   */
   constructor(kafka: Kafka, clusterMarkerName: string, requester: LockRequester) {
     this.#kafka = kafka;
     this.#clusterMarkerName = clusterMarkerName;
@@ -103,7 +112,10 @@ export class ClusterLock {
     for (const notes of await this.#publishNote()) this.#assertHeldInNotes(notes);
   }
 
-  /** Throws as `assertHeldOnAllBrokers` does, but only reads. */
+  /**
+   * Throws unless this is still the marked cluster, and this fixture has the lock. Writes nothing,
+   * and asks only one broker.
+   */
   async assertHeld(): Promise<void> {
     this.#assertHeldInNotes(await fetchFixtureNotes(this.#kafka));
   }

@@ -1,12 +1,15 @@
 /**
- * The errors for everything that fixtures cannot do with another Kafka. Test runners report such a
- * test as skipped.
+ * The errors for everything that test fixtures cannot do with an external Kafka (BLUMFELD_KAFKA).
+ * Test runners report such a test as skipped.
  */
 
 export class NeedsBlumfeld extends Error {
   override readonly name = 'NeedsBlumfeld';
   readonly code = 'needs-blumfeld';
-  /** The closing line of a run counts the skipped tests by this noun, as in `3 need faults`. */
+  /**
+   * What the test needs, as a noun. The summary after the tests counts the skipped ones by it, as
+   * in `3 need faults`.
+   */
   readonly need: string;
 
   /** `feature` is a noun in the singular, such as `fork()`. */

@@ -6,7 +6,10 @@
 import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../client/kafka.ts';
 
-/** Both members are whole numbers above 0, since they are stored as quota values. */
+/**
+ * The two numbers that a note can store. Both are whole numbers above 0, since they are stored as
+ * quota values.
+ */
 export interface FixtureNote {
   readonly value?: number | undefined;
   readonly heartbeat?: number | undefined;
@@ -18,7 +21,7 @@ export const FIXTURE_NOTE_CLIENT_ID_PREFIX = 'blumfeld-fixtures-';
 const VALUE_QUOTA = 'producer_byte_rate';
 const HEARTBEAT_QUOTA = 'consumer_byte_rate';
 
-/** Without `nodeId`, asks any broker. */
+/** Reads all notes from the broker `nodeId`, or from any broker if it is omitted. */
 export async function fetchFixtureNotes(
   kafka: Kafka,
   nodeId?: number,
@@ -65,7 +68,7 @@ export const withoutFixtureNotes =
     return { ...response, entries: nonNoteEntries ?? null };
   };
 
-/** Changes only the given numbers. */
+/** Creates or updates a note. A number that is undefined keeps its stored value. */
 export function writeFixtureNote(
   name: string,
   { value, heartbeat }: FixtureNote,

@@ -1,7 +1,8 @@
 /**
- * Implements the functions of a fixture on an external Kafka, using only Kafka's protocol. An
- * instance exists only after `guard.ts` has accepted the cluster. Each function first checks that
- * the cluster still has the marker of fixtures, and that this fixture has the lock.
+ * Implements the functions of a test fixture on an external Kafka, using only Kafka's protocol. An
+ * instance exists only after `guard.ts` has accepted the cluster as one for tests. Before each
+ * change, it checks that the cluster still has the marker of fixtures, and that this fixture has
+ * the lock.
  */
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -62,7 +63,7 @@ export class OtherKafka {
   readonly #requirements: FixtureRequirements;
   readonly #log: LockRequester['log'];
   readonly #initialState: ClusterSnapshot;
-  /** By name, with the time at which they were saved. */
+  /** The states that `save` has captured, by name, with the time at which they were saved. */
   readonly #snapshotsByName = new Map<
     string,
     { readonly state: ClusterSnapshot; readonly createdMs: number }
@@ -70,10 +71,14 @@ export class OtherKafka {
   readonly #printedWarnings = new Set<string>();
   #pendingChange: Promise<unknown> = Promise.resolve();
   /**
-   * What the latest reset has done to clients that were still at work. Empty if there were none.
+   * The warning about clients that the latest reset or restore has interrupted. Empty if there were
+   * none.
    */
   interruptedClientsWarning = '';
-  /** Replaced when a reset or restore begins to delete the topics, and when it has created them. */
+  /**
+   * Counts the resets and restores, and says whether one is replacing the topics right now. Each
+   * change assigns a new object, so readers can detect it by identity.
+   */
   resetInfo = { resetNumber: 0, isBeingReplaced: false };
   /**
    * The time of the latest reset or clear. `explain` ignores what happened before it, since Kafka
@@ -114,8 +119,8 @@ export class OtherKafka {
     requirements: FixtureRequirements,
     requester: LockRequester,
   ): Promise<OtherKafka> {
-    // The notes hold the marker of a test cluster, and a ticket for each fixture that has or awaits
-    // the lock.
+    // Notes, which are stored as quotas of unused client ids, hold the marker of a test cluster,
+    // and a ticket for each fixture that has or awaits the lock.
     const markerName = buildClusterMarkerName(clusterId);
     const initialNotes = await fetchFixtureNotes(kafka);
     if (!initialNotes.has(markerName)) await writeFixtureNote(markerName, { value: 1 }, kafka);
@@ -127,7 +132,7 @@ export class OtherKafka {
 
       const notes = await fetchFixtureNotes(kafka);
       const legacyMarkerName = buildLegacyClusterMarkerName(clusterId);
-      // Remove the marker of release 1.0.0 only if no other fixture is waiting, because a fixture
+      // Remove the marker of Blumfeld 1.0.0 only if no other fixture is waiting, because a fixture
       // of that release would fail without it.
       if (notes.has(legacyMarkerName) && filterLockTickets(notes).length === 1) {
         await removeFixtureNote(legacyMarkerName, kafka);
@@ -171,7 +176,10 @@ export class OtherKafka {
     this.#printedWarnings.add(message);
   };
 
-  /** Sends no request that would create a topic. */
+  /**
+   * A client for inspections. It sends no request that would create a topic, and hides the quotas
+   * in which fixtures store their notes.
+   */
   get readOnlyKafka(): Kafka {
     const { client: readOnlyKafka } = createLowImpactClient(
       this.kafka,
@@ -184,8 +192,8 @@ export class OtherKafka {
   }
 
   /**
-   * Waits until all brokers show what clients have been told is done. Throws if the cluster must
-   * not be changed any more.
+   * Waits until the changes that Kafka has acknowledged to clients are visible on all brokers.
+   * Throws if this fixture has lost the lock, or the cluster its marker.
    */
   async waitUntilChangesVisible(): Promise<void> {
     // Two round trips are needed. A broker shows a change in its metadata before it has opened the
@@ -241,7 +249,7 @@ export class OtherKafka {
     });
   }
 
-  /** Leaves the cluster empty, and gives it back. */
+  /** Empties the cluster, removes the fixture's settings, and releases the lock. */
   async release(): Promise<void> {
     try {
       await this.#enqueueChange(async () => {

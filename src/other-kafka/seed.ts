@@ -1,7 +1,7 @@
 /**
- * The data with which each test of a JUnit class begins, such as that of its `@BeforeAll` methods.
- * Blumfeld takes a snapshot of it. Another Kafka gets the topics, records and committed offsets
- * again after a reset.
+ * The data with which each test of a suite begins, such as that of JUnit's `@BeforeAll` methods. An
+ * external Kafka has no snapshots, so its topics, records and committed offsets are read here, and
+ * written again after a reset.
  */
 import { alterGroupOffsets, type NewOffset } from '../admin/group-changes.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';

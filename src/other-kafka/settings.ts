@@ -1,4 +1,7 @@
-/** Gives another Kafka the settings of a fixture, as far as Kafka can change them while it runs. */
+/**
+ * Applies the broker settings of a test fixture to an external Kafka, as far as Kafka can change
+ * them while it runs.
+ */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
@@ -17,11 +20,12 @@ import {
 } from './notes.ts';
 
 /**
- * For each changed setting, a fixture leaves a note with this prefix in the cluster. If it is
- * killed, the next fixture finds the notes and removes the settings.
+ * For each changed setting, a fixture leaves a note (the quota of an unused client id) with this
+ * prefix in the cluster. If it is killed, the next fixture finds the notes and removes the
+ * settings.
  */
 const SETTING_NOTE_PREFIX = 'setting ';
-/** The value of the notes that release 1.0.0 writes, which have no checksum. */
+/** The value of the notes that Blumfeld 1.0.0 writes, which have no checksum. */
 const NO_CHECKSUM = 1;
 const APPLY_TIMEOUT_MS = 30_000;
 const ALL_BROKERS = { type: ConfigResourceType.BROKER, name: '' };
@@ -77,8 +81,8 @@ function createNeedsSettingsError(
 }
 
 /**
- * Throws NeedsSettings, and changes nothing, unless each setting has its value already or can get
- * it.
+ * Sets those of `settings` that differ as dynamic defaults of all brokers. Throws NeedsSettings,
+ * and changes nothing, if one of them cannot be changed.
  */
 export async function applyFixtureBrokerSettings(
   settings: ReadonlyMap<string, string>,
@@ -139,7 +143,7 @@ export async function applyFixtureBrokerSettings(
   await alterBrokerDefaults({ added: addedSettings }, kafka);
 }
 
-/** Notes are markers that fixtures leave for each other, stored as quotas of unused client ids. */
+/** Returns the notes about changed settings, by the name of the setting. */
 async function fetchSettingNotes(kafka: Kafka): Promise<FixtureNotesByName> {
   const notes = await fetchFixtureNotes(kafka);
   const settingNotes = [...notes].filter(([name]) => name.startsWith(SETTING_NOTE_PREFIX));
@@ -155,8 +159,8 @@ export async function removeFixtureBrokerSettings(kafka: Kafka): Promise<void> {
 }
 
 /**
- * Undoes `applyFixtureBrokerSettings` of a killed fixture, except for the settings that have other
- * values by now. Returns the names.
+ * Removes the settings that a killed fixture has left, except those whose value someone has changed
+ * since. Returns the names of the removed ones.
  */
 export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
   const settingNotes = await fetchSettingNotes(kafka);

@@ -1,4 +1,4 @@
-/** Another Kafka as the source of `messages`, `tail` and `waitFor`. */
+/** Lets the test functions `messages`, `tail` and `waitFor` read from an external Kafka. */
 import type { Kafka } from '../client/kafka.ts';
 import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
 import {

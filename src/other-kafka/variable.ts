@@ -6,7 +6,10 @@ import { SettingsError } from '../config/settings-error.ts';
 const SECURE_LISTENER_PATTERN = /ssl|sasl|tls/i;
 const ADDRESS_FORMAT_HINT = 'write HOST:PORT, such as localhost:9092';
 
-/** Throws SettingsError. Quotes are ignored, since values from `.env` files often keep them. */
+/**
+ * Parses the list of addresses, or throws SettingsError. Quotes are ignored, since values from
+ * `.env` files often keep them.
+ */
 export function parseKafkaAddresses(variableValue: string): readonly Address[] {
   if (variableValue.includes('@')) {
     throw new SettingsError(
