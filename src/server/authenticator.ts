@@ -152,7 +152,8 @@ export class Authenticator {
       };
     }
 
-    // A layer, such as an injected fault, may have replaced the response by an error.
+    // The authentication has not failed, but an interceptor, such as an injected fault, may have
+    // replaced the response by an error.
     const isFlexible = apiVersion >= servedApi.api.flexibleFrom;
     if (readErrorCode(response, isFlexible) !== ErrorCode.NONE) {
       return buildDelayedFailure('the response was an error', response);
@@ -186,7 +187,8 @@ const buildDelayedFailure = (
 });
 
 /**
- * The error code follows the size, the correlation id, and the tagged fields of a flexible header.
+ * Reads the error code of an encoded response. It follows the size, the correlation id, and the
+ * tagged fields of a flexible header.
  */
 const readErrorCode = (response: ResponseChunks = [], isFlexible = false): number =>
   (response[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);

@@ -25,7 +25,7 @@ const MAX_KEY_PART_LENGTH = 200;
  */
 const MAX_PLAUSIBLE_FIRST_REQUEST_BYTES = 200_000_000;
 
-/** The first three bytes of a handshake: its type, and the version from SSL 3.0 to TLS 1.3. */
+/** The first three bytes of a TLS handshake: its type, and the version from SSL 3.0 to TLS 1.3. */
 const TLS_HANDSHAKE_PREFIXES = [0x16_03_00, 0x16_03_01, 0x16_03_02, 0x16_03_03, 0x16_03_04];
 
 /** The first four bytes of each HTTP method. A request's size field has the same length. */
@@ -69,7 +69,10 @@ export function describeNonKafkaPeer(sizeInBytes: number): string | undefined {
   return undefined;
 }
 
-/** Whether to close the connection at once, even if the limit allows requests of this size. */
+/**
+ * Whether the size field of a first request is really the start of another protocol. The connection
+ * is then closed at once, even if the limit allows requests of this size.
+ */
 export const isNonKafkaProtocol = (sizeInBytes: number): boolean =>
   sizeInBytes > MAX_PLAUSIBLE_FIRST_REQUEST_BYTES &&
   describeNonKafkaPeer(sizeInBytes) !== undefined;
@@ -86,8 +89,8 @@ export class ClosedConnectionLogger {
   }
 
   /**
-   * `error` is the reason why the request could not be answered. `header` is undefined if it
-   * could not be read.
+   * Logs that a connection is closed because `error` has prevented the answer to a request.
+   * `header` is undefined if it could not be read.
    */
   log(
     error: unknown,
@@ -101,9 +104,9 @@ export class ClosedConnectionLogger {
         : `${header.servedApi.api.name} version ${header.apiVersion}`;
     const reason = isError(error) ? error.name : '';
 
-    // An unknown API is named only in the error message, so the message becomes part of the key.
-    // That is done only if there is a client id: random bytes rarely contain one, and would
-    // otherwise cause a warning for each of thousands of API keys.
+    // Without a header, the error message takes the place of the API in the key, because only it
+    // names an unknown API. That is done only if there is a client id: random bytes rarely contain
+    // one, and would otherwise cause a warning for each of thousands of API keys.
     const apiLabel =
       header?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
     const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) =>
@@ -124,7 +127,10 @@ export class ClosedConnectionLogger {
     }
   }
 
-  /** `isFirstRequest`: this is the connection's first request. */
+  /**
+   * Logs that a connection is closed because of a request's size field. For the connection's first
+   * request, says which other protocol the bytes look like, if any.
+   */
   logInvalidSize(
     { sizeInBytes, message }: ImpossibleSize,
     isFirstRequest: boolean,

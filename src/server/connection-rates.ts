@@ -57,7 +57,7 @@ export class ConnectionRates {
       if (address === undefined) {
         unresolvedHosts.push(host ?? '');
       } else {
-        // The quota code expects an address in the place of the client id.
+        // `RateQuota` tracks clients by client id, so the address is passed as a client id.
         limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
       }
     }
@@ -97,8 +97,8 @@ export class ConnectionRates {
     const client = { user: '', clientId: toNormalizedAddressKey(address) };
     const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
-      // This connection will be closed. If it counted, a client that keeps reconnecting would stay
-      // above its quota, and would delay other addresses.
+      // Take this connection out of the rates again, since it will be closed. If it counted, a
+      // client that keeps reconnecting would stay above its quota, and would delay other addresses.
       this.#addressQuota.adjust(client, -1, nowMs);
       this.#record(listener, -1, nowMs);
     }

@@ -56,7 +56,7 @@ export interface ClientConnectionOptions extends FailureObservers {
   readonly id: number;
   readonly listenerName: string;
   readonly securityProtocol: SecurityProtocol;
-  /** Undefined for PLAINTEXT. */
+  /** The listener's TLS and SASL settings; undefined for PLAINTEXT. */
   readonly security: ListenerSecurity | undefined;
   readonly connection: Connection;
   readonly dispatch: Dispatch;
@@ -83,7 +83,7 @@ export class ClientConnection implements SaslSessionConnection {
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */
   clientId = '';
-  /** The name of the most recent request, in the spelling of the codecs. */
+  /** The API of the most recent request, in camel case, such as `joinGroup`. */
   api: ApiName | undefined;
   /** Time of the last read or write, by the monotonic clock. */
   lastActiveMs: number;
@@ -173,7 +173,10 @@ export class ClientConnection implements SaslSessionConnection {
     return this.#options.clock.monotonic() - this.lastActiveMs;
   }
 
-  /** The API of the latest request, if it waits for its response or got it within this time. */
+  /**
+   * The capitalised API name of the latest request, if a request is in flight or the connection was
+   * active within `withinMs`. Otherwise undefined.
+   */
   getActiveApi(withinMs: number): string | undefined {
     if (this.#silenceMs > withinMs) return undefined;
     return this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase());
@@ -261,8 +264,8 @@ export class ClientConnection implements SaslSessionConnection {
   }
 
   /**
-   * Makes the connection close as soon as the client leaves, because an injected fault withholds a
-   * request. The returned function ends that effect.
+   * Call it while an injected fault holds back a request. The connection then closes as soon as the
+   * client leaves, instead of waiting for that request. The returned function ends that effect.
    */
   closeWhenClientLeaves(): () => void {
     this.#machine.withheldRequestCount++;
@@ -293,7 +296,8 @@ export class ClientConnection implements SaslSessionConnection {
 
   #handleEndOfThrottle(): void {
     // After the client has closed, no response is written that would count as activity. So the end
-    // of a throttle counts, which keeps the connection from being closed as idle.
+    // of a throttle counts as activity, or the connection could be closed as idle before its
+    // remaining requests have run.
     if (this.isClosedByClient) this.#recordActivity();
 
     this.#machine.isThrottled = false;
@@ -327,8 +331,8 @@ export class ClientConnection implements SaslSessionConnection {
   // Events of the login.
 
   /**
-   * The client's certificate is known when its first bytes arrive. Returns false if the client is
-   * refused.
+   * Sets the principal from the client's certificate, which is known when its first bytes arrive.
+   * Returns false if the client is refused.
    */
   #identifyTlsClient(tls: ListenerTls): boolean {
     if (this.#reader.hasReceivedFrame || this.closed) return true;
@@ -379,8 +383,8 @@ export class ClientConnection implements SaslSessionConnection {
   // Events of the broker.
 
   /**
-   * Runs `onDrained` once all requests that have arrived are answered. The connection closes when
-   * the client is quiet.
+   * Begins the shutdown of this connection. Runs `onDrained` once all requests that have arrived
+   * are answered. The connection closes when the client stops sending.
    */
   stop(onDrained: () => void): void {
     this.#shutdown = new ConnectionShutdown(onDrained);
@@ -509,8 +513,9 @@ export class ClientConnection implements SaslSessionConnection {
     const { header, frameBytes } = request;
     this.#machine.chargeTurn(request, this.hasQueuedRequests);
 
-    // Only the Produce handler is known to copy all data that it keeps, so only its request buffer
-    // is recycled. After a timeout, that handler still runs.
+    // Recycle the request's buffer only for Produce, the only handler that is known to copy all
+    // data that it keeps. Not during shutdown, where a request may get a timeout response while its
+    // handler still runs.
     const isFrameUnused = header.servedApi.name === 'produce' && this.#shutdown === undefined;
     if (isFrameUnused) releaseFrame(header.body.buffer);
     this.#reader.releaseMemory(frameBytes);

@@ -39,7 +39,10 @@ export type ForwardToController = (
   connection: MutableConnection,
 ) => Promise<ResponseChunks>;
 
-/** `forward` is set on brokers whose controller is another node. */
+/**
+ * Returns the function that answers a request with `handlers`. `forward` sends a request on to the
+ * controller, and is set only on brokers whose controller is another node.
+ */
 export function createDispatch(
   handlers: HandlerTable,
   services: BrokerServices,
@@ -112,8 +115,8 @@ function toControllerErrorResponse(
 }
 
 /**
- * Contexts inherit the services through their prototype, so that a request allocates only a small
- * object.
+ * Returns a function that builds the context for a handler. Contexts inherit the services through
+ * their prototype, so that a request allocates only a small object.
  */
 function createContextFactory(
   services: BrokerServices,
@@ -160,8 +163,9 @@ function encodeReply(header: ParsedRequestHeader, reply: HandlerReply): Response
 }
 
 /**
- * With acks=0, a producer is throttled only for the bytes it sends, not for its request time, as in
- * Apache Kafka.
+ * Charges the request to the client's quotas, mutes the connection for the throttle time, and
+ * encodes the reply. With acks=0, a producer is throttled only for the bytes it sends, not for its
+ * request time, as in Apache Kafka.
  */
 function throttleAndEncodeReply(
   header: ParsedRequestHeader,

@@ -98,7 +98,10 @@ const findEndpoint = (
 const getConnectedHost = ({ serverName, localHost }: ConnectionInfo): string =>
   serverName || unmapIpv4Address(localHost);
 
-/** Returns false for a registered loopback address if the client is on another machine. */
+/**
+ * Whether the client can use the registered address. It cannot if there is none, or if it is a
+ * loopback address and the client has connected through another interface.
+ */
 const isReachable = (
   registeredEndpoint: ListenerEndpoint | undefined,
   { localHost }: ConnectionInfo,

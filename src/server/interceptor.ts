@@ -28,11 +28,20 @@ export interface Peer extends Partial<ConnectionInfo> {
 }
 
 export interface Interceptor {
-  /** Sees each request first and each response last, and may hold, change or answer it. */
+  /**
+   * Wraps the dispatch. The wrapper sees each request before its body is decoded, and each response
+   * after it is encoded. It may hold back, change or answer a request.
+   */
   wrapDispatch(dispatch: Dispatch): Dispatch;
-  /** Sees the decoded requests, as far as the authorizer allows them. */
+  /**
+   * Wraps the handlers. The wrappers see decoded requests, without the parts that the authorizer
+   * has denied.
+   */
   wrapHandlers(handlers: HandlerTable): HandlerTable;
-  /** Only for responses with an error. The reader in `header` is at the start of the body. */
+  /**
+   * Called for each response that has an error code. The reader in `header` is at the start of the
+   * request's body. `isResponseUnsent` is true for a Produce request with acks=0.
+   */
   onErrorResponse(
     header: ParsedRequestHeader,
     connection: ConnectionInfo,
@@ -45,6 +54,8 @@ export interface Interceptor {
     closeReason: ConnectionCloseReason,
     reason: string,
   ): void;
-  /** `isClosedByClient`: the client has closed the connection, and not the broker. */
+  /**
+   * Called when a connection has closed. `isClosedByClient` is false if the broker has closed it.
+   */
   onConnectionClosed(connection: ConnectionInfo, clientId: string, isClosedByClient: boolean): void;
 }

@@ -196,8 +196,9 @@ function requireProtocol(
 }
 
 /**
- * Kafka refuses to start if a setting names a missing listener, even if the setting has no effect
- * here.
+ * Throws SettingsError if early.start.listeners or the inter-broker settings name a listener that
+ * does not exist. Apache Kafka refuses to start then, so this broker does, too, even where the
+ * setting has no effect here.
  */
 function requireKnownNames(
   allListeners: readonly ListenerAddress[],

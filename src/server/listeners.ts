@@ -50,7 +50,10 @@ const MAX_WAITING_CONNECTIONS = 10_000;
 export interface ListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
-  /** Ends the grace period of a shutdown, if `clock` stands still. */
+  /**
+   * The clock for the grace period of a shutdown. Pass a real one if `clock` is virtual and may
+   * stand still. Default: `clock`.
+   */
   readonly shutdownGraceClock?: Clock | undefined;
   readonly settings: BrokerConfigs;
   readonly log: Logger;
@@ -69,11 +72,17 @@ interface PendingConnection {
   isCountedInRate: boolean;
 }
 
-/** Each listener has its own queue, so that brokers do not wait behind clients. */
+/**
+ * The connections of one listener that wait for admission. Each listener has its own queue, so that
+ * brokers do not wait behind clients.
+ */
 interface AdmissionQueue {
   /** The name of the listener. */
   readonly name: string;
-  /** True for the inter-broker listener, if clients have another one. */
+  /**
+   * True for the inter-broker listener, if there is another listener, too. Its connections are
+   * admitted even if the broker's total has reached max.connections.
+   */
   isProtected: boolean;
   /**
    * Accepted but not read yet, because the broker is not ready, or has reached a limit of
@@ -85,7 +94,7 @@ interface AdmissionQueue {
 }
 
 interface ListenerPort {
-  /** Has the actual port once it is bound. */
+  /** The listener, with its actual port once it is bound. */
   listener: Listener;
   readonly security: ListenerSecurity | undefined;
   readonly tls: TlsListener | undefined;
@@ -97,7 +106,9 @@ interface ListenerPort {
   readonly isFixed: boolean;
   /** Undefined while the port refuses connections. */
   socket?: ListeningSocket | undefined;
-  /** While the TCP port is closed, tells over UDP why the node is not ready. */
+  /**
+   * A UDP socket on the same port, which answers with `waitReason` while the TCP port is closed.
+   */
   startupNoticeSocket?: ListeningSocket | undefined;
 }
 
@@ -142,7 +153,10 @@ export class Listeners {
   readonly #closedConnectionLogger: ClosedConnectionLogger;
   readonly #ports: ListenerPort[] = [];
   readonly #connections = new Set<ClientConnection>();
-  /** The queue that has admitted a connection last is at the end. */
+  /**
+   * The admission queues. The one that has admitted a connection most recently is last, so that
+   * they take turns.
+   */
   readonly #queues = new Set<AdmissionQueue>();
   readonly #maxRequestBytes: number;
   readonly #maxIdleMs: number;
@@ -153,7 +167,8 @@ export class Listeners {
   #dispatch: Dispatch | undefined;
   #quotas: { readonly hasAnyQuota: boolean } = NO_QUOTAS;
   /**
-   * Close connections that exceeded the rate of their address. Called when the throttle time ends.
+   * A function for each connection that has exceeded the rate of its address, which closes it. It
+   * is called when the throttle time ends, or at shutdown.
    */
   readonly #throttledCloseCallbacks = new Set<() => void>();
   #nextId = 1;
@@ -305,15 +320,19 @@ export class Listeners {
   }
 
   /**
-   * Refuses new connections until `reopen`, so that clients use another broker while this node
-   * waits for other nodes. Afterwards, `bind` only checks its port.
+   * Refuses new connections on configured ports until `reopen`, so that clients use another broker
+   * while this node waits for other nodes. Meanwhile, `bind` only checks that its port is free, and
+   * closes it again.
    */
   async refuseConnections(): Promise<void> {
     this.#isRefusingConnections = true;
     for (const port of this.#ports) await this.#releasePort(port);
   }
 
-  /** Throws SettingsError if another process has taken a port meanwhile. */
+  /**
+   * Opens the ports that `refuseConnections` has closed. Throws SettingsError if another process
+   * has taken one meanwhile.
+   */
   async reopen(): Promise<void> {
     this.#isRefusingConnections = false;
     for (const port of this.#ports) {
@@ -351,7 +370,8 @@ export class Listeners {
     }
     for (const close of this.#throttledCloseCallbacks) close();
 
-    // Read what clients have sent so far, before any client counts as silent.
+    // Let two turns of the event loop pass, so that the bytes that clients have already sent are
+    // read before any client counts as silent.
     for (let turns = 0; turns < 2; turns++) {
       await new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
     }
@@ -421,7 +441,8 @@ export class Listeners {
     const { network, log } = this.#options;
     queue.pendingConnections.splice(this.#backlog + 1, 0, pendingConnection);
 
-    // The other half of the descriptors is left to served connections, and to other nodes.
+    // Waiting connections may take at most half of the file descriptors. The rest is left to served
+    // connections, and to connections to other nodes.
     const maxSockets = network.maxSockets ?? Number.POSITIVE_INFINITY;
     const maxWaiting = Math.min(MAX_WAITING_CONNECTIONS, Math.floor(maxSockets / 2));
     let waitingCount = 0;
@@ -575,13 +596,19 @@ export class Listeners {
     return true;
   }
 
-  /** Counts all connections as active while the clock advances by this time. Calls add up. */
+  /**
+   * Counts all connections as active for the next `durationMs`, so that a jump of the clock does
+   * not close them as idle. The durations of several calls add up.
+   */
   extendIdleTimeouts(durationMs: number): void {
     this.#keepOpenUntilMs =
       Math.max(this.#options.clock.monotonic(), this.#keepOpenUntilMs) + durationMs;
   }
 
-  /** One timer for all connections: for the longest idle one, and for checks of slow readers. */
+  /**
+   * Sets the one timer that all connections share. It fires when the longest idle connection
+   * expires, or earlier to check the progress of slow readers.
+   */
   #scheduleIdleCheck(): void {
     this.#idleCheckTimer?.cancel();
     this.#idleCheckTimer = undefined;

@@ -22,7 +22,10 @@ export interface Logger {
   debug(message: string, fields?: Facts): void;
 }
 
-/** A failed write loses only its own line. */
+/**
+ * Returns a logger that passes each formatted line to `write`. If `write` throws, only that line is
+ * lost.
+ */
 export function createLogger(clock: Clock, write: (line: string) => void): Logger {
   const createLogMethod =
     (level: LogLevel) =>

@@ -37,8 +37,9 @@ export function createClientQuotas(
 }
 
 /**
- * To the controller, a broker is a client with its node id as client id. Its quota also covers
- * internal topics.
+ * Returns a factory of checks of the controller mutation quota, for the topics that this broker
+ * creates itself, including internal ones. The broker is charged like an anonymous client whose
+ * client id is its node id.
  */
 export function createBrokerMutationQuota(
   quotas: ClientQuotas,

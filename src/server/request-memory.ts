@@ -29,8 +29,8 @@ export class RequestMemory {
   }
 
   /**
-   * For an idle connection. Returns false if no memory is free. In that case, `retry` runs once when
-   * memory may be free again.
+   * Reserves memory for the next request of a connection that owes no response. Returns false if no
+   * memory is free; `retry` then runs once when memory may be free again.
    */
   tryAcquire(bytes: number, retry: () => void): boolean {
     if (this.#isExhausted) {
@@ -44,8 +44,8 @@ export class RequestMemory {
   }
 
   /**
-   * For a connection that still owes its client a response. If this returns false, the connection
-   * tries again after that response.
+   * Reserves memory for a further request of a connection that still owes its client a response. If
+   * this returns false, the connection tries again after that response.
    */
   tryAcquireAhead(bytes: number): boolean {
     if (this.#heldBytes >= this.#limitBytes) return false;
@@ -54,7 +54,10 @@ export class RequestMemory {
     return true;
   }
 
-  /** Call this once for each `tryAcquire` that has succeeded, also if the connection closes. */
+  /**
+   * Notes that a request from `tryAcquire` has arrived completely. Call it once for each successful
+   * `tryAcquire`, also if the connection closes first.
+   */
   finishArrival(bytes: number): void {
     this.#arrivingBytes -= bytes;
     this.#runRetries();

@@ -38,9 +38,15 @@ export interface SaslSessionOptions {
   readonly clock: Clock;
 }
 
-/** Larger tokens get memory only as bytes arrive, since the client is not authenticated yet. */
+/**
+ * The most memory that a SASL token gets in advance. A larger one gets more only as its bytes
+ * arrive, since the client is not authenticated yet.
+ */
 const MAX_PREALLOCATED_TOKEN_BYTES = 1024;
-/** A client that reauthenticates earlier than this is refused, as in Apache Kafka. */
+/**
+ * The shortest time between two reauthentications of a connection. An earlier one is refused, as in
+ * Apache Kafka.
+ */
 const MIN_REAUTH_INTERVAL_MS = 1000;
 
 export class SaslSession {

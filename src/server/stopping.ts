@@ -17,7 +17,10 @@ import type { ProduceRequest } from '../wire/generated/produce.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../wire/header.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
-/** Any other request closes the connection, so that the client looks for another broker. */
+/**
+ * The APIs that are still answered during shutdown. Any other request closes the connection, so
+ * that the client looks for another broker.
+ */
 export const APIS_SERVED_DURING_SHUTDOWN: ReadonlySet<ApiName> = new Set([
   'apiVersions',
   'initProducerId',
@@ -35,8 +38,8 @@ export function createApiHandlersForShutdown(handlers: HandlerTable): HandlerTab
 }
 
 /**
- * After a refused batch, Java's producer requests a new epoch while records are in flight. This
- * error makes it retry.
+ * Answers InitProducerId with a retriable error. Java's producer sends that request after a refused
+ * batch, while other records are in flight.
  */
 const refuseProducerId: Handler<'initProducerId'> = () => ({
   errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,

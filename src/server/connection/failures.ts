@@ -1,4 +1,7 @@
-/** Tells the broker's log and the interceptor of tests why the broker closes a connection. */
+/**
+ * Reports why the broker closes a connection: to the broker's log, and to the `Interceptor`,
+ * through which tests observe it.
+ */
 import type { ConnectionInfo } from '../../api/context.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
@@ -27,7 +30,10 @@ type Client = ConnectionInfo & { clientId: string };
 
 interface Failure {
   readonly error: unknown;
-  /** Undefined if the request could not be read, or belongs to a login. */
+  /**
+   * The header of the failed request. Undefined if the request could not be read, or belongs to a
+   * login.
+   */
   readonly header: ParsedRequestHeader | undefined;
   readonly isFirstFrame: boolean;
 }
@@ -95,7 +101,10 @@ function classifyFailure(
   return [closeReason, `${requestLabel} failed: ${message}`];
 }
 
-/** The handler has advanced the reader of the request's body, so the header is parsed again. */
+/**
+ * Passes a response with an error code to the interceptor. The header is parsed again, because the
+ * interceptor needs a reader at the start of the body, and the handler has advanced this one.
+ */
 export function reportErrorResponse(
   { interceptor, apis }: FailureObservers,
   client: Client,

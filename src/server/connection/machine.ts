@@ -47,7 +47,7 @@ const REQUEST_CHARGE_BYTES = TURN_SHARE_BYTES / 16;
 /** Shutdown does not wait for these requests, since they may wait for other clients. */
 const LONG_POLLING_APIS: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
 
-/** Shared by all connections without pending responses; stays empty. */
+/** The empty list that all connections without pending responses share. Nothing is added to it. */
 const NO_CHUNKS: Chunk[] = [];
 
 export type Step =
@@ -65,7 +65,10 @@ export type Step =
   | 'write'
   /** Call `beginTurn` once other connections have been served. */
   | 'yield'
-  /** The broker may stop, although the connection stays until its client is quiet. */
+  /**
+   * Tell the broker that all requests from before the shutdown are answered, so that it may stop.
+   * The connection stays open until its client stops sending.
+   */
   | 'reportDrained'
   /** Close the socket once the written bytes are sent. */
   | 'end'
@@ -79,7 +82,10 @@ export interface ReceivedRequest {
   readonly frameBytes: number;
   /** The request arrived during shutdown. */
   readonly isDuringShutdown: boolean;
-  /** `appended`: a Produce request waits only for its write or for replicas. */
+  /**
+   * `appended` is only for Produce: its batches are appended, and it waits only for their write or
+   * replication.
+   */
   state: 'running' | 'appended' | 'done' | 'failed';
   responseChunks: ResponseChunks;
   isResponseWithheld?: true;
@@ -95,7 +101,10 @@ interface ClientClose {
   kind: 'halfClosed' | 'reset' | 'responseLost';
   /** The number of frames that have arrived, and are not read yet. */
   unreadFrames: number;
-  /** How many of the frames unread at the close follow the last Produce; all, if there is none. */
+  /**
+   * How many of the frames that were unread at the close come after the last Produce request among
+   * them; all of them if none is a Produce request.
+   */
   readonly framesBehindLastProduce: number;
 }
 
@@ -113,7 +122,10 @@ const isLongPolling = ({ header }: ReceivedRequest): boolean =>
   LONG_POLLING_APIS.has(header.servedApi.name);
 
 export class ConnectionMachine {
-  /** False while the reader lacks bytes or memory for a frame, or the login is busy. */
+  /**
+   * Whether there may be a frame to read. The host clears it while the reader lacks bytes or memory
+   * for a frame, or the login is busy.
+   */
   hasInput = false;
   isLoggingIn = false;
   isThrottled = false;
@@ -258,8 +270,9 @@ export class ConnectionMachine {
   }
 
   /**
-   * Apache Kafka serves a closed client's requests until it fails to send a response. So a
-   * consumer's LeaveGroup takes effect, and a producer with acks=0 loses no record, even on a reset.
+   * Whether the connection has to stay although its client has closed it. Like Apache Kafka, it
+   * serves such a client's requests until a response cannot be sent. So a consumer's LeaveGroup
+   * takes effect, and a producer with acks=0 loses no record, even after a TCP reset.
    */
   #hasWorkAfterClientClose(clientClose: ClientClose): boolean {
     // A request that a fault withholds may never finish, so the connection does not wait for it.
@@ -286,7 +299,10 @@ export class ConnectionMachine {
     return unreadFrames > framesBehindLastProduce || isProduce(this.#nextRequest);
   }
 
-  /** Except during shutdown, a slow reader and a Produce request still get their responses. */
+  /**
+   * Whether a half-closed connection stays open in order to send responses: for a slow reader and
+   * for a Produce request in flight, except during shutdown.
+   */
   #shouldWaitToSendResponse(): boolean {
     return this.#shutdown === undefined && (this.isClientSlow || isProduce(this.oldestRequest));
   }
@@ -322,7 +338,8 @@ export class ConnectionMachine {
   }
 
   markLatestRequestAppended(isIdempotent: boolean): void {
-    // The producer may repeat all unanswered batches, and a log recognises only the last few.
+    // Limit the overlap for an idempotent producer. It may repeat all unanswered batches, and a log
+    // recognises only the last MAX_RETAINED_BATCHES as duplicates.
     if (isIdempotent) this.#maxPipelinedRequests = MAX_RETAINED_BATCHES;
 
     const latestRequest = this.#inFlightRequests.at(-1);
@@ -373,7 +390,8 @@ export class ConnectionMachine {
   }
 
   /**
-   * A SASL login calls this directly. It overlaps with no request, so its responses are in order.
+   * Queues a response for the next write. A SASL login calls this directly; it overlaps with no
+   * request, so its responses are in order.
    */
   queueResponse(responseChunks: ResponseChunks): void {
     if (responseChunks === undefined) return;
@@ -393,18 +411,27 @@ export class ConnectionMachine {
     return chunks;
   }
 
-  /** Without `request`, the failure comes after all requests in flight. */
+  /**
+   * Makes the connection close once the requests before `request` are answered. Without `request`,
+   * all requests in flight are answered first.
+   */
   fail(request: ReceivedRequest | undefined): void {
     if (request !== undefined) request.state = 'failed';
     this.#closingStep ??= 'destroy';
   }
 
-  /** Unlike after a failure, the client gets time to read why it is refused. */
+  /**
+   * Makes the connection close after the requests in flight. Unlike after `fail`, pending bytes are
+   * still sent, so that the client can read why it is refused.
+   */
   refuseClient(): void {
     this.#closingStep = 'end';
   }
 
-  /** `unreadApiKeys` are those of the complete frames that have not been read yet. */
+  /**
+   * Notes that the client has closed the connection, or only its sending side if `canClientRead`.
+   * `unreadApiKeys` are the API keys of the complete frames that have not been read yet.
+   */
   noteClientClose(canClientRead: boolean, unreadApiKeys: readonly number[]): void {
     // A close that follows a half-close means that a response was lost, because after a half-close,
     // only a failed write shows that the client has gone.
@@ -436,8 +463,9 @@ export class ConnectionMachine {
   }
 
   /**
-   * Produce requests that wait for replicas still get a response: if the first request of a
-   * connection gets none, clients assume a mismatch of SASL, and fail their sends.
+   * Ends the grace period of a shutdown, so that the connection closes. Produce requests that wait
+   * for replicas first get a timeout response: if the first request of a connection gets no
+   * response, clients assume a mismatch of SASL, and fail their sends.
    */
   timeOutShutdown(): void {
     if (this.#shutdown !== undefined) this.#shutdown.isTimedOut = true;

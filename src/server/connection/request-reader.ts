@@ -14,7 +14,10 @@ import type { Connection } from '../../world/network.ts';
 import { isNonKafkaProtocol } from '../closed-clients.ts';
 import type { RequestMemory } from '../request-memory.ts';
 
-/** This is enough to notice a closed connection, and to have the next small requests ready. */
+/**
+ * Reading from the socket pauses while more than this many bytes are buffered. That is enough to
+ * notice a closed connection, and to have the next small requests ready.
+ */
 const READ_AHEAD_BYTES = 64 * 1024;
 
 interface RequestReaderOptions {

@@ -4,7 +4,10 @@
  */
 import type { Connection } from '../../world/network.ts';
 
-/** A client that has been silent for this long has no request in flight. */
+/**
+ * If a client has been silent for this long, a shutdown assumes that no further request is on its
+ * way.
+ */
 const SILENCE_THRESHOLD_MS = 500;
 
 /** Whether a shutdown may close the connection without waiting for further requests. */
@@ -26,7 +29,8 @@ export class ConnectionShutdown {
    * number of buffered bytes after it.
    */
   isFrameLate(followingBytes: number): boolean {
-    // After the connection has drained, every frame is late: the broker may have closed its files.
+    // Once `onDrained` has run, every frame counts as late, because the broker may have closed its
+    // files.
     if (this.#onDrained === undefined) return true;
 
     // If fewer bytes follow the frame than have arrived, some of those belong to the frame.

@@ -16,7 +16,7 @@ export class Throttle {
     return this.#timer === undefined ? 0 : Math.max(0, this.#endsAtMs - this.#clock.monotonic());
   }
 
-  /** A throttle that ends later stays as it is. */
+  /** Mutes the connection for `durationMs` from now, unless it is already muted for longer. */
   extend(durationMs: number): void {
     if (durationMs <= this.remainingMs) return;
 
