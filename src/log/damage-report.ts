@@ -10,7 +10,7 @@ import type { Segment } from './segments/segment.ts';
  */
 const reportedKeysBySegment = new WeakMap<Segment, Set<string | number>>();
 
-/** Returns false if the key has been reported before. */
+/** Notes `key` as reported for the segment. Returns false if it was reported before. */
 function markReported(segment: Segment, key: string | number): boolean {
   const reportedKeys = reportedKeysBySegment.get(segment) ?? new Set();
   if (reportedKeys.has(key)) return false;

@@ -33,7 +33,7 @@ export class LeaderEpochs {
   #directory: string;
   #epochEntries: readonly EpochEntry[] = NO_ENTRIES;
   #pendingWrite: Promise<void> | undefined;
-  /** The file does not have the latest changes yet. */
+  /** True if the entries have changes that no write of the file has picked up yet. */
   #isDirty = false;
   #failure: StorageFailure | undefined;
   #failureHandler: { fail(failure: StorageFailure): void } | undefined;
@@ -183,8 +183,8 @@ export class LeaderEpochs {
       this.#failure = error;
       this.#failureHandler?.fail(error);
     } finally {
-      // This runs synchronously after the last check of `isDirty`, so that a later `save` starts a
-      // new write.
+      // Clear the promise in the same step as the last check of `#isDirty`. A `save` in between
+      // would otherwise start no new write.
       this.#pendingWrite = undefined;
     }
   }

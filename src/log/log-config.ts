@@ -10,7 +10,7 @@ export type CleanupPolicy = 'delete' | 'compact';
 export type CompressionType = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 export type MessageTimestampType = 'CreateTime' | 'LogAppendTime';
 
-/** The defaults in protocol/configs.json; a test compares the two. */
+/** Apache Kafka's defaults for topic configs. A test compares them with protocol/configs.json. */
 export const DEFAULT_LOG_CONFIG = {
   segmentBytes: 1_073_741_824,
   segmentMs: 604_800_000,
@@ -36,7 +36,7 @@ export const DEFAULT_LOG_CONFIG = {
   maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
   minCleanableDirtyRatio: 0.5,
   compressionType: 'producer' as CompressionType,
-  /** For batches that the broker compresses; snappy has no levels. */
+  /** The level of each codec for batches that the broker compresses. Snappy has no levels. */
   compressionLevels: { gzip: -1, lz4: 9, zstd: 3 },
   minInsyncReplicas: 1,
 };

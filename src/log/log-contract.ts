@@ -37,7 +37,10 @@ export interface LogOptions extends FileRemovalOptions {
   readonly config: LogConfig;
   /** The first offset that may be unsynced, from recovery-point-offset-checkpoint. Default 0. */
   readonly recoveryPoint?: number;
-  /** True for a copy: its segments below `recoveryPoint` need no scan, but are not synced. */
+  /**
+   * True if the files are an unsynced copy of another log. Its segments below `recoveryPoint` then
+   * need no scan, but still need a sync.
+   */
   readonly isUnsyncedCopy?: boolean;
   /** The log start offset, from log-start-offset-checkpoint. Default 0. */
   readonly logStartOffset?: number;
@@ -47,11 +50,14 @@ export interface LogOptions extends FileRemovalOptions {
   readonly producerIdExpirationMs?: number;
   /** transaction.partition.verification.enable; default true. */
   readonly verifiesTransactions?: boolean | undefined;
-  /** Shared by all logs of a broker. */
+  /** The memory budget for caching the newest batches. Shared by all logs of a broker. */
   readonly tailCacheMemory?: TailCacheMemory;
-  /** Shared by all logs of a broker. */
+  /** The cache of open files. Shared by all logs of a log directory. */
   readonly handles?: FileHandleCache;
-  /** Shared by all logs of a broker. Without it, the event loop also processes large batches. */
+  /**
+   * The worker thread for large batches, shared by all logs of a broker. Without it, the event loop
+   * processes them.
+   */
   readonly batchThread?: RecordBatchWorkerThread | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
@@ -95,7 +101,8 @@ export interface AppendOptions {
   readonly leaderEpoch: number;
   readonly origin: AppendOrigin;
   /**
-   * The guard from `startVerification`, if the coordinator has confirmed the transaction (KIP-890).
+   * For the first batch of a transaction: the guard that `Log.startVerification` has returned. Pass
+   * it once the coordinator has confirmed that the partition is in the transaction (KIP-890).
    */
   readonly verificationGuard?: VerificationGuard | undefined;
   /** The transaction.version by which end markers are validated. Default 0. */
@@ -103,11 +110,15 @@ export interface AppendOptions {
   /** Checks records beyond the rules of the protocol, for example their schema ids. */
   readonly recordCheck?: RecordCheck | undefined;
   /**
-   * If set, the append may throw LargeBatch. Append the records again with the result of
-   * `prevalidate`.
+   * Limits the validation work on the event loop. If set, the append throws LargeBatch for a batch
+   * that needs more. Then call `Log.prevalidate`, and append again with its result as
+   * `prevalidation`.
    */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
-  /** Ignored if the config of the log has changed since. */
+  /**
+   * The result of `Log.prevalidate`, which saves the validation. Ignored if the config of the log
+   * has changed since.
+   */
   readonly prevalidation?: PrevalidationResult | undefined;
 }
 
@@ -127,7 +138,10 @@ export interface LogReadResult {
    * start of the next batch. The requested offset if there is no complete batch.
    */
   readonly nextOffset: number;
-  /** Set only if `readBound` is 'lastStable'. */
+  /**
+   * The aborted transactions whose records the consumer has to skip. Set only if `readBound` is
+   * 'lastStable'.
+   */
   readonly abortedTransactions?: readonly {
     readonly producerId: number;
     readonly firstOffset: number;
@@ -145,8 +159,8 @@ export interface LogReadOptions {
   readonly allowsPartialLastBatch?: boolean;
   readonly readBound: ReadBound;
   /**
-   * A read of at least this size may return the file range of the batches. Default: always reads
-   * the bytes.
+   * A read of at least this many bytes may return `fileRange` instead of `records`. Default: no
+   * read does.
    */
   readonly minFileRangeBytes?: number;
 }

@@ -72,10 +72,16 @@ export class Log {
   readonly topicId: string | null;
   readonly leaderEpochs: LeaderEpochs;
   readonly compactionGate: CompactionGate;
-  /** Exactly one of these two is set. */
+  /**
+   * Exactly one of `#activeState` and `#dormantState` is set. A log is dormant while it is empty
+   * and unused, which saves memory.
+   */
   #activeState: LogState | undefined;
   #dormantState: DormantLogState | undefined;
-  /** Set while truncations run or wait. Never rejects. */
+  /**
+   * Resolves when the last queued truncation has ended; undefined if none is queued or running.
+   * Never rejects.
+   */
   #lastTruncation: Promise<unknown> | undefined;
   #isClosing = false;
 
@@ -104,7 +110,10 @@ export class Log {
     return new Log(identity, state);
   }
 
-  /** Only for a log that has just been opened. */
+  /**
+   * Makes an empty log dormant, so that periodic jobs skip it until it is used. Call it only right
+   * after `open`.
+   */
   makeDormantIfEmpty(owner: DormantLogOwner): void {
     if (this.logEndOffset > 0 || this.segmentCount > 1 || this.gapOffset !== undefined) return;
 
@@ -112,7 +121,7 @@ export class Log {
     this.#activeState = undefined;
   }
 
-  /** Activates a dormant log. */
+  /** The full state of the log. Reading it activates a dormant log. */
   get #state(): LogState {
     return this.#activeState ?? this.#activate();
   }
@@ -130,7 +139,10 @@ export class Log {
     return this.#activeState;
   }
 
-  /** A dormant log is empty. Work on all logs should skip it: see dormant-log.ts. */
+  /**
+   * Whether the log is empty and unused. Most methods activate such a log, which costs memory, so
+   * work on all logs should skip it.
+   */
   get isDormant(): boolean {
     return this.#activeState === undefined;
   }
@@ -143,7 +155,11 @@ export class Log {
     return this.#activeState?.producerState.entries() ?? [];
   }
 
-  /** See `allowSequenceGap` of ProducerState. */
+  /**
+   * Lets producers continue with any sequence number, after this log has replaced one that had
+   * their latest batches. Applies to the producers with batches in this log, and to those in
+   * `epochByProducerId`.
+   */
   allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
     if (this.#dormantState === undefined) {
       this.producerState.allowSequenceGap(epochByProducerId);
@@ -227,7 +243,7 @@ export class Log {
     return this.#activeState?.segments.count ?? 1;
   }
 
-  /** For checks and for the modules of this folder. Other code must not change the segments. */
+  /** Returns the segments, oldest first. Only code in `src/log` may change them. */
   segmentList(): readonly Segment[] {
     return this.#state.segments.values();
   }
@@ -242,7 +258,8 @@ export class Log {
   }
 
   /**
-   * Call this before the append of a client's records, and again after each promise that it
+   * Reads a producer's earlier batches from the files if they are needed to recognise `records` as
+   * a duplicate. Call it before appending a client's records, and again after each promise that it
    * returns.
    */
   loadEarlierProducerBatches(records: Buffer): Promise<void> | undefined {
@@ -423,8 +440,9 @@ export class Log {
   }
 
   /**
-   * Also reads queued batches, for the copy to a future log. Undefined if this needs an
-   * asynchronous read, or if `offset` is deleted.
+   * Reads batches synchronously, including those that are not written yet, for the copy to another
+   * log directory. Undefined if this needs an asynchronous read, or if `offset` is below the log
+   * start offset.
    */
   readIncludingQueued(offset: number, maxBytes: number): BatchReadResult | undefined {
     return readQueuedBatches(this.#state, offset, maxBytes);
@@ -491,7 +509,7 @@ export class Log {
     return this.#state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
   }
 
-  /** Logs the file and the offset of a batch that cannot be used, once for each reason. */
+  /** Reports a batch that cannot be used to `onDamage`, once for each segment and reason. */
   reportDamage(offset: number, reason: string): void {
     const { segments, options } = this.#state;
     const segment = segments.floorSegment(offset) ?? segments.first;

@@ -71,7 +71,10 @@ export class RecordBatchWorkerThread {
     };
   }
 
-  /** Rejects with DecodeError if the batch is damaged before the record. */
+  /**
+   * Returns the offset and timestamp of the first record that matches `criteria`. Rejects with
+   * DecodeError if the batch is damaged before that record.
+   */
   async findRecord(
     batch: RecordBatch,
     criteria: RecordSearchCriteria,
@@ -83,7 +86,10 @@ export class RecordBatchWorkerThread {
     return requireReply(reply).result;
   }
 
-  /** As `iterateBatchRecords`. Returns a promise only if the thread decompresses the batch. */
+  /**
+   * Returns the records of the batch: at once, or as a promise if the worker thread has to
+   * decompress them.
+   */
   decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
     return decodeRecordsIfSmall(batch) ?? this.#decompressInThread(batch);
   }

@@ -30,7 +30,7 @@ export interface RecordSearchCriteria {
   readonly minOffset: number;
 }
 
-/** `empty`: the batch has no records at all. */
+/** `none`: no record matches the criteria. `empty`: the batch has no records at all. */
 export type RecordSearchResult = Pick<KafkaRecord, 'offset' | 'timestamp'> | 'none' | 'empty';
 
 export type BatchWork =
@@ -73,8 +73,8 @@ export function findFirstMatchingRecord(
 }
 
 /**
- * A job's error is returned as its outcome and does not end the thread, because other clients may
- * wait for their batches.
+ * Runs in the worker thread and answers its jobs. A job's error is returned as its outcome and does
+ * not end the thread, because other clients may wait for their batches.
  */
 export function serveRecordBatchWorkerJobs(port: Port): void {
   serveWorkerRequests(

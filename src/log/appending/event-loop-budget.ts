@@ -77,14 +77,20 @@ export class EventLoopBudget {
       sizeBytes * estimateDecompressionNsPerByte(batch.codec) + batch.count * COST_PER_RECORD_NS;
   }
 
-  /** Throws LargeBatch if the compression would take too long. */
+  /**
+   * Adds the estimated time of a compression to the spent time. Throws LargeBatch if this
+   * compression alone would block the event loop for too long.
+   */
   chargeCompression(codec: number, level: number | undefined, sizeBytes: number): void {
     const costNs = sizeBytes * estimateCompressionNsPerByte(codec, level);
     if (costNs > internalSizes.maxBlockingNs) this.throwLargeBatch();
     this.#spentNs += costNs;
   }
 
-  /** Also exhausts the budget, because the abandoned attempt may have used all of it. */
+  /**
+   * Abandons the validation on the event loop. Also exhausts the budget, because the abandoned
+   * attempt may have used all of it.
+   */
   throwLargeBatch(): never {
     this.#spentNs = internalSizes.maxBlockingNs;
     throw new LargeBatch();

@@ -92,8 +92,8 @@ export class LogWriter {
   #flushWaiters: FlushWaiter[] = [];
   #failure: StorageFailure | undefined;
   /**
-   * Incremented at the opening and by each truncation. A sync that was running at that moment must
-   * not advance the offsets.
+   * Incremented by `reset`, when the log is opened or truncated. A sync advances the offsets only
+   * if this number has not changed while it ran.
    */
   #generation = 0;
   #holdCount = 0;
@@ -114,8 +114,8 @@ export class LogWriter {
 
   /** Call it after `reset`. The truncated segment is the active one, even if it was rolled before. */
   onSegmentTruncated(segment: Segment): void {
-    // Without this, a running sync that knows the segment from its earlier roll could count it as
-    // synced after its next roll.
+    // The segment may still be listed as rolled. If it stayed listed, a sync that is running now
+    // could count it as synced after its next roll.
     this.#forgetRolledSegment(segment);
 
     this.#hasUnsyncedTruncation = true;
@@ -126,7 +126,7 @@ export class LogWriter {
     return this.#options.segments.active.size - this.#queuedBytes;
   }
 
-  /** Whether the last write is certainly still in the page cache. */
+  /** Whether the last write is so recent that it is presumably still in the page cache. */
   get wroteRecently(): boolean {
     return this.#options.clock.monotonic() - this.#lastWriteMs < RECENT_WRITE_WINDOW_MS;
   }
@@ -144,7 +144,8 @@ export class LogWriter {
   }
 
   /**
-   * Queues `records` for writing, and releases them when they are written. Throws StorageFailure.
+   * Queues `records` for writing, and frees their memory for reuse when they are written. Throws
+   * StorageFailure.
    */
   enqueue(records: Buffer, endOffset: number): void {
     // An array that `push` creates takes several times as much memory as a literal.
@@ -155,8 +156,8 @@ export class LogWriter {
     if (this.#isWriteScheduled) return;
 
     // A closed file is opened and written at once, not at the end of the turn. Opening a file, and
-    // perhaps creating its folder, takes long, and that time should count towards the caller's time
-    // slice.
+    // perhaps creating its folder, takes long. The caller has to see that time, because it yields
+    // to other clients when it has run for too long.
     const { handles, path } = this.#options.segments.active;
     if (!handles.isOpen(path)) this.writeQueuedBatches();
 
@@ -301,9 +302,9 @@ export class LogWriter {
       const activeSegment = this.#options.segments.active;
       const rolledSegments = [...this.#unsyncedRolledSegments];
 
-      // A log without a leader epoch also syncs its directory at first, because a clean shutdown
-      // may leave the directory of an empty log unsynced. In other logs, saving the first leader
-      // epoch has synced it.
+      // The first sync of a log without a leader epoch includes its directory, because a clean
+      // shutdown may leave the directory of an empty log unsynced. In other logs, saving the first
+      // leader epoch has synced the directory.
       const shouldSyncDirectory =
         this.#isDirectoryDirty ||
         (this.recoveryPoint === 0 && this.#options.leaderEpochs.latestEntry === undefined);

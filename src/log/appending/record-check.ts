@@ -52,8 +52,9 @@ export interface CheckedRecords {
 }
 
 /**
- * Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are
- * returned.
+ * Decompresses and validates the records of a batch, and returns the errors of single records.
+ * Throws Rejected if the batch as a whole cannot be decoded. `isAppendedInPlace` means that the
+ * batch is stored without recompression.
  */
 export function checkRecords(
   batch: RecordBatch,
@@ -61,7 +62,8 @@ export function checkRecords(
   options: ValidationOptions,
 ): CheckedRecords {
   const isCompressed = batch.codec !== 0;
-  // Ends this attempt on the event loop, so that a worker thread validates the batch.
+  // With a budget, this runs on the event loop. The throw makes the caller pass the batch to a
+  // worker thread.
   if (hasTooManyRecordsForEventLoop(batch)) options.eventLoopBudget?.throwLargeBatch();
 
   const uncompressedBytes = isCompressed
@@ -87,7 +89,8 @@ export function checkRecords(
 
   const cursor = new RecordCursor();
   if (isCompressed) {
-    // Kafka, too, ignores the declared record sizes of a batch that it appends in place.
+    // Apache Kafka ignores the declared record sizes of a compressed batch that it stores without
+    // recompression, so this broker does, too.
     const readMode = isAppendedInPlace ? 'ignoreDeclaredSize' : 'enforceDeclaredSize';
     cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
   } else {
@@ -147,8 +150,8 @@ function tryFastValidation(
 }
 
 /**
- * Decompresses the records. Set `isTransient` if they are only validated: the next call may reuse
- * the memory.
+ * Decompresses the records. Set `isTransient` if the caller does not keep the result: the next call
+ * may then overwrite its memory.
  */
 function decompressRecords(
   batch: RecordBatch,
@@ -172,8 +175,8 @@ function decompressRecords(
     eventLoopBudget?.chargeDecompression(batch, uncompressedBytes.length);
     return uncompressedBytes;
   } catch (error) {
-    // A batch that fails to decompress goes to the worker thread too, because the damage that a
-    // codec reports depends on the size limit.
+    // A batch that fails to decompress on the event loop goes to the worker thread, too. The error
+    // that a codec reports depends on the size limit, and only the thread uses the full limit.
     if (error instanceof DecodeError) eventLoopBudget?.throwLargeBatch();
     // The output has exceeded `maxBytes`, a limit that Apache Kafka does not have.
     if (error instanceof ExpansionError) {
@@ -313,7 +316,7 @@ function formatLogAppendTimeError(batch: RecordBatch, cursor: RecordCursor): str
   return `Invalid timestamp type in message ${record}. Producer should not set timestamp type to LogAppendTime.`;
 }
 
-/** The record as Java prints it. */
+/** Formats the record for an error message, as `toString` of Apache Kafka's record classes does. */
 function formatRecord(
   batch: RecordBatch,
   cursor: RecordCursor,

@@ -40,8 +40,9 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
     const batch = new RecordBatch(records, position);
     position += size;
 
-    // The log was truncated to match the leader of the known epoch only. Batches of a later epoch
-    // could follow records that their leader does not have.
+    // A follower stops at a batch of a later leader epoch than it knows. Its log was truncated to
+    // match only the leader of the known epoch, so such a batch could follow records that the later
+    // leader does not have.
     const isFromLaterEpoch =
       options.origin === 'replication' && batch.partitionLeaderEpoch > options.partitionLeaderEpoch;
     if (isFromLaterEpoch) break;

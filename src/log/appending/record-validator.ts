@@ -38,7 +38,10 @@ import {
 const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
   batch.buffer.readBigInt64BE(batch.position + fieldPosition);
 
-/** Changes the bytes in place; pass a copy to keep them. */
+/**
+ * Validates a record set and prepares it for the append. May overwrite batch headers in `records`;
+ * pass a copy to keep them.
+ */
 export function validateRecords(
   records: Buffer,
   options: ValidationOptions,
@@ -82,8 +85,8 @@ function toValidationFailure(error: unknown): RecordValidationFailure {
 }
 
 /**
- * Repeats the checks of the records with `recordCheck`, for a batch that a worker thread has
- * validated without it.
+ * Applies `options.recordCheck`, such as the check of schema ids, to a batch that a worker thread
+ * has validated without it. Returns undefined if all records pass.
  */
 export function runRecordCheck(
   records: Buffer,
@@ -273,7 +276,10 @@ function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
   }
 }
 
-/** Patches the batch in place; recomputes the checksum only if the timestamp fields change. */
+/**
+ * Sets the base offset, leader epoch and timestamp fields in place. The checksum is recomputed only
+ * if the timestamp fields change.
+ */
 function patchBatchHeader(
   batch: RecordBatch,
   maxTimestamp: number,

@@ -40,13 +40,19 @@ export interface RecordValidationFailure {
    */
   readonly message: string | null;
   readonly recordErrors: readonly RecordError[];
-  /** For the broker's log; never empty. */
+  /**
+   * The reason for the failure, for the broker's own log output. Unlike `message`, it is always
+   * set.
+   */
   readonly reason: string;
   /** Set if the records exceed a limit that Apache Kafka does not have. */
   readonly exceedsNonKafkaLimit?: true;
 }
 
-/** The result of a worker thread. It is valid as long as the log has this config. */
+/**
+ * The result of validating a batch on a worker thread. It may be used only while the log still has
+ * `config`.
+ */
 export interface PrevalidationResult {
   readonly config: LogConfig;
   readonly outcome: ValidatedRecords | RecordValidationFailure;
@@ -66,7 +72,8 @@ export interface ValidationOptions {
   readonly partitionLeaderEpoch: number;
   readonly recordCheck?: RecordCheck | undefined;
   /**
-   * If set, the validation counts its work, and throws LargeBatch if a worker thread has to do it.
+   * Set if the validation runs on the event loop. The validation adds its estimated time to the
+   * budget, and throws LargeBatch if the batch needs a worker thread.
    */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
   /** The decompressed records of the batch, if the caller has them. */

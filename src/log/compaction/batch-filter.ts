@@ -111,7 +111,7 @@ function findRetainedRecords(
   return { positionDeltaPairs, hasTombstone };
 }
 
-/** The header fields that do not change. */
+/** Returns the header fields that compaction does not change. */
 const copyUnchangedHeaderFields = (
   batch: RecordBatch,
 ): Omit<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'> => ({
@@ -289,7 +289,8 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
     codec,
     count: records.length,
     baseTimestamp,
-    // With LogAppendTime, all records have the timestamp of the set.
+    // With LogAppendTime, all records have the timestamp of the message set, so their maximum is
+    // right for both timestamp types.
     maxTimestamp: findMaxTimestamp(records.map(({ exactTimestamp }) => exactTimestamp)),
     hasDeleteHorizon: deleteHorizonMs !== undefined,
   });

@@ -9,8 +9,8 @@ import type { Segment } from '../segments/segment.ts';
 export type CleanableRange = ReturnType<typeof computeCleanableRange>;
 
 /**
- * As in Apache Kafka: from the segment that contains `startOffset`, or the first one, to the last
- * one that begins below `endOffset`.
+ * Returns the segments from the one that contains `startOffset`, or else the first one, to the last
+ * one that begins below `endOffset`. An empty range has no segments, as in Apache Kafka.
  */
 export function selectSegmentsInRange(
   segments: readonly Segment[],
@@ -26,7 +26,10 @@ export function selectSegmentsInRange(
   return segments.slice(firstIndex).filter((segment) => segment.baseOffset < endOffset);
 }
 
-/** `cleanerOffset` is undefined if the log was never cleaned. */
+/**
+ * Returns the offsets between which the log can be compacted, and how urgent that is.
+ * `cleanerOffset` is where the last compaction ended; undefined if there was none.
+ */
 export function computeCleanableRange(log: Log, cleanerOffset: number | undefined, nowMs: number) {
   const segments = log.segmentList();
   const activeSegment = segments.at(-1) as Segment;

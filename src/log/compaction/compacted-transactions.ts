@@ -26,7 +26,7 @@ export class CompactedTransactions {
   /** Called for each aborted transaction that stays in the index. */
   onAbortedTransactionRetained: (transaction: AbortedTransaction) => void = () => undefined;
 
-  /** Call it before reading the batches of these transactions. */
+  /** Announces aborted transactions. Call it before their batches are passed to `onBatchRead`. */
   addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
     if (transactions.length === 0) return;
 
@@ -51,7 +51,9 @@ export class CompactedTransactions {
     }
   }
 
-  /** Whether the batch belongs to an aborted transaction and can be removed. */
+  /**
+   * Notes a data batch. Returns true if it belongs to an aborted transaction and can be removed.
+   */
   onBatchRead(batch: RecordBatch): boolean {
     this.#consumeAbortedTransactionsUpTo(batch.lastOffset);
     if (!batch.isTransactional) return false;
@@ -63,8 +65,8 @@ export class CompactedTransactions {
   }
 
   /**
-   * Whether the marker can be removed after its delete horizon: its transaction has no batches
-   * left.
+   * Notes a transaction marker. Returns true if its transaction has no batches left, so that the
+   * marker can be removed after its delete horizon.
    */
   onControlBatchRead(batch: RecordBatch): boolean {
     this.#consumeAbortedTransactionsUpTo(batch.lastOffset);

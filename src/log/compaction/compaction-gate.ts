@@ -21,8 +21,8 @@ export class CompactionGate {
   }
 
   /**
-   * Until `end`, only `Log.replaceSegments` may change segments. Other code that has to change them
-   * must call `abort` first.
+   * Registers the running compaction. Until `end`, only `Log.replaceSegments` may change segments.
+   * Other code that has to change them must call `abort` first.
    */
   begin(compaction: RunningCompaction): void {
     this.#runningCompaction = compaction;

@@ -27,7 +27,7 @@ interface PendingJob {
 export interface CleanerThreadOptions {
   readonly threads: Threads;
   readonly clock: Clock;
-  /** Shared by all threads. */
+  /** Limits the bytes per second that all compaction threads together read and write. */
   readonly throttle: Throttle;
 }
 
@@ -142,7 +142,8 @@ export class CompactionThread {
     this.#isAborting = true;
     const thread = this.#thread;
     thread?.post({ kind: 'abort' });
-    // The thread counts unacknowledged reports across jobs, so each one still needs its reply.
+    // Send the delayed acknowledgements now. The thread keeps its count of unacknowledged progress
+    // reports from job to job, and pauses if the count is too high.
     this.#cancelThrottleTimers(() => thread?.post({ kind: 'acknowledgeProgress' }));
   }
 

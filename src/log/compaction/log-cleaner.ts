@@ -88,8 +88,8 @@ export class LogCleaner {
   }
 
   /**
-   * As in Apache Kafka, running compactions are aborted and start again. Resolves when the new
-   * settings apply.
+   * Restarts the cleaner with new settings. As in Apache Kafka, running compactions are aborted and
+   * start again. Resolves when the new settings apply.
    */
   reconfigure(settings: CleanerSettings): Promise<void> {
     this.#reconfigureQueue = this.#reconfigureQueue.then(async () => {
@@ -171,8 +171,8 @@ export class LogCleaner {
       this.#runCatchingErrors(log, () => {
         const range = computeCleanableRange(log, directory.getCleanedOffset(log), nowMs);
 
-        // The caller need not wait for this write, since a disk failure takes the directory offline
-        // anyway.
+        // The reset of the cleaner offset is not awaited, since a failure of its write takes the
+        // directory offline anyway.
         if (range.needsOffsetReset) {
           directory
             .setCleanedOffset(log, range.firstDirtyOffset)
@@ -271,8 +271,8 @@ export class LogCleaner {
     const slotCount = Math.floor(offsetMapBytes / OFFSET_MAP_SLOT_BYTES);
 
     return {
-      // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map
-      // with it.
+      // `loadFactor` may be any number, as in Apache Kafka. If it is negative or NaN, the map takes
+      // no keys.
       maxKeys: Math.max(0, Math.floor(slotCount * loadFactor) || 0),
       loadFactor,
       readBufferBytes: Math.max(1, Math.floor(ioBufferBytes / threads / 2)),

@@ -29,8 +29,9 @@ export interface CompactLogOptions {
 }
 
 /**
- * Rejects with CompactionAborted, StorageFailure, or an Error if the log is corrupt. Replaced
- * segments stay replaced.
+ * Compacts `range` of the log together with the segments before it, and returns statistics and the
+ * new cleaner offset. Rejects with CompactionAborted, StorageFailure, or an Error if the log is
+ * corrupt. Segments that were replaced before the failure stay replaced.
  */
 export async function compactLog(log: Log, range: CleanableRange, options: CompactLogOptions) {
   const { firstDirtyOffset, firstUncleanableOffset } = range;
@@ -60,8 +61,9 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
       compactSegmentGroup(log, segmentGroup, legacyDeleteHorizonMs, options),
     );
 
-    // The thread may finish its job without seeing the abort. If cleanup.policy has changed, the
-    // replacement would remove records that the new policy keeps.
+    // The thread may finish its job without seeing the abort, so discard its result here. The abort
+    // may come from a change of cleanup.policy, and the replacement would then remove records that
+    // the new policy keeps.
     if (options.isAborted()) {
       removeCleanedFiles(segmentGroup[0] as Segment);
       throw new CompactionAborted('the compaction was aborted');

@@ -10,7 +10,10 @@ const SINE_TABLE = Int32Array.from(
 );
 
 const BLOCK_BYTES = 64;
-/** If the last block has at least this many bytes, the length needs another block. */
+/**
+ * Where the message length goes in the last block. If the data reaches this position, the length
+ * needs another block.
+ */
 const LENGTH_FIELD_POSITION = 56;
 
 const blockWords = new Int32Array(16);
@@ -22,7 +25,10 @@ const rotateLeft = (sum: number, bits: number): number => (sum << bits) | (sum >
 const addConstantAndWord = (sum: number, step: number, wordIndex: number): number =>
   (sum + (SINE_TABLE[step] as number) + (blockWords[wordIndex & 15] as number)) | 0;
 
-/** Each iteration of a loop does four steps, so that the variables do not have to be rotated. */
+/**
+ * Mixes `blockWords` into `state`. Each loop iteration does four steps of MD5, so that the four
+ * variables do not have to be swapped after each step.
+ */
 function processBlock(): void {
   let stateA = state[0] as number;
   let stateB = state[1] as number;

@@ -13,10 +13,10 @@ const DIGEST_WORDS = 4;
 export class OffsetMap {
   readonly slotCount: number;
   size = 0;
-  /** The last mapped offset; -1 if there is none. */
+  /** The offset up to which the log has been read into the map; -1 at first. */
   latestOffset = -1;
   readonly #digests: Int32Array;
-  /** The offset plus one; 0 for an empty slot. */
+  /** For each slot, the offset plus one; 0 for an empty slot. */
   readonly #offsets: Float64Array;
   #lastDigest: Int32Array = new Int32Array(DIGEST_WORDS);
 
@@ -55,7 +55,7 @@ export class OffsetMap {
     return slot;
   }
 
-  /** The key is `bytes[keyStart, keyEnd)`. Throws an Error if the map is full. */
+  /** Stores `offset` for the key `bytes[keyStart, keyEnd)`. Throws an Error if the map is full. */
   put(bytes: Buffer, keyStart: number, keyEnd: number, offset: number): void {
     const slot = this.#findSlot(bytes, keyStart, keyEnd);
     if (this.#offsets[slot] === 0) {

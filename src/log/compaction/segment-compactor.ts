@@ -68,8 +68,8 @@ export class SegmentCompactor {
 
   /**
    * Reads a segment in chunks of batches. Each chunk reuses the memory of the previous one. Throws
-   * CorruptBatch: a damaged key would remove the value of another key, and a rewritten batch would
-   * hide its damage behind a new checksum.
+   * CorruptBatch for a damaged batch, because a damaged key could remove the value of another key,
+   * and a rewritten batch would hide its damage behind a new checksum.
    */
   *#readBatchChunks(
     directory: string,
@@ -116,7 +116,8 @@ export class SegmentCompactor {
     transactions.addAbortedTransactions(job.abortedTransactions);
 
     this.#offsetMap = offsetMap;
-    // The second step reads the log again from its start, so it tracks the transactions separately.
+    // The second step, `clean`, reads the log again from its start, so it needs its own tracker of
+    // transactions.
     this.#transactions = new CompactedTransactions();
 
     let bytesRead = 0;
@@ -135,7 +136,8 @@ export class SegmentCompactor {
         await this.#throttle(chunkBytes);
       }
 
-      // A segment may end with a gap, which the cleaner offset has to pass, too.
+      // The last offsets of a segment may have no records. Count them as mapped, so that the
+      // cleaner offset advances to the next segment.
       offsetMap.latestOffset = segment.endOffset - 1;
     }
 
@@ -259,11 +261,12 @@ export class SegmentCompactor {
         counts.recordsRead++;
         if (shouldDiscard) return false;
 
-        // The key of a marker is only its type, so markers do not replace each other. Records
-        // beyond the map all stay: their older values still exist, and would count again if a
-        // tombstone were removed.
+        // Markers are exempt, because their key is only their type, so they do not replace each
+        // other. Records after the mapped offsets are exempt, too: the older values of their keys
+        // are not removed yet, and would be current again if such a tombstone were removed.
         if (!isControl && offset <= offsetMap.latestOffset) {
-          // Nothing could ever replace a record without a key, so it would stay forever.
+          // Remove records without a key. Nothing could ever replace them, so they would stay
+          // forever.
           const hasNullKey = keyEnd < keyStart;
           if (hasNullKey) {
             counts.keyless++;
@@ -308,7 +311,8 @@ function addBatchToOffsetMap(
   if (batch.isControl) {
     transactions.onControlBatchRead(batch);
   } else {
-    // In the map, an aborted record would cause the last committed value of its key to be removed.
+    // Leave aborted records out of the map. They would cause the last committed value of their key
+    // to be removed.
     const isAborted = transactions.onBatchRead(batch);
     if (!isAborted && !addRecordsToOffsetMap(batch, offsetMap, job)) return false;
   }

@@ -6,7 +6,10 @@ export interface OffsetMapJob {
   readonly segments: readonly {
     readonly baseOffset: number;
     readonly size: number;
-    /** Position of a batch at or below the first dirty offset. */
+    /**
+     * The byte position in the segment at which reading starts: that of a batch at or below the
+     * first dirty offset.
+     */
     readonly position: number;
     /** Base offset of the next segment, or the first uncleanable offset for the last segment. */
     readonly endOffset: number;
@@ -70,7 +73,10 @@ export interface CompactionJobResult {
   readonly bytesRead: number;
   readonly recordsRead: number;
   readonly recordsKept: number;
-  /** Number of records without a key. A compacted log should have none. */
+  /**
+   * The number of records that were removed because they have no key. A compacted log should have
+   * none.
+   */
   readonly keyless: number;
 }
 
@@ -92,5 +98,5 @@ export type CompactionReport =
       readonly storage?: { readonly path: string; readonly code: string };
     };
 
-/** The thread waits if this many reports are unacknowledged. */
+/** The compaction thread pauses while this many of its progress reports are unacknowledged. */
 export const MAX_UNACKNOWLEDGED_REPORTS = 4;

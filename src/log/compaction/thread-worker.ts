@@ -16,10 +16,13 @@ class Aborted extends Error {
   override readonly name = 'Aborted';
 }
 
-/** Number of reads per report. A report wakes the main thread, which costs as much as a read. */
+/**
+ * The number of chunks that are read for each progress report. A report wakes the main thread,
+ * which costs as much as reading a chunk.
+ */
 const READS_PER_REPORT = 4;
 
-/** Runs until the thread is ended. */
+/** Runs the compaction jobs that arrive on `port`, until the thread is ended. */
 export function serveCompaction(port: Port, files: Files): void {
   let readCount = 0;
   let unreportedBytes = 0;

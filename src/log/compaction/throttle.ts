@@ -2,8 +2,8 @@
 import type { Clock } from '../../world/clock.ts';
 
 /**
- * Longest delay. It is used if the rate is 0, which Apache Kafka allows, and ends only when the
- * setting is changed.
+ * The longest delay, about 30 years. It stands in for the infinite delay at a rate of 0, which
+ * Apache Kafka allows.
  */
 const MAX_DELAY_MS = 1e12;
 /** The rate is checked at most once in this interval. */

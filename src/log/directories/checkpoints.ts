@@ -30,9 +30,15 @@ export interface CheckpointsOptions {
   readonly path: string;
   /** False if the disk has failed, so that the files cannot be read. */
   readonly isReadable: boolean;
-  /** The logs to list, except dormant (empty and unused) ones. Called for each save. */
+  /**
+   * Returns the logs to write into the files, except dormant (empty and unused) ones. Called for
+   * each save.
+   */
   listActiveLogs(): readonly Log[];
-  /** The dormant logs to list. Called only if `countDormantLogChanges` has risen. */
+  /**
+   * Returns the dormant logs to write into the files. The result is cached until
+   * `countDormantLogChanges` rises or `removeLogs` is called.
+   */
   listDormantLogs(): readonly Log[];
   countDormantLogChanges(): number;
   /**
@@ -80,11 +86,14 @@ export class Checkpoints {
    */
   readonly #deletionNumberByPartition = new Map<string, number>();
   #deletionCount = 0;
-  /** The number of deletions that each file reflects. */
+  /** For each file, the value of `#deletionCount` at the start of its last successful save. */
   readonly #savedDeletionCountByFile = new Map(
     [RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE].map((fileName) => [fileName, 0]),
   );
-  /** The offsets that were read on startup, while they may include deleted partitions. */
+  /**
+   * The offsets that were read on startup, which may include deleted partitions. Emptied when
+   * `saveAll` has rewritten the files.
+   */
   #staleStartupOffsets: readonly ReadonlyMap<string, number>[];
   #dormantEntries: DormantEntries | undefined;
   #removalCount = 0;
@@ -143,8 +152,8 @@ export class Checkpoints {
   }
 
   /**
-   * Saves the two files from which a startup concludes that a partition without a folder has lost
-   * its log.
+   * Saves the recovery point file and the high watermark file. If these list a partition that has
+   * no folder, a startup concludes that the partition has lost its log.
    */
   async #savePartitionNames(): Promise<void> {
     await this.saveRecoveryPoints();
@@ -152,8 +161,9 @@ export class Checkpoints {
   }
 
   /**
-   * Call it before the folders of these logs are deleted. Otherwise a broker that crashes then
-   * could restart with new partitions of the same names, and conclude that it has lost their logs.
+   * Removes these logs from the recovery point file and the high watermark file. Call it before
+   * their folders are deleted. Otherwise a broker that crashes then could restart with new
+   * partitions of the same names, and conclude that it has lost their logs.
    */
   async removeLogs(logs: readonly Log[]): Promise<void> {
     for (const log of logs) this.#logsBeingRemoved.add(log);
@@ -163,7 +173,8 @@ export class Checkpoints {
   }
 
   /**
-   * Call it when all logs are open, before the folders of the other partitions are renamed or
+   * Removes the partitions without an open log from the recovery point file and the high watermark
+   * file. Call it when all logs are open, before the folders of the other partitions are renamed or
    * removed. Also writes a missing recovery point file, because without that file a later startup
    * may conclude that the disk was replaced.
    */
@@ -203,7 +214,7 @@ export class Checkpoints {
     if (this.hasStaleEntries(partitionName)) await this.saveAll();
   }
 
-  /** False if `hasStaleEntries` is false for all names. */
+  /** A quick test: if it is false, `hasStaleEntries` is false for all names. */
   get mayHaveStaleEntries(): boolean {
     return this.#deletionNumberByPartition.size > 0 || this.#staleStartupOffsets.length > 0;
   }
@@ -220,8 +231,9 @@ export class Checkpoints {
   }
 
   /**
-   * Gives a log that was found on startup the cleaner offset of the file, unless it is a future
-   * log.
+   * Registers a log that was found on startup, and gives it its offset from the cleaner's
+   * checkpoint file. A future log (the copy for a move between log directories) gets no cleaner
+   * offset.
    */
   registerLoadedLog(log: Log, partitionName: string, isFuture: boolean): void {
     this.#checkpointedLogs.add(log);
@@ -266,8 +278,8 @@ export class Checkpoints {
   }
 
   /**
-   * Lists the logs that have an offset. Saves one file at a time, since the temporary files have
-   * fixed names.
+   * Writes a checkpoint file with a line for each log for which `getOffset` returns an offset.
+   * Saves run one at a time, since the temporary files have fixed names.
    */
   #save(fileName: string, getOffset: (log: Log) => number | undefined): Promise<void> {
     const savePromise = this.#saveQueue.then(() =>
@@ -310,8 +322,8 @@ export class Checkpoints {
   }
 
   /**
-   * Returns the same array as long as its content is the same, so that `#save` can compare by
-   * identity.
+   * Formats the lines of the dormant logs. Returns the same array as long as the lines are the
+   * same, so that `#save` can compare by identity.
    */
   *#formatDormantLogs(): StepwiseTask<readonly string[]> {
     const changeCount = this.#options.countDormantLogChanges() + this.#removalCount;

@@ -25,7 +25,8 @@ export async function consumeCleanShutdownFile(
   if (epoch === undefined) return undefined;
 
   files.remove(`${directory}/${CLEAN_SHUTDOWN_FILE}`);
-  // If the file reappeared after a power failure, torn logs would be treated as clean.
+  // Sync the removal. If the file reappeared after a power failure, torn logs would be treated as
+  // clean.
   await files.syncDirectory(directory);
 
   return epoch;

@@ -3,8 +3,8 @@ import type { Files } from '../../world/files.ts';
 import { LOCK_FILE } from './log-directory.ts';
 
 /**
- * Creates no file. Every user of a directory creates the lock file, so a directory without one is
- * free.
+ * Whether the lock of the directory is held. The test takes a free lock for a moment, but creates
+ * no file: every user of a directory creates the lock file, so a directory without one is free.
  */
 export async function isDirectoryLocked(files: Files, path: string): Promise<boolean> {
   if (files.stat(`${path}/${LOCK_FILE}`) === undefined) return false;

@@ -15,13 +15,16 @@ import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import { TailCacheMemory } from '../reading/tail-cache.ts';
 
 export class DirectoryLogs {
-  /** Rises whenever a log is added, activated or unregistered. */
+  /**
+   * Incremented by `register`, `markActive` and `unregister`. The checkpoints use it to notice that
+   * their list of dormant logs may have changed.
+   */
   changeCount = 0;
   /** Future logs, at most one for each partition. */
   readonly #futureLogsByPartition = new Map<string, Log>();
   readonly #disabledTailMemory = new TailCacheMemory(0);
   readonly #currentLogsByPartition = new Map<string, Log>();
-  /** The current logs that are not dormant. */
+  /** The current logs, except dormant ones (empty and unused). */
   readonly #activeLogs = new Set<Log>();
   readonly #pendingOpensByPartition = new Map<string, Promise<Log>>();
   readonly #openLog: LogOpener;
@@ -32,7 +35,10 @@ export class DirectoryLogs {
     this.#tailMemory = tailMemory;
   }
 
-  /** Returns the open log if there is one. Rejects with StorageFailure. */
+  /**
+   * Opens the current log of a partition, or returns it if it is open already. Rejects with
+   * StorageFailure.
+   */
   open(request: OpenLogRequest): Promise<Log> {
     const key = formatPartitionDirectoryName(request.topic, request.partition);
     const existingLog = this.#currentLogsByPartition.get(key);
@@ -51,7 +57,7 @@ export class DirectoryLogs {
     return pendingOpen;
   }
 
-  /** Whether the partition has a current log, or is getting one. */
+  /** Whether the partition has a current log that is open or being opened. */
   has(partitionName: string): boolean {
     return (
       this.#currentLogsByPartition.has(partitionName) ||
@@ -93,7 +99,9 @@ export class DirectoryLogs {
     this.#activeLogs.add(futureLog);
   }
 
-  /** Ignores a log that has been unregistered. */
+  /**
+   * Adds a log that has stopped being dormant to the active logs, unless it has been unregistered.
+   */
   markActive({ topic, partition }: LogIdentity): void {
     this.changeCount++;
     const log = this.get(topic, partition);

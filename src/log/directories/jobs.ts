@@ -55,7 +55,10 @@ export class JobScheduler {
     this.scheduleOnce(initialDelayMs, runAndReschedule);
   }
 
-  /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
+  /**
+   * Calls `run` for each item, and yields to the event loop from time to time. After `stop`, the
+   * remaining items are skipped.
+   */
   async forEach<T>(items: Iterable<T>, run: (item: T) => void): Promise<void> {
     const timeSlicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
     for (const item of [...items]) {

@@ -52,13 +52,13 @@ export class LazyPartitionFolders implements Files {
   readonly #files: Files;
   readonly #logDirectoryPath: string;
   /**
-   * New directories before their first sync, each with the replacements of small files that are
-   * held back.
+   * New directories before their first sync, each with the `replaceFile` calls that are held back
+   * until that sync.
    */
   readonly #deferredReplacementsByFolder = new Map<string, readonly DeferredReplacement[]>();
   /**
-   * Directories whose small files may be unsynced, because the process was killed or because they
-   * are copies.
+   * Directories whose topic id file and leader epoch file may be unsynced, because the process was
+   * killed or because the directory is the copy of a log.
    */
   readonly #unsyncedReasonByFolder = new Map<string, 'crash' | 'copy'>();
   /** First syncs that are running, by directory. */
@@ -173,8 +173,8 @@ export class LazyPartitionFolders implements Files {
   }
 
   /**
-   * If the directory of the file is not created yet, creates the file together with the directory
-   * and returns true.
+   * If the directory of `path` is not created yet, notes that an empty file is to be created with
+   * it, and returns true.
    */
   deferCreation(path: string): boolean {
     const pendingFolder = this.#pendingFolders.get(folderOf(path));
@@ -184,7 +184,10 @@ export class LazyPartitionFolders implements Files {
     return true;
   }
 
-  /** Returns the file system, after creating the directory at `path` or around it if necessary. */
+  /**
+   * Creates `path` or its parent if that is a pending folder, and returns the underlying file
+   * system.
+   */
   #ensureFolderAndGetFiles(path: string): Files {
     if (this.#pendingFolders.size > 0) {
       this.#createIfPending(path);
@@ -234,8 +237,8 @@ export class LazyPartitionFolders implements Files {
     this.#ensureFolderAndGetFiles(path);
     const deferredReplacements = this.#deferredReplacementsByFolder.get(path);
     const unsyncedReason = this.#unsyncedReasonByFolder.get(path);
-    // From now on, each replacement of a small file is synced on its own: the first sync may have
-    // started without it.
+    // From now on, `replaceFile` writes and syncs at once in this directory, because the first sync
+    // covers only the replacements that were held back so far.
     this.stopTracking(path);
 
     if (deferredReplacements === undefined && unsyncedReason === undefined) {
@@ -262,7 +265,10 @@ export class LazyPartitionFolders implements Files {
     ]);
   }
 
-  /** Syncs the directory once for all files replaced in it. */
+  /**
+   * Performs the first sync of a new directory: writes the replacements that were held back, then
+   * syncs the directory and its parent once for all of them.
+   */
   async #syncNewFolder(
     folder: string,
     deferredReplacements: readonly DeferredReplacement[],
@@ -298,7 +304,7 @@ export class LazyPartitionFolders implements Files {
       return;
     }
 
-    // Wait for the first sync, which writes older content.
+    // Wait for a running first sync, which could otherwise overwrite this file with older content.
     await this.#firstSyncByFolder.get(folder);
     await this.#files.replaceFile(path, content);
   }

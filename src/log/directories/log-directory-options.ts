@@ -54,7 +54,10 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   readonly tailCacheMemory?: TailCacheMemory;
   /** The worker thread for large batches. Shared by all directories of a broker. */
   readonly batchThread?: RecordBatchWorkerThread;
-  /** Called for a user's folder that has the name of a partition, and stays as it is. */
+  /**
+   * Called for a folder that is named like a partition but belongs to the user. The broker leaves
+   * it untouched.
+   */
   readonly onForeignFolder?: (folder: string) => void;
   /** Called before the folder of a partition is renamed to `-stray`. */
   readonly onStrayPartition?: (folder: string, reason?: string) => void;

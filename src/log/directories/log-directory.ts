@@ -83,11 +83,14 @@ export class LogDirectory {
   /** True when all existing logs have been opened. */
   #areAllLogsOpened = false;
   #isStopped = false;
-  /** Resolves when the logs of deleted partitions are closed and their directories are renamed. */
+  /** Resolves when all queued renames of folders to `-delete` or `-stray` are done. */
   #renameQueue: Promise<void> = Promise.resolve();
-  /** Resolves when the renamed directories of deleted partitions are synced. */
+  /** Resolves when the renames of deleted partitions' folders are synced to disk. */
   #pendingDeletionSyncs: Promise<void> = Promise.resolve();
-  /** Resolves when the directories of deleted partitions are removed, if their delay has passed. */
+  /**
+   * Resolves when the queued removals of `-delete` folders are done. A removal is queued when its
+   * delay has passed.
+   */
   #removalQueue: Promise<void> = Promise.resolve();
 
   private constructor(
@@ -160,8 +163,8 @@ export class LogDirectory {
   }
 
   /**
-   * Opens no log yet. Rejects with an Error if the directory is in use or belongs to another node
-   * or cluster.
+   * Locks the directory, creating it if necessary, and checks its meta.properties. Opens no log
+   * yet. Rejects with an Error if the directory is in use or belongs to another node or cluster.
    */
   static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
     const { files, path } = options;
@@ -197,7 +200,10 @@ export class LogDirectory {
     return new LogDirectory(options, options.identity, () => undefined, undefined, failure);
   }
 
-  /** Call it before all other logs are opened. As in Apache Kafka, this log is always scanned. */
+  /**
+   * Opens the cluster metadata log. Call it before all other logs are opened. As in Apache Kafka,
+   * this log is recovered as after a crash, even after a clean shutdown.
+   */
   async openMetadataLog(config: LogConfig): Promise<Log> {
     const metadataPartition = {
       topic: CLUSTER_METADATA_TOPIC,
@@ -316,7 +322,7 @@ export class LogDirectory {
 
   /**
    * Creates the empty log of a topic that `canDeferLogs` has accepted, without disk access. The
-   * codec of the config must be loaded.
+   * caller must have loaded the codec for the config's compression.type.
    */
   createDeferred(request: NewLogRequest, createdMs: number): Log {
     const name = formatPartitionDirectoryName(request.topic, request.partition);
@@ -384,7 +390,7 @@ export class LogDirectory {
   }
 
   /**
-   * The log is no longer the partition's current or future log. Its files stay until `retire`.
+   * Stops treating the log as the partition's current or future log. Its files stay until `retire`.
    */
   unregister(log: Log): void {
     this.#logRegistry.unregister(log);
@@ -475,7 +481,10 @@ export class LogDirectory {
     return renamePromise;
   }
 
-  /** Lets the following calls of `delete` share one write of the checkpoints. */
+  /**
+   * In a cluster, removes these partitions from the checkpoint files with one write. Otherwise each
+   * of the following calls of `delete` would write the files.
+   */
   async prepareToDelete(
     partitions: readonly { readonly topic: string; readonly index: number }[],
   ): Promise<void> {
@@ -486,8 +495,9 @@ export class LogDirectory {
   }
 
   /**
-   * Resolves when the directories are renamed, which a killed process cannot undo. See
-   * `deletionsSynced`.
+   * Deletes the partition's current and future log. Resolves when their folders are renamed to
+   * `-delete`, which a killed process cannot undo. A power failure can undo it until
+   * `deletionsSynced` resolves.
    */
   async delete(topic: string, partition: number): Promise<void> {
     const log = await this.#logRegistry.getWhenOpen(topic, partition);
@@ -651,7 +661,10 @@ export class LogDirectory {
     }
   }
 
-  /** Returns false if the directory is stopped or has failed. */
+  /**
+   * Calls `run` and returns true, unless the directory is stopped or has failed. A StorageFailure
+   * in `run` takes the directory offline.
+   */
   #runUnlessStopped(run: () => void): boolean {
     if (this.#isStopped || this.failure !== undefined) return false;
 
@@ -679,7 +692,10 @@ export class LogDirectory {
     this.#options.onFailure?.(failure);
   }
 
-  /** An unclean shutdown writes nothing, as if the process had crashed. */
+  /**
+   * Closes all logs and unlocks the directory. Without `clean`, nothing is flushed and no clean
+   * shutdown is recorded, as if the process had crashed.
+   */
   async stop(options: {
     readonly clean: boolean;
     readonly brokerEpoch: number;

@@ -32,8 +32,8 @@ export interface OpenLogRequest {
 }
 
 /**
- * A folder in the log directory with the files of a log, and the offsets of this log, which are not
- * in the checkpoint files.
+ * A folder in the log directory with the copied files of a log. It comes with the log's recovery
+ * point and start offset, because the checkpoint files do not have them.
  */
 export interface RestoredLogFolder extends CheckpointedLogOffsets {
   readonly folder: string;
@@ -64,7 +64,10 @@ export type LogOpener = (
 
 export interface LogFactory {
   readonly openLog: LogOpener;
-  /** For a partition that has neither a folder nor entries in the checkpoints. */
+  /**
+   * Creates an empty log that is dormant: it builds its state in memory only on first use. The
+   * partition must have neither a folder nor entries in the checkpoints.
+   */
   createDormantLog(request: NewLogRequest, directory: string, createdMs?: number): Log;
 }
 
@@ -202,12 +205,13 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
 
     if (!isNew) checkpoints.registerLoadedLog(log, partitionKey, isFutureLog);
     const highWatermark = checkpoints.highWatermarks.get(partitionKey) ?? log.logStartOffset;
-    // A log that ends below its stored high watermark has lost committed records, and may have
-    // older records at these offsets. It waits for the high watermark of its leader.
+    // Restore the stored high watermark, unless the log ends below it. Such a log has lost
+    // committed records, and may have other records at their offsets, so it waits for the high
+    // watermark of its leader.
     if (!isNew && highWatermark <= log.logEndOffset) log.setHighWatermark(highWatermark);
 
-    // Logs on disk stay active in a temporary directory, because there a dormant log is assumed to
-    // have no folder.
+    // In a temporary directory, a log that was loaded from disk must not become dormant, because
+    // there a dormant log is assumed to have no folder.
     const mayBeDormant = !isTemporary && !isFutureLog && topic !== CLUSTER_METADATA_TOPIC;
     if (mayBeDormant && checkpoints.getCleanedOffset(log) === undefined) {
       log.makeDormantIfEmpty(owner);

@@ -16,8 +16,8 @@ export function startLogMaintenanceJobs(
   checkpoints: Checkpoints,
 ): void {
   const initialDelayMs = options.initialTaskDelayMs ?? 30_000;
-  // The first save comes after one interval at the latest. In Apache Kafka, it waits for the whole
-  // of log.initial.task.delay.ms.
+  // The first save comes after log.initial.task.delay.ms or after one interval, whichever is
+  // shorter. Apache Kafka always waits for the whole initial delay.
   const schedulePeriodicSave = (intervalMs: number, save: () => Promise<void>): void =>
     scheduler.schedulePeriodic(intervalMs, save, Math.min(initialDelayMs, intervalMs));
 

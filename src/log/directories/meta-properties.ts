@@ -80,8 +80,8 @@ export function formatMetaProperties(properties: MetaProperties, nowMs: number):
 }
 
 /**
- * Undefined if the directory is not formatted. Throws an Error that says what is wrong with the
- * file.
+ * Reads the meta.properties of `directory`; undefined if there is none. Throws an Error that says
+ * what is wrong with an unusable file.
  */
 export function readMetaProperties(files: Files, directory: string): MetaProperties | undefined {
   const path = `${directory}/${META_PROPERTIES_FILE}`;
@@ -132,8 +132,8 @@ export function readMetaProperties(files: Files, directory: string): MetaPropert
 }
 
 /**
- * Writes the file if it does not exist. Throws an Error if the directory belongs to another node or
- * cluster.
+ * Returns the directory's meta.properties. Writes `identity` if the file does not exist, and adds a
+ * missing directory id. Throws an Error if the directory belongs to another node or cluster.
  */
 export async function ensureMetaProperties(
   files: Files,

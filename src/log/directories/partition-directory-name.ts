@@ -35,12 +35,15 @@ export function parsePartitionDirectoryName(name: string): PartitionDirectory | 
   };
 }
 
-/** The directory of a partition's current log; also its key in the checkpoint files. */
+/**
+ * Formats `topic-partition`: the folder name of a partition's current log, and its key in the maps
+ * of checkpointed offsets.
+ */
 export const formatPartitionDirectoryName = formatPartitionName;
 
 /**
- * A unique directory name for a future log. It may be too long: see
- * `isFutureDirectoryNameShortEnough`.
+ * A unique directory name for a future log. It may exceed the 255 characters of a file name, which
+ * `isFutureDirectoryNameShortEnough` checks.
  */
 export function generateFutureDirectoryName(
   topic: string,
@@ -52,8 +55,8 @@ export function generateFutureDirectoryName(
 }
 
 /**
- * Whether the name of a future log is short enough. The name cannot be truncated, since it contains
- * the topic.
+ * Whether the folder name of a future log fits into a file name. The name cannot be shortened,
+ * because a startup reads the topic from it.
  */
 export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
   const name = `${formatPartitionName(topic, partition)}.${PLACEHOLDER_ID}-future`;
@@ -71,7 +74,10 @@ export function generateDeletedOrStrayDirName(
   return `${formatShortenedPartitionName(topic, partition, state)}.${uniqueId}-${state}`;
 }
 
-/** The beginning of the directory name of a deleted or stray partition. */
+/**
+ * Formats `topic-partition` for the folder of a deleted or stray partition. Shortens the topic so
+ * that the whole folder name fits into MAX_NAME_LENGTH.
+ */
 export function formatShortenedPartitionName(
   topic: string,
   partition: number,
@@ -111,7 +117,10 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
   return folders;
 }
 
-/** Segments with their indexes and snapshots, and the two files without an offset in their name. */
+/**
+ * Matches the names of a log's files: segments, indexes and snapshots, which begin with an offset,
+ * and the two files without an offset.
+ */
 const LOG_FILE_PATTERN = /^(?:\d{20}[.-]|partition\.metadata|leader-epoch-checkpoint)/;
 
 /**

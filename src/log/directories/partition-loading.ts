@@ -50,7 +50,10 @@ export interface PartitionLoadContext {
 
 type ObsoleteFolderState = 'delete' | 'stray';
 
-/** Returns the paths of the folders of deleted partitions, which the caller has to remove. */
+/**
+ * Opens the logs of all partition folders, and renames obsolete folders to `-delete` or `-stray`.
+ * Returns the paths of the `-delete` folders, which the caller has to remove.
+ */
 export async function openPartitions(context: PartitionLoadContext): Promise<string[]> {
   const { logs, cleanShutdown } = context;
   const { files, path, random } = context.options;
@@ -80,8 +83,8 @@ export async function openPartitions(context: PartitionLoadContext): Promise<str
     if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
 
-  // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and
-  // there may be thousands of both.
+  // Save the leader epochs only after all logs are open. Each save syncs a file, and the files that
+  // opening a log creates would have to wait for thousands of these syncs.
   for (const { leaderEpochs } of logs.listCurrentAndFuturePartitionLogs()) leaderEpochs.save();
   // A killed process may not have synced the names of new partitions.
   if (!cleanShutdown) await files.syncDirectory(path);
@@ -89,7 +92,10 @@ export async function openPartitions(context: PartitionLoadContext): Promise<str
   return deletedFolders;
 }
 
-/** Returns undefined for a folder that is no partition, and stays as it is. */
+/**
+ * Starts to open the log in a folder. Returns 'delete' or 'stray' instead if the caller has to
+ * rename the folder, and undefined if the folder may be a user's and stays as it is.
+ */
 async function startOpeningPartition(
   {
     options,
@@ -140,8 +146,9 @@ async function startOpeningPartition(
     return 'stray';
   }
 
-  // An empty log without a topic id is deleted and created again if it has a checkpointed start
-  // offset, because that offset may belong to an earlier topic of the same name.
+  // After a crash, delete an empty log without a topic id if it has a checkpointed start offset,
+  // because that offset may belong to an earlier topic of the same name. The partition then gets a
+  // new log.
   const hasUntrustedStartOffset =
     topicId === null &&
     !cleanShutdown &&

@@ -25,7 +25,8 @@ export function formatCheckpoint(lines: readonly string[]): string {
 }
 
 /**
- * Offsets by `topic-partition`. Invalid lines are skipped: checkpoints are only an optimisation.
+ * Reads a checkpoint file of offsets into a map by `topic-partition`. Invalid lines are skipped,
+ * and a missing or damaged file gives an empty map.
  */
 export function readOffsetCheckpoint(files: Files, path: string): Map<string, number> {
   const offsetsByPartition = new Map<string, number>();

@@ -8,7 +8,7 @@ import { type Files, type OpenFile, type OpenMode, StorageFailure } from '../../
 interface CachedHandle {
   readonly file: OpenFile;
   referenceCount: number;
-  /** The file has to be closed when its last user is done. */
+  /** Set if `closeFile` was called while the file was in use. Its last user then closes it. */
   shouldCloseWhenUnused: boolean;
 }
 
@@ -93,8 +93,8 @@ export class FileHandleCache {
   }
 
   /**
-   * Makes `waitForPendingIo` wait for `work`: I/O in another thread on a file that `withFile` has
-   * not opened.
+   * Makes `waitForPendingIo` wait for `work`, an asynchronous read or sync, and returns `work`.
+   * `withFile` does this by itself.
    */
   trackIo<T>(work: Promise<T>): Promise<T> {
     const forget = (): boolean => this.#pendingIo.delete(work);
@@ -110,7 +110,10 @@ export class FileHandleCache {
     while (this.#pendingIo.size > 0) await Promise.allSettled(this.#pendingIo);
   }
 
-  /** Keeps the file open until it is released, even if it is renamed or replaced. */
+  /**
+   * Returns the open file, and keeps it open until `giveBack` is called, even if it is renamed or
+   * replaced.
+   */
   acquire(path: string): { readonly file: OpenFile; giveBack(): void } {
     const handle = this.#getOrOpenHandle(path);
     handle.referenceCount++;
@@ -123,8 +126,8 @@ export class FileHandleCache {
   }
 
   /**
-   * Files in use are closed when they are released. No file can be opened afterwards, so waiting
-   * reads fail.
+   * Closes all files; those in use are closed when they are given back. No file can be opened
+   * afterwards, so reads that have not opened theirs yet fail.
    */
   close(): void {
     this.#isClosed = true;

@@ -44,8 +44,8 @@ export function copyFilePrefixSync(
 }
 
 /**
- * Links or copies a file that no longer changes. The original may be removed as soon as the promise
- * is returned.
+ * Hard-links a file that no longer changes, or copies it if linking fails. The source is linked or
+ * opened before this function returns, so the caller may then remove it.
  */
 export async function linkOrCopyFile(
   files: Files,

@@ -63,8 +63,8 @@ export function readIndexEntries(
 }
 
 /**
- * Number of entries before the trailing zeros. Only the first entry can be all zeros, since the
- * first field rises.
+ * Returns the number of entries before the trailing zeros. Only the first entry can be all zeros,
+ * since the keys (offsets or timestamps) rise.
  */
 function countEntries(file: OpenFile, size: number, entrySize: number): number {
   const entry = Buffer.allocUnsafe(entrySize);

@@ -37,7 +37,7 @@ export class OffsetIndex {
     };
   }
 
-  /** The base offset if there is no entry. */
+  /** The offset of the last entry; the segment's base offset if there is none. */
   get lastOffset(): number {
     return this.count === 0 ? this.baseOffset : this.getEntry(this.count - 1).offset;
   }

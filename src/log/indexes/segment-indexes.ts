@@ -46,7 +46,10 @@ interface LoadedIndexes {
 
 export class SegmentIndexes {
   readonly #segment: IndexedSegment;
-  /** Set while the segment is active. */
+  /**
+   * The offset index and the time index, while they are in memory: for a segment that is being
+   * appended to or recovered.
+   */
   #loadedIndexes: LoadedIndexes | undefined;
   #areIndexesDirty = false;
   #areFilesSynced = true;
@@ -171,7 +174,8 @@ export class SegmentIndexes {
       files.stat(path) === undefined
         ? undefined
         : parseTransactionIndex(files.readFile(path), baseOffset);
-    // A stored last stable offset may be too high, and would end a reader's search too early.
+    // Apache Kafka may have stored a last stable offset that is too high. It would end a reader's
+    // search for aborted transactions too early, so it is lowered.
     const transactions = clampLastStableOffsets(entries ?? []);
 
     // The transactions of rolled segments are not cached, or memory would grow with the log.
@@ -267,7 +271,7 @@ export class SegmentIndexes {
     );
   }
 
-  /** Removes all entries at or above `nextOffset`, and the greatest timestamp. */
+  /** Removes all entries at or above `nextOffset`, and forgets the cached greatest timestamp. */
   truncateTo(nextOffset: number): void {
     const { offsets, times } = this.inMemoryIndexes;
     offsets.truncateTo(nextOffset);
@@ -308,7 +312,7 @@ export class SegmentIndexes {
     if (times.count !== previousCount) this.#areIndexesDirty = true;
   }
 
-  /** Writes the index files, trimmed and unsynced. */
+  /** Writes the index files that have changed, without preallocated space and without a sync. */
   #write(): void {
     const { files } = this.#segment;
     if (this.#loadedIndexes !== undefined && this.#areIndexesDirty) {
@@ -323,8 +327,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * Appends to the file if possible: a power failure must not remove entries that are already
-   * synced.
+   * Brings the file of the transaction index up to date. Appends if possible, because a power
+   * failure during a rewrite could lose entries that are already synced.
    */
   #writeTransactionIndex(): void {
     const { files } = this.#segment;

@@ -84,7 +84,8 @@ export function collectOverlappingAbortedTransactions(
 ): boolean {
   for (const entry of entries) {
     if (entry.lastOffset >= startOffset && entry.firstOffset < endOffset) transactions.push(entry);
-    // All transactions that began below this last stable offset had ended by then.
+    // No later entry can overlap the range: at this marker, all transactions that began below
+    // `endOffset` had ended.
     if (entry.lastStableOffset >= endOffset) return true;
   }
   return false;

@@ -20,7 +20,9 @@ interface PositionedBatch {
   readonly position: number;
 }
 
-/** Copies the batch, because its memory is reused. */
+/**
+ * Copies a batch that is kept for later, so that it does not depend on the caller's read buffer.
+ */
 const copyBatch = (batch: RecordBatch, position: number): PositionedBatch => ({
   batch: new RecordBatch(Buffer.from(batch.bytes), 0),
   position,
@@ -33,7 +35,10 @@ export interface BatchBaseOffsetListener {
    * file.
    */
   onRepairedBatch(batch: RecordBatch, position: number): void;
-  /** Called with a base offset at which the batch fits. The batch in the file does not change. */
+  /**
+   * Called for a misplaced batch that is not repaired. The batch has a guessed base offset at which
+   * it fits; the file keeps the wrong one.
+   */
   onMisplacedBatch(batch: RecordBatch): void;
 }
 
@@ -97,7 +102,10 @@ export class BatchBaseOffsetChecker {
     return this.#validBytes;
   }
 
-  /** `lastOffset` is the last offset of the next batch; infinity if there is none. */
+  /**
+   * Accepts the batch after a gap if the next batch ends after it, and otherwise marks it as
+   * misplaced. `lastOffset` is the last offset of the next batch; infinity if there is none.
+   */
   #classifyBatchAfterGap(batchAfterGap: PositionedBatch, lastOffset: number): void {
     this.#batchAfterGap = undefined;
     if (lastOffset > batchAfterGap.batch.lastOffset) {
@@ -124,7 +132,8 @@ export class BatchBaseOffsetChecker {
     if (batch.magic < 2 || lastOffset >= upperBoundOffset) return;
 
     batch.setBaseOffset(this.#nextOffset);
-    // Unless the batch fills the gap exactly, its offsets are a guess and must not reach the file.
+    // Repair the file only if the base offset was erased (0) and the batch fills the gap exactly.
+    // In other cases the new offsets are a guess.
     const hasUncertainOffsets = baseOffset !== 0 || lastOffset + 1 < upperBoundOffset;
     if (hasUncertainOffsets) return this.#listener.onMisplacedBatch(batch);
 

@@ -17,9 +17,13 @@ import type { LogState } from '../log-state.ts';
 
 export type LogIdentity = Pick<LogOptions, 'topic' | 'partition' | 'topicId'>;
 
-/** Shared by the dormant logs of a log directory. */
+/**
+ * What dormant logs need from their log directory. One object serves all of them, to save memory.
+ */
 export interface DormantLogOwner {
-  /** Uses the dynamic settings at the time of the call. */
+  /**
+   * Builds the options for a log that is being activated, with the directory's current settings.
+   */
   buildOptions(
     identity: LogIdentity,
     directory: string,
@@ -30,7 +34,10 @@ export interface DormantLogOwner {
   };
   /** Closes the file of the log's empty segment, which may still be open from its creation. */
   closeFiles(identity: LogIdentity, directory: string): void;
-  /** Not called for a closed log, since the folder's name may belong to a new partition by now. */
+  /**
+   * Called when a dormant log is activated. Not called for a closed log, since the folder's name
+   * may belong to a new partition by now.
+   */
   onActivated(identity: LogIdentity, directory: string): void;
 }
 
@@ -43,9 +50,12 @@ export type CommonLogState = Pick<
 export interface DormantLogState extends CommonLogState {
   readonly owner: DormantLogOwner;
   readonly createdMs: number;
-  /** Undefined for a new log. */
+  /** The state that recovery has loaded for an empty log on disk; undefined for a new log. */
   readonly loadedState: LogState | undefined;
-  /** The argument of the last `allowSequenceGap` that named a producer. */
+  /**
+   * The epochs of the producers whose next batch may skip sequence numbers, from the last
+   * `Log.allowSequenceGap` with a non-empty map. They are applied at the activation.
+   */
   gapEpochByProducerId: ReadonlyMap<number, number> | undefined;
 }
 

@@ -7,8 +7,8 @@ import { runDiskOperationAsync, type LogState } from '../log-state.ts';
 export interface LogCloseOptions {
   readonly isClean: boolean;
   /**
-   * Replaces the syncs of a clean close if the log has not been used. Only for a directory that
-   * this process has created.
+   * Called instead of the usual syncs of a clean close if the log has not been used. Pass it only
+   * if this process has created the log's folder.
    */
   readonly syncUnusedLog?: (() => Promise<void>) | undefined;
 }
@@ -37,7 +37,10 @@ export async function closeLog(
   for (const segment of log.segments.values()) log.handles.closeFile(segment.path);
 }
 
-/** The segment and its indexes have always been empty, so they have no content to sync. */
+/**
+ * Closes a log that was never used. Its segment and indexes are empty, so `sync` replaces their
+ * syncs.
+ */
 function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void> {
   markLogClosed(log);
   log.segments.active.indexes.finalizeAndUnload();

@@ -22,7 +22,7 @@ export interface CheckpointedLogOffsets {
 }
 
 export interface LogCopy extends CheckpointedLogOffsets {
-  /** Resolves when the copy has the shared segments, too. */
+  /** Resolves when the segments that no longer change are linked or copied, too. */
   readonly completion: Promise<void>;
 }
 
@@ -36,7 +36,8 @@ export function copyLog(log: LogState, targetDirectory: string): LogCopy {
 
   const pendingLinks: Promise<void>[] = [];
 
-  // Segments with uncommitted records may still change, since a follower may truncate them.
+  // Only a rolled segment below the high watermark can be hard-linked. Other segments may still be
+  // appended to or truncated.
   const isImmutableSegment = (baseOffset: number): boolean => {
     const endOffset = segments.higherSegment(baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
     return endOffset <= log.highWatermark;
@@ -101,7 +102,8 @@ export async function cloneLogCopy(
     .at(-1);
 
   for (const name of fileNames) {
-    // The clone appends to its last segment. Through a link, that would change the source, too.
+    // Copy the last segment instead of linking it. The clone appends to it, which would change the
+    // source through a link.
     if (name.endsWith(LOG_SUFFIX) && name !== lastSegmentName) {
       await linkOrCopyFile(files, `${sourceDirectory}/${name}`, `${targetDirectory}/${name}`);
     } else {

@@ -31,7 +31,7 @@ export async function truncateLogTo(log: LogState, offset: number): Promise<void
   // Write the queued batches first: the segment's size includes them, and the search for the
   // truncation position reads the file.
   writer.writeQueuedBatches();
-  // A damaged batch fails this search, which therefore comes before the first change.
+  // Search the position before changing anything, because the search throws at a damaged batch.
   const lastSegment = segments.floorSegment(offset) ?? segments.first;
   const position = lastSegment.findPositionOfOffset(offset, lastSegment.size);
 

@@ -61,7 +61,7 @@ export interface RecoveryOptions {
   readonly onDamage?: DamageListener | undefined;
 }
 
-/** The options, and the parts of the log that are already recovered. */
+/** The options, and the segments and producer snapshots that recovery has loaded. */
 interface RecoveryContext extends RecoveryOptions {
   readonly segments: LogSegments;
   readonly snapshots: ProducerSnapshots;
@@ -120,8 +120,8 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
       ? fileNames
       : listFileNames(options.files, options.directory);
   const snapshots = new ProducerSnapshots(options.files, options.directory, currentFileNames);
-  // A power failure may have restored producer snapshots from before the first segment. They are
-  // useless, since the records after them are deleted.
+  // Remove producer snapshots from before the first segment, which a power failure may have brought
+  // back. They are useless, since the records after them are deleted.
   if (segments.count > 0) {
     snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
   }
@@ -233,8 +233,8 @@ const isLeftoverFileName = (name: string): boolean =>
   name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX);
 
 /**
- * Completes deletions and finished compactions, and undoes others. Returns whether there were any
- * such files.
+ * Cleans up the `.deleted`, `.cleaned` and `.swap` files of a previous run: completes deletions and
+ * finished compactions, and undoes unfinished ones. Returns whether there were any such files.
  */
 function finishReplacements(options: RecoveryOptions): boolean {
   const { fileNames } = options;
@@ -249,7 +249,8 @@ function finishReplacements(options: RecoveryOptions): boolean {
   const swapFileNames: string[] = [];
   for (const name of fileNames) {
     if (!name.endsWith(SWAP_SUFFIX)) continue;
-    // A `.swap` file at or above the offset of a `.cleaned` file belongs to an unfinished split.
+    // A `.swap` file at or above the offset of a `.cleaned` file belongs to the unfinished split of
+    // a segment into several, so it is discarded.
     if ((parseOffsetFromFileName(name) ?? 0) >= minCleanedOffset) {
       options.files.remove(pathOf(name));
     } else {
@@ -344,8 +345,9 @@ function loadSegments(
 }
 
 /**
- * If a segment is truncated, deletes all later segments; if it only ends early, keeps them, as
- * Apache Kafka does. Returns whether records are missing.
+ * Scans the segments from the recovery point on. If a segment has to be truncated, deletes all
+ * later segments; if it merely ends early, keeps them, as Apache Kafka does. Returns whether
+ * records are missing.
  */
 async function recoverUnflushedSegments(context: RecoveryContext): Promise<boolean> {
   const unflushedSegments = context.segments.listFromOffset(context.recoveryPoint);
@@ -371,10 +373,10 @@ async function recoverUnflushedSegments(context: RecoveryContext): Promise<boole
 }
 
 /**
- * Rebuilds the indexes of a segment with invalid index files. The state after this segment stays
- * valid, even if batches of the segment are lost: later snapshots have their producers, and the old
- * transaction index has the aborted transactions whose markers are lost. (Apache Kafka removes the
- * later snapshots and scans the rest of the log.)
+ * Rebuilds the indexes of a segment with invalid index files. Later segments are not scanned, even
+ * if batches of this one are lost: later producer snapshots still have the producers of these
+ * batches, and aborted transactions whose markers are lost are copied from the old transaction
+ * index. (Apache Kafka removes the later snapshots and scans the rest of the log.)
  */
 async function rebuildInvalidIndexes(
   options: RecoveryOptions,
@@ -401,7 +403,10 @@ async function rebuildInvalidIndexes(
   indexes.finalizeAndUnload();
 }
 
-/** Returns whether anything was truncated. The indexes of the last segment stay in memory. */
+/**
+ * Scans a segment, rebuilds its indexes, and truncates it at the first invalid batch. Returns
+ * whether anything was truncated. The indexes of the last segment stay in memory.
+ */
 async function recoverSegment(context: RecoveryContext, segment: Segment): Promise<boolean> {
   if (segment === context.segments.active && segment.areAllFilesEmpty()) return false;
 
@@ -450,8 +455,9 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   const validBytes = baseOffsetChecker.finish();
   const isTruncated = validBytes < segment.size;
   if (isTruncated) {
-    // Batches that were appended after invalid bytes could not be found again. A copy of the log
-    // that shares the file must keep its bytes.
+    // Cut off the invalid bytes, because batches that are appended after them could not be found
+    // again. First break a hard link, so that a copy of the log that shares the file keeps its
+    // bytes.
     if (segment.isHardLinked) await segment.breakHardLink();
     segment.handles.getFile(segment.path).truncate(validBytes);
   }
@@ -547,7 +553,8 @@ export async function rebuildProducerState(
     for (const segment of segmentsToReplay) {
       const startOffset = Math.max(segment.baseOffset, state.endOffset, logStartOffset);
       state.endOffset = startOffset;
-      // Truncations usually end in the newest segments. Snapshots there keep their replay short.
+      // Write producer snapshots at the start of the last two segments. Most truncations end there,
+      // and then need only a short replay.
       if (lastTwoBaseOffsets.includes(segment.baseOffset)) state.takeSnapshot();
       await replaySegment(state, segment, startOffset, logEndOffset, options.onDamage);
     }

@@ -25,8 +25,8 @@ import {
 } from './producer-entry.ts';
 
 /**
- * Batches can only be read forwards, so the search goes back in ranges of offsets, each twice as
- * long as the previous one.
+ * The number of offsets in the first range of a search. Batches can only be read forwards, so the
+ * search goes back in ranges, each up to twice as long as the previous one.
  */
 const INITIAL_RANGE_LENGTH = 256;
 /**
@@ -36,8 +36,8 @@ const INITIAL_RANGE_LENGTH = 256;
 const MAX_SEARCHED_BYTES = 1024 * 1024 * 1024;
 
 /**
- * Returns undefined if the producer state can already tell whether a client's records are a
- * duplicate.
+ * Starts a search of the log if a client's `records` may repeat a batch that the producer state
+ * lacks. Returns undefined if no search is needed; otherwise resolves when the search has ended.
  */
 export function loadEarlierProducerBatches(
   log: LogState,
@@ -139,9 +139,9 @@ function narrowEndOffsetUsingSnapshot(
 }
 
 /**
- * The offset at which the search stops. If the oldest known batch has sequence 0, only one more
- * range before it is read: the producer may have wrapped its sequence after using the other numbers
- * in a deleted topic.
+ * Returns the offset at which the backward search stops. If the oldest known batch has sequence 0,
+ * it is usually the producer's first. One more range is read anyway, because the sequence may have
+ * wrapped to 0 after the producer used the other numbers in a deleted topic.
  */
 function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
   const oldestBatch = oldestBatchOf(entry);
@@ -152,8 +152,8 @@ function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
 }
 
 /**
- * The range stays within one segment, because the snapshot at the segment's start may end the
- * search.
+ * Returns the next range to read, which ends at `endOffset` and overlaps no earlier range. It stays
+ * within one segment, because the producer snapshot at the segment's start may end the search.
  */
 function createNextSearchRange(
   log: LogState,
@@ -177,7 +177,10 @@ function createNextSearchRange(
   };
 }
 
-/** Returns the size of the range in bytes. */
+/**
+ * Reads the range and stores the batches of the searched producers in it. Returns the number of
+ * bytes read.
+ */
 async function readRange(log: LogState, range: SearchedRange): Promise<number> {
   let sizeBytes = 0;
   for await (const batches of log.reader.readBatchChunks(range.startOffset)) {

@@ -160,7 +160,8 @@ export class ProducerAppendInfo {
     updatedEntry.lastTimestamp = marker.timestamp;
     updatedEntry.currentTxnFirstOffset = -1;
 
-    // A repeated marker, or that of a transaction without records here, completes nothing.
+    // No transaction of this producer is open here: the marker is a repeated one, or its
+    // transaction has no records in this partition.
     if (firstOffset < 0) return undefined;
     return { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.isAborted };
   }
@@ -239,8 +240,9 @@ export class ProducerAppendInfo {
   }
 
   /**
-   * While a transaction is being verified (KIP-890), no batch may be appended before the first
-   * batch of the transaction.
+   * While a transaction is being verified (KIP-890), refuses a batch that would overtake a waiting
+   * batch with a lower sequence. With transaction version 2, a producer without batches here must
+   * also start at sequence 0.
    */
   #checkFirstSequence(firstSequence: number, offset: number): ProducerValidationError | undefined {
     const { producerId } = this;

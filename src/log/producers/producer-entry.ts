@@ -126,7 +126,10 @@ export class ProducerEntry {
     return batch.producerEpoch === this.producerEpoch && isEarlier;
   }
 
-  /** Skips known batches, since an earlier search may have added some from the same range. */
+  /**
+   * Adds batches that a search of the log has found, before the known ones. Skips known batches,
+   * since an earlier search may have added some from the same range.
+   */
   addEarlierBatches(batches: readonly ProducerBatch[]): void {
     const oldestKnownOffset = this.batches[0]?.lastOffset ?? 0;
     const earlierBatches = batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset);

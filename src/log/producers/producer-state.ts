@@ -56,7 +56,10 @@ export type ProducerCheckResult =
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 
-/** At `offset`, the log lacks the producers' latest batches, so their sequences may jump. */
+/**
+ * Set by `allowSequenceGap` when the log ended at `offset`. The log then lacked the producers'
+ * latest batches, so the next batch of each may skip sequence numbers.
+ */
 interface AllowedSequenceGap {
   readonly offset: number;
   readonly epochByProducerId: ReadonlyMap<number, number>;
@@ -93,7 +96,10 @@ export class ProducerState {
    * batches.
    */
   #deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
-  /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
+  /**
+   * Whether any producer was loaded from a snapshot. A snapshot has only a producer's last batch,
+   * so recognising a retry may then need a search of the log.
+   */
   isFromSnapshot = false;
   /** Searches of the log for a producer's recent batches; a snapshot has only its last one. */
   earlierBatchSearches: EarlierBatchSearches | undefined;
@@ -168,18 +174,18 @@ export class ProducerState {
   }
 
   /**
-   * For a future log that replaces the current one: the batches that are being verified keep their
-   * guards.
+   * Takes over the running transaction verifications when this log replaces another, after a move
+   * between log directories. Their guards thus stay valid.
    */
   takeOverVerifications(replaced: ProducerState): void {
     this.#verifications = replaced.#verifications;
   }
 
   /**
-   * For a log that a reset of the broker or a restore from its snapshot has replaced, and that
-   * therefore lacks the producers' latest batches. A producer's next batch may have any sequence
-   * number if the log has earlier batches of that producer, or if `epochByProducerId` has the
-   * batch's producer id and epoch.
+   * Lets producers skip sequence numbers once. Call it after a reset or restore of the broker has
+   * replaced the log with one that lacks their latest batches. A producer's next batch may have any
+   * sequence number if the log has earlier batches of that producer, or if `epochByProducerId` has
+   * the batch's producer id and epoch.
    */
   allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
     if (this.#producers.size > 0 || epochByProducerId.size > 0) {
@@ -188,9 +194,9 @@ export class ProducerState {
   }
 
   /**
-   * For an older copy of a log. Its producers may have written more since then, so those without an
-   * open transaction count as new. Until they write again, they may still repeat a batch that was
-   * unanswered when the copy was made.
+   * Makes all producers without an open transaction count as new, so that they may continue at any
+   * sequence. Used for a restored copy of a log, since the producers may have written more after
+   * the copy was made. Until they write again, a retry of a batch in the copy is still recognised.
    */
   resetSequences(): void {
     const previousEntries = [...this.#producers];
@@ -225,8 +231,8 @@ export class ProducerState {
       readonly verificationGuard: VerificationGuard | undefined;
     },
   ): ProducerCheckResult {
-    // These lists have a single entry almost always. An array that `push` creates takes ten times
-    // as much memory as a literal.
+    // These lists almost always have one entry, so they are created as literals with it. An array
+    // that grows by `push` takes ten times as much memory.
     let appends: ProducerAppendInfo[] | undefined;
     let transactions: (StartedTransaction | CompletedTransaction)[] | undefined;
 
@@ -316,8 +322,8 @@ export class ProducerState {
   }
 
   /**
-   * `onCompleted` is called for each transaction that ends, with the last stable offset right after
-   * it.
+   * Applies an append that `validateBatches` has staged. `onCompleted` is called for each
+   * transaction that ends, with the last stable offset right after it.
    */
   apply(
     stagedAppend: StagedAppend,

@@ -32,7 +32,10 @@ export class ProducerSnapshots {
   readonly #files: Files;
   #directory: string;
   #offsets: readonly number[];
-  /** Offsets of files that still exist but are treated as removed: see `invalidateAfter`. */
+  /**
+   * Offsets of snapshots that `invalidateAfter` has withdrawn. Their files still exist, but are not
+   * loaded.
+   */
   #invalidatedOffsets = NO_OFFSETS;
   #inMemorySnapshot: Snapshot | undefined;
 
@@ -135,8 +138,8 @@ export class ProducerSnapshots {
   }
 
   /**
-   * Removes the snapshots outside (logStartOffset, logEndOffset]. One beyond the end knows batches
-   * that the log has lost, and would make their retries look like duplicates.
+   * Removes the snapshots outside (logStartOffset, logEndOffset]. A snapshot beyond the log end
+   * lists batches that the log has lost, and would make their retries look like duplicates.
    */
   removeOutsideRange(logStartOffset: number, logEndOffset: number): void {
     for (const offset of this.#offsets) {

@@ -9,9 +9,11 @@
 import type { RecordBatch } from '../../wire/record-batch.ts';
 
 export interface TransactionVerification {
-  /** Wall-clock time in milliseconds; expires like an idle producer. */
+  /**
+   * When the verification began, by the wall clock. It is dropped producer.id.expiration.ms later.
+   */
   readonly startedMs: number;
-  /** The epoch is bumped with each transaction (transaction version 2). */
+  /** True if the producer's epoch is bumped with each transaction (transaction version 2). */
   readonly supportsEpochBump: boolean;
   /** The lowest sequence of the batches that wait for the verification and have this `epoch`. */
   lowestSequence: number;
@@ -52,8 +54,9 @@ export class TransactionVerifications {
       this.#verificationByProducerId.set(producerId, verification);
     }
 
-    // Verifications may end in any order. Without the lowest sequence, a later batch of a new
-    // producer could be appended first, and the earlier one would be refused for ever.
+    // Track the lowest waiting sequence, because verifications may end in any order. Otherwise a
+    // later batch of a new producer could be appended first, and the earlier one would be refused
+    // for ever.
     const isEarlierBatch =
       producerEpoch === verification.epoch && baseSequence < verification.lowestSequence;
     if (producerEpoch > verification.epoch || isEarlierBatch) {
@@ -65,8 +68,9 @@ export class TransactionVerifications {
   }
 
   /**
-   * Ends the producer's verification, unless the batch is the previous transaction's marker:
-   * requests of the next transaction are then still waiting for it.
+   * Call it after a transactional batch is appended. Ends the producer's verification, unless the
+   * batch is the previous transaction's marker: requests of the next transaction then still need
+   * their guard.
    */
   onAppended(batch: RecordBatch): void {
     const verification = this.get(batch.producerId);

@@ -49,7 +49,10 @@ function resolveReadBound(log: LogState, readBound: ReadBound, logEndOffset: num
   return computeLastStableOffset(log);
 }
 
-/** Returns batches of one segment only, as a read from the files does. */
+/**
+ * Reads from the in-memory cache of the newest batches; undefined if the cache does not reach back
+ * to `offset`. Returns batches of one segment only, as a read from the files does.
+ */
 function readTail(
   { tailCache, segments }: LogState,
   offset: number,
@@ -135,10 +138,10 @@ function toFileRangeRead(
 }
 
 /**
- * The aborted transactions that Apache Kafka returns with these batches, which are all in one
- * segment. It does not read the records to find their last offset. It returns the aborted
- * transactions up to the next offset index entry after the records, or up to the end of the segment
- * if there is no such entry. Source: Apache Kafka's LocalLog.addAbortedTransactions.
+ * Returns the aborted transactions to send with these batches, which are all in one segment. Like
+ * Apache Kafka, it includes those up to the next offset index entry after the batches, or up to the
+ * end of the segment if there is no such entry. Source: Apache Kafka's
+ * LocalLog.addAbortedTransactions.
  */
 function collectAbortedTransactions(
   { segments, reader, writer }: LogState,
@@ -153,7 +156,8 @@ function collectAbortedTransactions(
   const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
   let abortedTransactions = reader.findAbortedTransactions(startOffset, endOffset, offset);
 
-  // If both bounds give the same transactions, the offset index is not needed.
+  // The offset index gives a bound between `nextOffset` and `endOffset`. If these two give the same
+  // transactions, the lookup can be skipped.
   const abortedCount = abortedTransactions.length;
   const needsOffsetIndex =
     abortedCount > 0 &&

@@ -1,7 +1,7 @@
 /**
  * The search for a batch reads the offset index and a few headers synchronously. These functions
- * load those bytes into the page cache before, so that the search does not block the event loop.
- * They do nothing if the system cannot load files.
+ * load those bytes into the page cache beforehand, so that the search does not block the event
+ * loop. They do nothing on systems that have no call to load a file into the page cache.
  */
 import type { OpenFile } from '../../world/files.ts';
 import { SEARCH_BUFFER_BYTES } from '../segments/batch-search.ts';
@@ -33,7 +33,10 @@ export function prefetchBatchHeaders(
   );
 }
 
-/** Loads the offset index of an inactive segment. All later reads of the segment search it, too. */
+/**
+ * Loads the whole offset index of an inactive segment into the page cache, since later reads of the
+ * segment search it, too.
+ */
 export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefined {
   const path = segment.pathOf(OFFSET_INDEX_SUFFIX);
   const size = segment.files.stat(path)?.size ?? 0;

@@ -22,7 +22,10 @@ export function findBatchDamage(
   return isInOrder ? undefined : OUT_OF_ORDER_REASON;
 }
 
-/** Like `log.readBatches`, but says what is wrong with each damaged batch, and reports it. */
+/**
+ * Reads the log from `fromOffset`, and yields each batch with a description of its damage, if any.
+ * Damage is also passed to `log.reportDamage`.
+ */
 export async function* readCheckedBatches(
   log: Log,
   fromOffset: number,
@@ -44,8 +47,9 @@ export async function* readCheckedBatches(
 }
 
 /**
- * Throws the result of `createError` at the first damaged batch. `offset` is the first offset that
- * was not read: the batch's own may be wrong.
+ * Yields the batches from `fromOffset`, and throws the result of `createError` at the first damaged
+ * one. `createError` gets the first offset that was not read, because the batch's own offset may be
+ * wrong.
  */
 export async function* readIntactBatches(
   log: Log,

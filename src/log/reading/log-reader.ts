@@ -95,7 +95,10 @@ export class LogReader {
    */
   readonly #recentBytes: number;
   #isClosed = false;
-  /** Created by the first read of older batches. */
+  /**
+   * Loads the next bytes of sequential readers into the page cache. Created by the first read of
+   * batches that are not recent.
+   */
   #readAhead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to `maxRecentBytes`; 0 makes all reads asynchronous. */
@@ -224,7 +227,7 @@ export class LogReader {
   }
 
   #cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
-    // The batch after the last one of a segment is in the next segment.
+    // Remember no position if `nextOffset` belongs to the next segment.
     if (this.#segments.floorSegment(nextOffset) !== segment) return;
 
     this.#cachedPositionByOffset ??= new Map();
@@ -268,8 +271,9 @@ export class LogReader {
   }
 
   /**
-   * Reads batches of one segment, with the limits of `LogTailCache.read`. The returned memory is
-   * only borrowed by the caller. Throws CorruptBatch.
+   * Reads batches of one segment, from the one that contains `offset` up to `upperBoundOffset`,
+   * within `limits`. A large read may return a file range instead. Returned buffers are reused
+   * after the caller releases them. Throws CorruptBatch.
    */
   read(
     offset: number,
@@ -287,8 +291,9 @@ export class LogReader {
   }
 
   /**
-   * Whether a read that has waited for the disk may continue. Otherwise it ends with any result,
-   * and stale-read.ts starts it again.
+   * Whether the log is still open and unchanged since `generation` was read. If not, a read that
+   * has waited for the disk may return anything, because its caller discards the result and reads
+   * again.
    */
   isCurrentGeneration(generation: number): boolean {
     return generation === this.generation && !this.#isClosed;
@@ -328,7 +333,8 @@ export class LogReader {
     upperBoundOffset: number,
   ): SegmentReadResult | Promise<SegmentReadResult> {
     const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
-    // A read that returns less than the requested size ends with a complete batch.
+    // Do not cut the last batch if `maxReadBytes` makes the read shorter than the caller has asked
+    // for.
     const allowsPartialLastBatch =
       limits.allowsPartialLastBatch === true && maxBytes <= internalSizes.maxReadBytes;
 
@@ -374,7 +380,11 @@ export class LogReader {
     return result ?? this.#findSliceAsync(request);
   }
 
-  /** Undefined if the records have to be read, or if the headers are not in the page cache. */
+  /**
+   * Returns the batches as a file range, without reading them. Undefined if the read is too small
+   * for that or its bound lies within the segment, or if the batches are not verified or not in the
+   * page cache.
+   */
   #tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
     const { segment, upperBoundOffset, minFileRangeBytes } = request;
     const maxBytes = Math.min(request.maxBytes, internalSizes.maxReadBytes, request.availableBytes);
@@ -444,7 +454,10 @@ export class LogReader {
     });
   }
 
-  /** Resolves to whether the bytes are in the page cache now. */
+  /**
+   * Loads `size` bytes at `location` into the page cache, if the system can. Resolves to whether
+   * they are there now.
+   */
   #loadRangeIntoPageCache(location: SegmentPosition, size: number): Promise<boolean> {
     const { segment, position } = location;
     return segment.handles.withFile(segment.path, async (file) => {
@@ -516,7 +529,8 @@ export class LogReader {
     startOffset: number,
   ): Promise<TimestampedOffset | undefined> {
     const { generation } = this;
-    // If the record of an index entry has been removed, the search continues in the next segment.
+    // A segment's greatest timestamp may belong to a deleted record, so several segments may have
+    // to be searched.
     for (const segment of this.#segments.values()) {
       if (segment.getLargestTimestamp() < timestamp) continue;
 
@@ -531,7 +545,8 @@ export class LogReader {
           endPosition = position + batch.position + batch.sizeInBytes;
           const { lastOffset } = batch;
 
-          // The batch has a wrong base offset. It is skipped, as in `findBatchPosition`.
+          // Skip a batch with impossible offsets: its base offset is damaged, which the checksum
+          // does not reveal.
           if (lastOffset < previousLastOffset || lastOffset >= segmentEndOffset) continue;
           previousLastOffset = lastOffset;
 
@@ -559,7 +574,10 @@ export class LogReader {
     return undefined;
   }
 
-  /** `correctedMaxBySegment`: greatest timestamps of segments whose time index is wrong. */
+  /**
+   * Returns the first record with the greatest timestamp. Only the recursive call passes
+   * `correctedMaxBySegment`: the real greatest timestamps of segments whose time index is wrong.
+   */
   async findOffsetOfMaxTimestamp(
     correctedMaxBySegment: ReadonlyMap<Segment, TimeIndexEntry> = NO_TIMESTAMP_CORRECTIONS,
   ): Promise<TimestampedOffset | undefined> {
@@ -606,8 +624,8 @@ export class LogReader {
     if (!this.isCurrentGeneration(generation)) return undefined;
     assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
 
-    // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds
-    // nothing.)
+    // No record has the timestamp from the time index, so the index or the batch is wrong. Search
+    // again with this segment's next greatest timestamp. (Apache Kafka finds nothing.)
     const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
     if (!this.isCurrentGeneration(generation)) return undefined;
     return this.findOffsetOfMaxTimestamp(new Map([...correctedMaxBySegment, [segment, maxEntry]]));
@@ -619,7 +637,10 @@ export class LogReader {
     }
   }
 
-  /** Skips batches that are deleted or truncated during the scan. Throws CorruptBatch. */
+  /**
+   * Yields the written batches from `fromOffset` on, in chunks. Skips batches that are deleted or
+   * truncated during the scan. Throws CorruptBatch.
+   */
   async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
     for (let nextOffset: number | undefined = fromOffset; nextOffset !== undefined; ) {
       const segment: Segment = this.#segments.floorSegment(nextOffset) ?? this.#segments.first;
@@ -636,7 +657,10 @@ export class LogReader {
     }
   }
 
-  /** Returns the offset at which the scan continues; undefined at the end of the log. */
+  /**
+   * Yields the batches of one segment in chunks. Returns the offset at which the scan continues;
+   * undefined at the end of the log.
+   */
   async *#readSegmentChunks(
     segment: Segment,
     fromOffset: number,
@@ -686,8 +710,9 @@ async function findMaxTimestampBelow(
 }
 
 /**
- * Throws CorruptBatch if the batch, which ends at position `endPosition`, is corrupt and no record
- * can be read.
+ * Returns the first record of the batch that matches `criteria`, if any. `endPosition` is where the
+ * batch ends in the file. Throws CorruptBatch if the records cannot be decoded, or if the batch has
+ * none and a wrong checksum.
  */
 async function findRecordInBatch(
   { path }: Segment,

@@ -16,15 +16,17 @@ import type { SegmentReadRequest } from './segment-read.ts';
 import type { SegmentSlice } from './segment-slice.ts';
 
 /**
- * From this average size of batches on, reading each header costs less than copying the batches.
+ * If the batches are at least this large on average, a scan reads only their headers, which then
+ * costs less than copying the batches.
  */
 const LARGE_BATCH_BYTES = 8 * 1024;
 
 /**
- * Returns the size of the complete batches whose offsets rise and stay below the bound, and
- * `limitBytes`, the size of the response if the last batch may be cut. `requestedBytes` may be
- * exceeded only by the first batch. Undefined if there is no batch to return. `isCached`: the range
- * is in the page cache, so the disk has delivered it, and it is enough to read the headers.
+ * Scans the complete batches at `request.position` whose offsets rise and stay below
+ * `request.upperBoundOffset`. Returns their size and offsets, and `limitBytes`: the size of the
+ * response if the last batch may be cut. Only the first batch may exceed `requestedBytes`.
+ * Undefined if there is no batch to return. `isCached` means that the range is in the page cache,
+ * so it is known to be readable, and reading the headers is enough.
  */
 export async function scanBatchRange(
   file: OpenFile,

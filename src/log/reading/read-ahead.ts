@@ -16,16 +16,16 @@ import type { SegmentPosition } from './segment-read.ts';
 
 const MIB = 1024 * 1024;
 const MIN_WINDOW_BYTES = MIB / 4;
-/** The limit for one reader: twice the size of the largest read. */
+/** The most bytes that are loaded ahead of one reader: twice the size of the largest read. */
 export const MAX_READ_AHEAD_BYTES = 16 * MIB;
 /**
- * The readers of a log directory share this, so that they do not push each other's bytes out of the
- * page cache.
+ * The most bytes that are loaded ahead of all readers of a log directory together, so that they do
+ * not push each other's bytes out of the page cache.
  */
 export const MAX_TOTAL_READ_AHEAD_BYTES = 256 * MIB;
 /**
- * Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client
- * waits for.
+ * The most loads that run at once for a log directory: half of the disk threads of Node.js. The
+ * others remain for syncs, and for reads that a client waits for.
  */
 export const MAX_CONCURRENT_READ_AHEADS = 2;
 const MAX_TRACKED_READERS = 32;
@@ -54,7 +54,9 @@ interface SequentialReader {
   /** Where the next chunk begins: `prefetchedBytes` after the latest read. */
   nextChunkStart: SegmentPosition;
   prefetchedBytes: number;
-  /** Whether a chunk is being loaded, or waits for the disk. */
+  /**
+   * Whether a chunk is being loaded or is queued for loading. No second one is started meanwhile.
+   */
   isBusy: boolean;
   lastCountedPeriod: number;
 }
@@ -67,7 +69,10 @@ class PrefetchScheduler {
   #readerCount = 0;
   #previousPeriodReaderCount = 0;
 
-  /** The largest window of each reader. */
+  /**
+   * Returns the most bytes that may be loaded ahead of one reader: its share of
+   * MAX_TOTAL_READ_AHEAD_BYTES.
+   */
   computeWindowLimitBytes(nowMs: number): number {
     const period = Math.floor(nowMs / READER_COUNT_PERIOD_MS);
     if (period !== this.#period) {
@@ -80,7 +85,10 @@ class PrefetchScheduler {
     return Math.floor(MAX_TOTAL_READ_AHEAD_BYTES / readerCount);
   }
 
-  /** Runs `load` when it is the turn of `reader`. */
+  /**
+   * Runs `load` as soon as fewer than MAX_CONCURRENT_READ_AHEADS loads are running, and counts
+   * `reader` for the current period.
+   */
   async enqueueLoad(reader: SequentialReader, load: () => Promise<void>): Promise<void> {
     if (reader.lastCountedPeriod !== this.#period) this.#readerCount++;
     reader.lastCountedPeriod = this.#period;
@@ -229,7 +237,10 @@ export class ReadAhead {
     }
   }
 
-  /** Undefined if the window is full, or at the end of the log. */
+  /**
+   * Returns the next range to load for `reader`. Undefined if enough is loaded ahead of it, if it
+   * is at the end of the log, or if it is no longer tracked.
+   */
   #selectNextChunk(
     reader: SequentialReader,
     scheduler: PrefetchScheduler,
@@ -251,7 +262,8 @@ export class ReadAhead {
   }
 
   /**
-   * Chooses the chunk only now, since the reader may have moved on while it waited for the disk.
+   * Loads the reader's next chunk into the page cache. The chunk is chosen only now, since the
+   * reader may have moved on while this load was queued.
    */
   async #loadNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): Promise<void> {
     const chunk = this.#selectNextChunk(reader, scheduler);

@@ -28,7 +28,10 @@ export interface SegmentReadRequest extends SegmentPosition {
   readonly availableBytes: number;
 }
 
-/** Called with the range of complete batches and the next offset. */
+/**
+ * Called after a read with the positions of the complete batches, whose offsets were found to rise,
+ * and with the offset after them.
+ */
 type RangeVerifiedCallback = (
   segment: Segment,
   startPosition: number,
@@ -62,8 +65,8 @@ export function readSegmentSync(
 }
 
 /**
- * Undefined if the first batch has at least `minFileRangeBytes`: then the caller returns a file
- * range.
+ * Reads batches without blocking the event loop. Resolves with undefined if the first batch needs a
+ * second read of at least `minFileRangeBytes`: the caller then returns a file range.
  */
 export function readSegmentAsync(
   request: SegmentReadRequest,

@@ -73,14 +73,14 @@ export const addBatchHeaderSize = (size: number, availableBytes: number): number
   Math.min(size + BATCH_OVERHEAD, availableBytes);
 
 /**
- * Bytes after the last index entry before the limit. They usually include all headers up to the
- * limit.
+ * How many bytes are read from the last indexed position before the end of a range. They usually
+ * include all batch headers up to that end.
  */
 const HEADER_PREFETCH_BYTES = 16 * 1024;
 
 /**
- * Reads the headers that `findSegmentSlice` needs into the page cache, where the system cannot load
- * the whole range.
+ * Reads the headers that `findSegmentSlice` needs, so that they are in the page cache. Used on
+ * systems that cannot load the whole range into the page cache.
  */
 export async function prefetchSliceHeaders(
   { segment, position }: SegmentPosition,

@@ -28,8 +28,8 @@ const MAX_BLOCK_BYTES = 128 * 1024;
 /** Blocks of this size or more use recycled memory. */
 const MIN_POOLED_BLOCK_BYTES = 8 * 1024;
 /**
- * A search in a block reads the headers of at most this many bytes, or of one record set if that is
- * larger.
+ * A block gets a `sparseIndex` entry about every this many bytes, which keeps the search for a
+ * batch short.
  */
 const INDEX_INTERVAL_BYTES = 1024;
 
@@ -53,7 +53,10 @@ export interface BatchReadResult {
   readonly nextOffset: number;
 }
 
-/** The memory budget, and the order of the blocks by age. */
+/**
+ * The memory budget that the tail caches of all logs share. It knows the age of their blocks, and
+ * evicts the oldest.
+ */
 export class TailCacheMemory {
   readonly budgetBytes: number;
   usedBytes = 0;
@@ -64,7 +67,7 @@ export class TailCacheMemory {
     this.budgetBytes = budgetBytes;
   }
 
-  /** Called only by LogTailCache. */
+  /** Counts a new block, and evicts the oldest blocks of any log while the budget is exceeded. */
   add(block: CacheBlock): void {
     this.#blocks.add(block);
     this.usedBytes += block.bytes.length;
@@ -76,7 +79,7 @@ export class TailCacheMemory {
     }
   }
 
-  /** Called only by LogTailCache. */
+  /** Stops counting a block, and releases its memory. */
   remove(block: CacheBlock): void {
     this.#blocks.delete(block);
     this.usedBytes -= block.bytes.length;
@@ -108,7 +111,8 @@ export class LogTailCache {
    */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
     if (records.length >= internalSizes.tailCacheBypassBytes || this.#memory.budgetBytes === 0) {
-      // The older blocks have to go, too, or a reader of the cache would skip these records.
+      // These records are not cached. Drop the older blocks, too, or a reader of the cache would
+      // skip these records.
       this.#evictAllBlocks();
       retainBuffer(records);
       return records;
@@ -233,7 +237,10 @@ export class LogTailCache {
   }
 }
 
-/** Searches the newest batches first, since most readers want these. */
+/**
+ * Returns the position of the first batch in the block that ends at or after `offset`. Searches the
+ * index from its end, since most readers want the newest batches.
+ */
 function findPositionInBlock(
   { bytes, sparseIndex, usedBytes }: CacheBlock,
   offset: number,

@@ -59,7 +59,8 @@ function deleteSegments(log: LogState, segmentsToDelete: readonly Segment[]): nu
   const lastSegment = segmentsToDelete[segmentsToDelete.length - 1];
   if (lastSegment === undefined) return 0;
 
-  // A log always needs a segment: its name preserves the log end offset across a restart.
+  // Roll before deleting the active segment. A log always needs a segment, whose name preserves the
+  // log end offset across a restart.
   if (lastSegment === segments.active) rollSegment(log, writer.queuedEndOffset);
 
   const firstRetainedSegment = segments.higherSegment(lastSegment.baseOffset);
@@ -80,7 +81,10 @@ export interface RetentionView {
 
 type SegmentPredicate = (segment: Segment, nextSegment: Segment | undefined) => boolean;
 
-/** Never includes a segment with records above the high watermark, or an empty active segment. */
+/**
+ * Returns the oldest segments for which `shouldDelete` holds, up to the first for which it does
+ * not. Never includes a segment with records above the high watermark, or an empty active segment.
+ */
 function takeOldestSegmentsWhile(view: RetentionView, shouldDelete: SegmentPredicate): Segment[] {
   const deletableSegments: Segment[] = [];
   for (const [index, segment] of view.segments.entries()) {

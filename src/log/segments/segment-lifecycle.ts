@@ -31,8 +31,9 @@ export function shouldRoll(
 }
 
 /**
- * segment.ms, or max.compaction.lag.ms if that is less: a record is compacted only once its segment
- * is rolled.
+ * Returns the age at which a segment is rolled: segment.ms, or for a compacted topic
+ * max.compaction.lag.ms if that is less, because a record is compacted only once its segment is
+ * rolled.
  */
 function computeMaxSegmentMs({ cleanupPolicy, maxCompactionLagMs, segmentMs }: LogConfig): number {
   return cleanupPolicy.includes('compact') && maxCompactionLagMs > 0

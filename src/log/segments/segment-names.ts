@@ -7,7 +7,10 @@ export const TRANSACTION_INDEX_SUFFIX = '.txnindex';
 export const SNAPSHOT_SUFFIX = '.snapshot';
 /** Suffix of deleted files, which are removed after file.delete.delay.ms or on the next startup. */
 export const DELETED_SUFFIX = '.deleted';
-/** Suffix of the unfinished copy of a shared log file, which is removed on the next startup. */
+/**
+ * Suffix of the unfinished copy that replaces a hard-linked log file. It is removed on the next
+ * startup.
+ */
 export const COPY_SUFFIX = `.copy${DELETED_SUFFIX}`;
 /** Suffix for the output of an unfinished compaction, which is removed on the next startup. */
 export const CLEANED_SUFFIX = '.cleaned';

@@ -36,9 +36,10 @@ interface SegmentPart {
 }
 
 /**
- * `segments`: all segments of a log, in order. `shouldCheckLastSegment`: whether to check the last
- * segment, too, which requires reading its files. Returns whether files were changed and have to be
- * listed again. Rejects with StorageFailure.
+ * Splits each segment whose offsets exceed its range. `segments` are all segments of a log, in
+ * order. The last one is checked only with `shouldCheckLastSegment`, because that requires reading
+ * its files. Returns whether files were changed and have to be listed again. Rejects with
+ * StorageFailure.
  */
 export async function splitOverflowedSegments(
   segmentContext: SegmentContext,
@@ -64,8 +65,9 @@ export async function splitOverflowedSegments(
 }
 
 /**
- * Returns no parts if offsets do not rise or reach into the next segment: some are wrong, but it is
- * unknown which ones.
+ * Scans the segment, and returns the parts into which to split it. Returns none if the overflow may
+ * come from a corrupt base offset, for example if offsets do not rise or reach into the next
+ * segment.
  */
 async function planSplit(
   segment: Segment,
@@ -110,7 +112,8 @@ async function planSplit(
 }
 
 /**
- * -1 if unknown: the header of a compressed message set of magic 0 or 1 has only the last offset.
+ * The offset of the batch's first record; -1 if it cannot be decoded. A compressed message set of
+ * magic 0 or 1 has to be decoded, because its header has only the last offset.
  */
 function readFirstOffset(batch: RecordBatch): number {
   if (batch.magic >= 2 || batch.codec === 0) return batch.baseOffset;

@@ -37,7 +37,10 @@ import {
   TIME_INDEX_SUFFIX,
 } from './segment-names.ts';
 
-/** Number of index entries to try after a corrupt range, which is seldom longer. */
+/**
+ * How many later index entries a search tries in order to get past corrupt bytes. A corrupt range
+ * seldom spans more.
+ */
 const MAX_INDEX_PROBES = 16;
 
 export interface SegmentContext {
@@ -63,7 +66,10 @@ export class Segment {
   readonly handles: FileHandleCache;
   readonly files: Files;
   readonly clock: Pick<Clock, 'now'>;
-  /** Suffix of all file names while the segment is being compacted. */
+  /**
+   * What follows the usual extension of all file names: `.cleaned`, `.swap` or `.deleted`. Empty
+   * for a normal segment.
+   */
   #suffix: string;
   /** Size in bytes, including queued batches. */
   size: number;
@@ -104,7 +110,10 @@ export class Segment {
     return basePath + suffix + this.#suffix;
   }
 
-  /** The directory was renamed: releases the handles of the old paths. */
+  /**
+   * Call it after the partition's folder was renamed to `directory`. Closes the files of the old
+   * paths.
+   */
   relocate(directory: string): void {
     for (const path of this.listFilePaths()) this.handles.closeFile(path);
     this.path = `${directory}/${formatOffsetAsFileNamePrefix(this.baseOffset)}${LOG_SUFFIX}${this.#suffix}`;
@@ -136,15 +145,18 @@ export class Segment {
   }
 
   /**
-   * Like `renameToDeleted`, but for a whole partition: the files keep their names, and are in
-   * `directory` from now on.
+   * Marks the segment as deleted together with its partition. Its files keep their names, and are
+   * in `directory` from now on. Pending responses can still be sent from them.
    */
   markPartitionDeleted(directory: string): void {
     this.relocate(directory);
     this.#deletionState ??= { inode: this.files.stat(this.path)?.inode, isRemoved: false };
   }
 
-  /** The files are being removed and cannot be opened any more. */
+  /**
+   * Notes that the files of this deleted segment are being removed, so that responses no longer
+   * open them.
+   */
   markFilesRemoved(): void {
     if (this.#deletionState !== undefined) this.#deletionState.isRemoved = true;
   }
@@ -169,9 +181,12 @@ export class Segment {
     };
   }
 
-  /** Opens the file for this reader only: a shared handle would outlive the file. */
+  /**
+   * Opens the file of a deleted segment for one reader. It bypasses the cache of open files, where
+   * the handle would stay open after the file is removed.
+   */
   #openDeletedFile({ inode, isRemoved }: DeletionState): HeldFile {
-    // By now, another file may have the same name.
+    // Compare the inode, because another file may have got the same name by now.
     if (isRemoved || inode === undefined || this.files.stat(this.path)?.inode !== inode) {
       throw new StorageFailure('read', this.path, 'deleted, and file.delete.delay.ms has passed');
     }
@@ -288,8 +303,8 @@ export class Segment {
   }
 
   /**
-   * What segment.ms limits: the time since the first timestamp, or if there is none, the age of the
-   * segment.
+   * Returns the age that is compared with segment.ms: the time from the first batch's timestamp to
+   * `timestamp`, or the time since the segment's creation if that batch has none.
    */
   computeAgeForRollMs(timestamp: number): number {
     const firstTimestamp = this.getFirstBatchTimestamp();
@@ -399,12 +414,13 @@ export class Segment {
   }
 
   /**
-   * `withIndexes`: also syncs the offset and time indexes. The transaction index is always synced,
-   * because it cannot be rebuilt without scanning the log.
+   * Syncs the log file and the transaction index, which could not be rebuilt without scanning the
+   * log. With `withIndexes`, also syncs the offset and time indexes.
    */
   async sync({ withIndexes }: { readonly withIndexes: boolean }): Promise<void> {
     const logFileSync = this.handles.withFile(this.path, (file) => file.sync());
-    // Concurrent syncs share the file system's journal writes.
+    // Sync the indexes at the same time as the log file, so that they share the file system's
+    // journal writes.
     const indexSync = withIndexes ? this.indexes.sync(this.handles) : undefined;
     await Promise.all([logFileSync, indexSync]);
 
@@ -448,7 +464,8 @@ export class Segment {
     this.indexes.truncateTo(nextOffset);
     this.#firstTimestamp = undefined;
     if (position === 0) this.createdMs = this.clock.now();
-    // The greatest timestamp may have been removed. Retention would keep the segment too long.
+    // The batch with the greatest timestamp may have been removed. With that timestamp, retention
+    // would keep the segment too long.
     this.#recomputeMaxTimestamp();
   }
 

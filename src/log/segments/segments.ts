@@ -35,7 +35,7 @@ export class LogSegments {
     return segment;
   }
 
-  /** Replaces a segment with the same base offset. */
+  /** Adds the segment in order. It replaces an existing segment with the same base offset. */
   add(segment: Segment): void {
     const lastSegment = this.#sortedSegments[this.#sortedSegments.length - 1];
     if (lastSegment === undefined) {
