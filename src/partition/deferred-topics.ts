@@ -1,8 +1,8 @@
 /**
  * Holds new topics whose partitions and logs are created only when one of them is first looked up.
  * A topic is deferred in this way if this broker has its only replicas, in a temporary directory.
- * That saves time and memory, since a profile of a production cluster may have thousands of topics,
- * and a test uses a few.
+ * That saves time and memory, since a test may start with the thousands of topics of a production
+ * cluster, and use only a few.
  *
  * Invariants: the partitions of a deferred topic are empty, online and led by this broker. Their
  * creation is synchronous, and gives the state that they would have had from the beginning. Every
@@ -14,7 +14,10 @@ import type { Partition } from './partition.ts';
 
 export interface DeferredTopic {
   readonly topic: TopicImage;
-  /** As of the topic's creation, whereas `topic` follows the metadata. */
+  /**
+   * The partitions as they were when the topic was created. `topic` may already show later metadata
+   * changes.
+   */
   readonly partitionImages: readonly PartitionImage[];
   readonly config: LogConfig;
   readonly createdMs: number;
@@ -64,7 +67,7 @@ export class DeferredTopics {
     this.#visitorsByPurpose.set(purpose, { visit, endSequence: this.#nextSequence });
   }
 
-  /** Removes the topic, and returns it with the visitors that its partitions have missed. */
+  /** Removes the topic, and returns it with the visitors that were set while it was deferred. */
   take(id: string): (DeferredTopic & { readonly visitors: PartitionVisitor[] }) | undefined {
     const entry = this.#entriesById.get(id);
     if (entry === undefined) return undefined;

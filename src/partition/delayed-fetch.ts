@@ -30,7 +30,7 @@ export interface DelayedFetchScheduler extends YieldScheduler {
 
 export interface ClosableConnection {
   readonly closed: boolean;
-  /** The returned function unregisters `listener`. */
+  /** Calls `listener` when the connection closes. The returned function unregisters it. */
   onClosed(listener: () => void): () => void;
 }
 
@@ -55,7 +55,7 @@ export interface DelayedFetchOptions {
   onReady(): void;
 }
 
-/** Runs continuations as soon as the current synchronous code ends. */
+/** `then` on this promise runs a callback as soon as the current synchronous code ends. */
 const RESOLVED_PROMISE = Promise.resolve();
 
 /**
@@ -122,9 +122,10 @@ class DelayedFetch {
   }
 
   /**
-   * If a test advances the clock past the deadline, the fetch ends early only if there is an update
-   * for the follower; otherwise it waits out `waitMs` in real time. Without this, the follower
-   * would fetch all its partitions again at each step of the clock.
+   * Sets the deadline of a follower's fetch. If a test advances the clock past it, the fetch ends
+   * early only if there is an update for the follower; otherwise it waits out `waitMs` in real
+   * time. Without this, the follower would fetch all its partitions again at each step of the
+   * clock.
    */
   #setFollowerDeadline(waitMs: number): void {
     const { clock, deadlines } = this.#options.scheduler;

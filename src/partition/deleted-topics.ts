@@ -14,7 +14,10 @@ import { readMetadataRecord } from '../wire/metadata-record.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
 import type { TimeSlicer } from '../world/slices.ts';
 
-/** The check reads the log when it is first called. An ordinary startup never calls it. */
+/**
+ * Returns a function that tells whether the metadata log records the deletion of a topic. It reads
+ * the log on its first call, which an ordinary startup never makes.
+ */
 export function createDeletedTopicCheck(
   metadataLog: Log | undefined,
   timeSlicer: TimeSlicer,
@@ -23,8 +26,9 @@ export function createDeletedTopicCheck(
   return async (topicId) => {
     if (metadataLog === undefined) return false;
 
-    // Damage before the newest snapshot must not prevent the startup. The directories then become
-    // strays, with a warning.
+    // If the log cannot be read, no topic counts as deleted, because damage before the newest
+    // snapshot must not prevent the startup. The folders of deleted topics are then renamed to
+    // `-stray`, with a warning.
     removedTopicIds ??= readRemovedTopicIds(metadataLog, timeSlicer).catch(() => new Set<string>());
     return (await removedTopicIds).has(topicId);
   };

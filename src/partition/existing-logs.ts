@@ -26,14 +26,18 @@ export interface ExistingLogsOptions {
   readonly wasDeleted: TopicDeletionCheck;
 }
 
-/** A future log that has not yet replaced the current log. */
+/**
+ * A future log (the copy for a move between log directories) that has not yet replaced the current
+ * log.
+ */
 export interface ExistingFutureLog {
   readonly futureLog: Log;
   readonly directory: LogDirectory;
 }
 
 /**
- * Rejects if a partition has logs in two directories and the metadata log names neither of them.
+ * Opens the logs of all directories, and settles duplicate logs and interrupted moves. Rejects if a
+ * partition has logs in two directories and the metadata log names neither of them.
  */
 export async function openExistingLogs(options: ExistingLogsOptions): Promise<void> {
   for (const directory of options.directories) {
@@ -60,7 +64,7 @@ export function listFutureLogs(options: ExistingLogsOptions): ExistingFutureLog[
   return futureLogs;
 }
 
-/** Ignores a disk failure, which has taken the directory offline. */
+/** Runs `action`, and swallows a StorageFailure, which has already taken the directory offline. */
 export async function runIgnoringDiskFailure(action: () => Promise<void>): Promise<void> {
   try {
     await action();
@@ -122,8 +126,8 @@ async function resolveDuplicates(
 }
 
 /**
- * Completes an interrupted move: a recorded future log becomes the current log, unless it is behind
- * the current one.
+ * Completes an interrupted move. If the metadata log names the future log's directory, the future
+ * log becomes the current log, unless it is behind the current one.
  */
 async function completeMove(
   futureLog: Log,

@@ -24,7 +24,10 @@ const MAX_INT32 = 0x7fffffff;
 const EVICTION_AGE_MS = 120_000;
 const ABANDONED_AFTER_MS = 30_000;
 
-/** Kafka splits its session cache into this many equal shards. */
+/**
+ * Apache Kafka splits its session cache into this many equal shards, so its capacity is a multiple
+ * of this number.
+ */
 const CACHE_SHARD_COUNT = 8;
 
 /**
@@ -112,7 +115,7 @@ export interface FetchSessionsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>;
-  /** The return value of `computeSessionSlots`. */
+  /** The maximum number of sessions, from `computeSessionSlots`. */
   readonly slots: number;
   /**
    * If set, a changed partition moves to the end of its session even if it returned no records, as
@@ -200,8 +203,8 @@ export class FetchSessions {
   }
 
   /**
-   * Replaces `answer` for a throttled client, which will receive the results in response to
-   * its next request.
+   * Builds a response without partitions, in place of `answer`. For a throttled client, which gets
+   * the results with its next request.
    */
   answerNothing(context: FetchContext): FetchSessionResponse {
     const error = isSuperseded(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
@@ -212,7 +215,10 @@ export class FetchSessions {
     };
   }
 
-  /** Must be called when a topic is deleted. */
+  /**
+   * Schedules the eviction of idle sessions that contain a deleted topic. Must be called when a
+   * topic is deleted.
+   */
   scheduleAbandonedSessionCheck(): void {
     if (this.#evictionTimer !== undefined || this.#isStopped || this.#sessions.size === 0) return;
     this.#evictionTimer = this.#clock.after(ABANDONED_AFTER_MS, () => this.#evictAbandoned());
@@ -343,7 +349,11 @@ export class FetchSessions {
     this.scheduleAbandonedSessionCheck();
   }
 
-  /** Followers' sessions are evicted only for other followers, and only if they are old enough. */
+  /**
+   * Tries to make room for a new session of `size` partitions. Evicts a session that has been idle
+   * for EVICTION_AGE_MS, or else a less valuable one that is older than that. A follower may also
+   * evict a consumer's session of any age.
+   */
   #tryEvictSession(isFromFollower: boolean, size: number): boolean {
     const [oldestSession] = this.#sessions.values();
     if (oldestSession === undefined) return false;
@@ -362,8 +372,8 @@ export class FetchSessions {
 
     if (evictionCandidate === undefined) return false;
 
-    // A larger session saves more bytes per request, so a smaller one of the same kind never evicts
-    // it.
+    // Evict the candidate only if the new session ranks above it: followers rank above consumers,
+    // and then larger sessions above smaller ones, because they save more bytes per request.
     const newSessionKey = { isFromFollower, size, id: 0 };
     if (compareEvictionOrder(newSessionKey, evictionCandidate) < 0) return false;
     return this.#sessions.delete(evictionCandidate.id);
@@ -452,8 +462,8 @@ function hasChanged(partition: FetchedPartition, data: FetchResponsePartitionDat
 }
 
 /**
- * After an error, the high watermark counts as not returned, so that the next response includes the
- * partition again.
+ * Remembers the offsets that the response tells the client. After an error, the high watermark
+ * counts as not returned, so that the next response includes the partition again.
  */
 function recordReturnedOffsets(
   partition: FetchedPartition,

@@ -61,8 +61,8 @@ export function fetchPartitions(
     areResultsStale: boolean,
   ): Promise<FetchResults> =>
     new Promise((resolve) => {
-      // The follower's fetch offset was recorded when its request arrived, and must not be recorded
-      // again later.
+      // Later reads must not record the follower's fetch offset again, because the first read has
+      // recorded it when the request arrived.
       const delayedFetcher =
         fetcher.replicaId < 0 ? fetcher : { ...fetcher, isFetchOffsetRecorded: true };
 

@@ -25,7 +25,7 @@ export interface LeaderAndIsr {
 export interface FollowerState {
   endOffset: number;
   startOffset: number;
-  /** -1 if the follower does not send it. */
+  /** The follower's broker epoch in its last fetch; -1 if it has sent none. */
   brokerEpoch: number;
   lastFetchMs: number;
   /** The leader's log end offset at the follower's last fetch. */
@@ -68,8 +68,8 @@ export class IsrTracker {
   }
 
   /**
-   * A new leader epoch resets the state of the followers, because their logs may have been
-   * truncated.
+   * Applies the partition's new state from the controller. A new leader epoch resets the state of
+   * the followers, because their logs may have been truncated.
    */
   applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean, nowMs: number): void {
     const { replicas, isr } = leaderAndIsr;
@@ -113,7 +113,8 @@ export class IsrTracker {
   }
 
   /**
-   * The follower has all records below `fetchOffset`. Returns false if the broker is not a replica.
+   * Records that the follower has all records below `fetchOffset`. Returns false if the broker is
+   * not a replica.
    */
   recordFollowerFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);

@@ -25,7 +25,7 @@ export interface NewReplicasOptions {
   /** Connects partitions to the replication between brokers. Undefined on a single node. */
   readonly replicaControl: ReplicaControl | undefined;
   readonly trafficHooks: TrafficMetricsHooks;
-  /** The artificial delays of `--worst-case`. */
+  /** Artificial delays that provoke race conditions in clients. Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   /**
    * Records in the metadata log which directory contains the partition, or that its directory is
@@ -35,8 +35,8 @@ export interface NewReplicasOptions {
 }
 
 /**
- * The copied logs with which the partitions of a restored topic begin, by index. A log leaves the
- * map when it is used.
+ * For a topic that is restored from a snapshot of the broker: the copied log with which each
+ * partition begins, by partition index. A log leaves the map when it is used.
  */
 export type RestoredLogsByPartition = Map<
   number,
@@ -45,7 +45,10 @@ export type RestoredLogsByPartition = Map<
 
 export class NewReplicas {
   readonly #options: NewReplicasOptions;
-  /** By topic id and index. */
+  /**
+   * The partitions that `preparePartitions` has created and `takeAll` has not taken yet, by topic
+   * id and index.
+   */
   readonly #preparedByTopicId = new Map<string, Map<number, Partition>>();
 
   constructor(options: NewReplicasOptions) {

@@ -28,7 +28,10 @@ export type OffsetLookupResult = { readonly error: ErrorCode } | TimestampedOffs
 /** The result if no record matches, which is not an error. */
 const NO_MATCHING_OFFSET: TimestampedOffset = { offset: -1, timestamp: -1, leaderEpoch: -1 };
 
-/** `readBound`: the end of the log for this client. Only replicas may use 'logEnd'. */
+/**
+ * Returns the offset for a timestamp of ListOffsets. `readBound` is the end of the log for this
+ * client; only replicas may use 'logEnd'.
+ */
 export function lookUpOffset(
   partition: LeaderLogView,
   timestamp: number,
@@ -61,8 +64,8 @@ export function lookUpOffset(
 }
 
 /**
- * A new leader's high watermark may be lower than the previous leader's. Until it has reached the
- * new epoch, clients could see the latest offset go backwards (KIP-207).
+ * Whether the high watermark is still below the start of this leader's epoch. It may then be lower
+ * than the previous leader's, so a client could see the latest offset go backwards (KIP-207).
  */
 function isHighWatermarkBehindEpoch(partition: LeaderLogView, readBound: ReadBound): boolean {
   return readBound !== 'logEnd' && partition.epochStartOffset > partition.log.highWatermark;
@@ -80,8 +83,8 @@ async function searchByTimestamp(
       ? log.offsetOfMaxTimestamp()
       : log.offsetForTimestamp(timestamp));
   } catch (failure) {
-    // The partition has moved to another log directory in the meantime, and its old files are
-    // deleted.
+    // If the partition has moved to another log directory during the search, the old files are
+    // gone. Search its new log.
     if (partition.log !== log) return searchByTimestamp(partition, timestamp, readBound);
 
     if (failure instanceof CorruptBatch) return { error: ErrorCode.CORRUPT_MESSAGE };

@@ -15,7 +15,10 @@ interface Waiter {
   readonly callback: OffsetReachedCallback;
 }
 
-/** Shared by thousands of partitions; stays empty. */
+/**
+ * The empty list that all instances share, to save memory with thousands of partitions. Nothing is
+ * added to it.
+ */
 const NO_WAITERS: Waiter[] = [];
 
 export class OffsetWaiters {

@@ -44,7 +44,10 @@ export interface FetcherInfo {
   readonly readBound: ReadBound;
   /** Whether a consumer may also read from followers, and from partitions without a leader. */
   readonly canReadFromAnyReplica: boolean;
-  /** Undefined on a single node. */
+  /**
+   * This broker's replication, for its throttles and for choosing a read replica. Undefined on a
+   * single node.
+   */
   readonly replication: Replication | undefined;
   readonly rackAwareConsumer?: RackAwareClient | undefined;
   /** True if the follower's fetch offset has already been recorded. */
@@ -70,15 +73,18 @@ export interface MultiPartitionReadRequest {
 }
 
 /**
- * Lets a fetch yield to other clients. Each pause is tracked, so that a reset of the broker waits
- * for the fetch.
+ * Lets a fetch yield to other clients. Each pause is passed to `trackPendingWork`, so that a reset
+ * of the broker between tests waits for the fetch.
  */
 export interface YieldScheduler {
   readonly clock: TimeSlicerClock;
   trackPendingWork(pause: Promise<void>): Promise<void>;
 }
 
-/** One read of `partitions`, in order and in slices, of at most `maxBytes` in total. */
+/**
+ * Reads several partitions in order, up to `maxBytes` in total. Yields to the event loop if that
+ * takes long.
+ */
 export class MultiPartitionRead {
   readonly #partitions: readonly FetchedPartition[];
   /**
@@ -116,7 +122,10 @@ export class MultiPartitionRead {
     return this.#results;
   }
 
-  /** Returns a promise if it has to stop for the disk or for other clients. */
+  /**
+   * Reads the next partitions. Returns a promise if it has to wait for the disk or yield to other
+   * clients, and undefined when all are read.
+   */
   #readUntilBlocked(): Promise<FetchedData | void> | undefined {
     const { length } = this.#partitions;
     const { clock } = this.#scheduler;
@@ -222,7 +231,8 @@ export function readPartition(
   }
 
   try {
-    // An object spread here would add 2.5 % to the cost of a small fetch.
+    // The limits are listed one by one, because an object spread would add 2.5 % to the cost of a
+    // small fetch.
     const { maxBytes, minOneBatch } = limits;
     const logRead = log.read(fetchOffset, {
       maxBytes,
@@ -323,7 +333,8 @@ function validateRead(
   const isConsumer = fetcher.replicaId < 0;
   if (isConsumer || replica.followers?.has(fetcher.replicaId) === true) return ErrorCode.NONE;
 
-  // The follower may know of a reassignment that has not reached this broker yet, so it may retry.
+  // The fetching broker is not a known replica. It may know of a reassignment that has not reached
+  // this broker yet, so it gets an error after which it retries.
   return currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH;
 }
 

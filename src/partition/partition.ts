@@ -62,7 +62,7 @@ export interface PartitionAppendOptions {
   readonly recordCheck?: RecordCheck | undefined;
   /** Limits validation on the event loop. Work beyond it moves to a worker thread. */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
-  /** The result of that thread, if it has validated the records already. */
+  /** The result of the worker thread, if it has validated the records already. */
   readonly prevalidation?: PrevalidationResult | undefined;
 }
 
@@ -121,7 +121,10 @@ export class Partition {
   #log: Log | undefined;
   readonly #writeWaiters = new OffsetWaiters();
   readonly #commitWaiters = new OffsetWaiters();
-  /** Created by the first fetch, since even an empty set is large. */
+  /**
+   * The fetches that wait for records of this partition. Created on first use, since even an empty
+   * set takes much memory.
+   */
   #waitingFetches: Set<WaitingFetch> | undefined;
   /**
    * Callbacks that wait until the log start offset of all live replicas has reached their offset.
@@ -269,8 +272,8 @@ export class Partition {
   }
 
   /**
-   * Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or
-   * `onCommitted`.
+   * Appends records as the leader. They may still be unwritten when this returns: wait for
+   * `lastOffset + 1` with `onWritten` or `onCommitted`.
    */
   append(records: Buffer, options: PartitionAppendOptions): AppendResult {
     const result = this.#append(records, options);
@@ -341,8 +344,8 @@ export class Partition {
       return ErrorCode.NONE;
     }
 
-    // With an older epoch, the sender has missed an election and may have truncated records in its
-    // view of the log. With a newer epoch, it is this broker that is behind.
+    // With an older epoch, the sender has missed an election, and the records that it knows may
+    // have been truncated since. With a newer epoch, it is this broker that is behind.
     return currentLeaderEpoch < this.leaderEpoch
       ? ErrorCode.FENCED_LEADER_EPOCH
       : ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -450,8 +453,8 @@ export class Partition {
       this.#updateIsrTracker(leaderAndIsr, isNewEpoch);
       this.advanceHighWatermark();
     } else if (previousState.leader === this.#nodeId) {
-      // The next leader may lack the records that producers wait for, so these must not be
-      // acknowledged. Only a leader's callbacks fail: those of a follower keep waiting.
+      // This broker is no longer the leader. Fail the waiting producers, because the next leader
+      // may lack their records.
       this.#epochStartOffset = -1;
       this.#failWaiters(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
@@ -497,7 +500,8 @@ export class Partition {
   }
 
   /**
-   * Acknowledges all records below the fetch offset. Returns false if the broker is not a replica.
+   * Records that a follower has all records below its fetch offset, which may add it to the ISR and
+   * advance the high watermark. Returns false if the broker is not a known follower.
    */
   recordFollowerFetch(fetch: FollowerFetch): boolean {
     const replicaControl = this.#replicaControl;
@@ -552,8 +556,8 @@ export class Partition {
   }
 
   /**
-   * If `offset` is outside the log, deletes all records and restarts the log at `offset`. For a
-   * follower. A leader needs a new leader epoch afterwards.
+   * Removes the records at and after `offset`. If `offset` is outside the log, deletes all records
+   * and restarts the log there. Meant for followers; a leader needs a new leader epoch afterwards.
    */
   async truncate(offset: number): Promise<void> {
     const { log } = this;
@@ -604,7 +608,8 @@ export class Partition {
   }
 
   #beginEpoch(leaderEpoch: number): void {
-    // A leader cannot fetch missing records from anyone, so a gap in its log is now final.
+    // Forget the gap that a power failure may have left in the log. A leader cannot fetch the
+    // missing records from anyone.
     this.log.clearGapOffset();
     this.#epochStartOffset = this.log.logEndOffset;
     this.log.leaderEpochs.assign(leaderEpoch, this.#epochStartOffset);

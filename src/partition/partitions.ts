@@ -86,7 +86,7 @@ export class Partitions {
   readonly deadlines: DeadlineQueue;
   readonly nodeId: number;
   readonly trafficHooks: TrafficMetricsHooks = {};
-  /** Set only with `--worst-case`. */
+  /** Artificial delays that provoke race conditions in clients. Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   readonly #replicaDirectories: ReplicaDirectories;
   readonly #moves: ReplicaMoves;
@@ -99,7 +99,10 @@ export class Partitions {
   readonly #partitionsByTopicName = new Map<string, (Partition | undefined)[]>();
   readonly #partitionsByTopicId = new Map<string, (Partition | undefined)[]>();
   readonly #deferredTopics = new DeferredTopics();
-  /** The topics that `prepare` has chosen to defer, until `apply`. */
+  /**
+   * The configs of the new topics that `prepare` has chosen to create only on first use. `apply`
+   * moves them to `#deferredTopics`.
+   */
   readonly #deferredConfigsByTopicId = new Map<string, LogConfig>();
   readonly #listenersByTopic = new Map<string, LeadershipListener[]>();
   readonly #leaderPartitions = new Set<Partition>();
@@ -176,14 +179,16 @@ export class Partitions {
   }
 
   /**
-   * Set when the broker is reset or restored between tests. For a share group that has outlived
-   * this, returns the offset to start from instead of the latest one, so that the group also gets
-   * the records that the next test writes before the members have reconnected.
+   * Set when the broker is reset or restored between tests. For a share group whose members have
+   * outlived that, returns the partition's end offset at the reset; undefined for other groups. The
+   * group starts there instead of at `latest`, so that it also gets the records that the next test
+   * writes before the members have reconnected.
    */
   getEndOffsetAtReset: ((groupId: string, partition: Partition) => number | undefined) | undefined;
   /**
-   * The log folders with which restored topics begin, by topic id. They are used only when that
-   * topic is created, not for a partition that is added to it or reassigned here.
+   * For topics that are restored from a snapshot of the broker: the copied log folders with which
+   * they begin, by topic id. They are used only when that topic is created, not for a partition
+   * that is added to it or reassigned here.
    */
   readonly restoredLogsByTopicId = new Map<string, RestoredLogsByPartition>();
   /**
@@ -226,7 +231,10 @@ export class Partitions {
     }
   }
 
-  /** Omits partitions that are offline, and those whose logs are dormant and therefore empty. */
+  /**
+   * Lists the online partitions whose logs are in use. Omits dormant logs, which are empty and
+   * unused.
+   */
   listActive(): Partition[] {
     return this.#replicaDirectories.directories.flatMap((directory) =>
       [...directory.listActivePartitionLogs()].flatMap((log) => {
@@ -243,7 +251,10 @@ export class Partitions {
     return this.listCreatedInDirectory(directory);
   }
 
-  /** Omits partitions whose logs are only prepared, or are about to be deleted. */
+  /**
+   * Lists the directory's partitions that clients can find. Omits deferred topics, new partitions
+   * that are not published yet, and those that are being deleted.
+   */
   *listCreatedInDirectory(directory: LogDirectory): Iterable<Partition> {
     for (const partition of this.#replicaDirectories.listPartitions(directory)) {
       if (this.findById(partition.topicId, partition.index) === partition) yield partition;
@@ -251,8 +262,9 @@ export class Partitions {
   }
 
   /**
-   * Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`.
-   * `readWrapper` may read repeatedly.
+   * Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`. If
+   * `readWrapper` is given, it gets the read function and produces the results, with as many reads
+   * as it needs.
    */
   fetch(
     options: FetchOptions,
@@ -274,8 +286,9 @@ export class Partitions {
   }
 
   /**
-   * Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has
-   * logs in two of them.
+   * Opens the existing logs, and creates the partitions that `image` assigns to this broker. Call
+   * it once, before `apply`. Disk failures take directories offline. Rejects if a partition has
+   * logs in two directories and the metadata names neither.
    */
   async start(image: MetadataImage, metadataLog?: Log): Promise<void> {
     const timeSlicer = new ClockTimeSlicer(this.clock);
@@ -432,8 +445,8 @@ export class Partitions {
     changes: readonly MetadataChange[],
     configOf: (topic: string) => LogConfig,
   ): Promise<void> {
-    // Defer topics only if all changes are topic creations, because `apply` receives later changes
-    // of a new topic as a part of its creation.
+    // Defer topics only if all changes are topic creations. Another change could alter a new topic,
+    // and `apply` would get that as a part of the topic's creation.
     const mayDeferTopics = changes.every(({ kind }) => kind === 'topicCreated');
 
     const timeSlicer = new ClockTimeSlicer(this.clock);
@@ -483,9 +496,10 @@ export class Partitions {
   }
 
   /**
-   * Resolves once new logs exist and deleted partitions are offline. Later changes also wait until
-   * the directories of deleted partitions are renamed and synced. If the broker dies before that,
-   * the next startup deletes them.
+   * Applies metadata changes to the replicas of this broker. Resolves once new logs exist and
+   * deleted partitions are offline. Later changes also wait until the directories of deleted
+   * partitions are renamed and synced. If the broker dies before that, the next startup deletes
+   * them.
    */
   async apply(changes: readonly MetadataChange[]): Promise<void> {
     // Deleted topics go first, because a new topic may have the name of one.
@@ -506,7 +520,10 @@ export class Partitions {
     );
   }
 
-  /** Returns the deleted partitions that still have their logs. */
+  /**
+   * Takes the deleted partitions offline, and applies the other changes. Returns the deleted
+   * partitions whose logs the caller still has to delete.
+   */
   async #applyAll(
     deletedPartitions: readonly Partition[],
     remainingChanges: readonly MetadataChange[],
@@ -517,8 +534,8 @@ export class Partitions {
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
 
-    // The logs can wait until after the reply only if no other change follows, since a new topic
-    // may need the names of their directories.
+    // Postpone a large deletion of logs until after the response to the client, but only if no
+    // other change follows, since a new topic may need the names of their folders.
     if (
       remainingChanges.length === 0 &&
       deletedPartitions.length > internalSizes.maxRenamesBeforeReply
@@ -782,8 +799,8 @@ export class Partitions {
   }
 
   /**
-   * `topic` is undefined if the broker's configs have changed, which are the defaults of all
-   * topics.
+   * Gives the logs of `topic` their current config. `topic` is undefined for all topics, after a
+   * change of the broker's configs, which are their defaults.
    */
   async #reloadLogConfigs(topic: string | undefined): Promise<void> {
     this.#logConfigs.invalidate(topic);

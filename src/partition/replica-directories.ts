@@ -88,8 +88,8 @@ export class ReplicaDirectories {
   }
 
   /**
-   * Uses cordoned directories only if all are cordoned, because the partition is already assigned
-   * to this broker.
+   * Returns the online directory with the fewest partitions. A cordoned one is chosen only if all
+   * are cordoned: the partition is already assigned to this broker, and has to go somewhere.
    */
   #findLeastLoadedDirectory(): LogDirectory | undefined {
     const onlineDirectories = this.directories.filter(({ failure }) => failure === undefined);

@@ -78,8 +78,8 @@ interface PartitionFetchState {
   readonly addedAtMs: number;
   backoffUntilMs: number;
   /**
-   * The fetch offset in the last request or in its session. Undefined if that did not contain the
-   * partition.
+   * The offset from which the last request fetched this partition, explicitly or through its
+   * session. Undefined if it did not fetch the partition.
    */
   fetchOffset: number | undefined;
   /**
@@ -92,7 +92,10 @@ interface PartitionFetchState {
 }
 
 const RESOLVED_PROMISE = Promise.resolve();
-/** A fetch that does not wait for new records takes less time than this. */
+/**
+ * A time long enough for a fetch that does not wait for new records. It is the delay before a fetch
+ * is interrupted, and the shortest delay before a retry.
+ */
 const SHORT_WAIT_MS = 5;
 /** The epoch after this one is 1, because epoch 0 opens a new session. */
 const MAX_SESSION_EPOCH = 0x7fff_ffff;
@@ -139,8 +142,8 @@ export class ReplicaFetcher {
     if (this.#isRunning) return this.#interruptSoon();
 
     this.#isRunning = true;
-    // The first fetch starts at the end of this turn of the event loop, so that it includes all
-    // partitions that are added until then. Partitions added later have to wait for the response.
+    // The first fetch starts after the current synchronous code, so that it includes all partitions
+    // that this code adds.
     this.#fetchLoop = RESOLVED_PROMISE.then(() => this.#runFetchLoop());
   }
 
@@ -201,13 +204,14 @@ export class ReplicaFetcher {
       await this.#processResponse(response);
     }
 
-    // This runs in the same turn of the event loop as the last check of `size`, so that a later
-    // `addPartition` starts a new loop.
+    // Clear the flag in the same step as the loop's last check. An `addPartition` in between would
+    // otherwise start no new loop.
     this.#isRunning = false;
   }
 
   /**
-   * `nextFetchDelayMs`: the time after which a partition needs another fetch, even without new
+   * Builds the next Fetch request, with the partitions that the session lacks or that have changed.
+   * `nextFetchDelayMs` is the time after which a partition needs another fetch, even without new
    * records.
    */
   #buildFetchRequest(): {
@@ -410,10 +414,10 @@ export class ReplicaFetcher {
     const hasDiverged = epoch >= 0;
     if (hasDiverged) {
       await this.#truncate(partition, epoch, Number(endOffset));
-      // If the replica now ends at the leader's log start offset, apply that offset (return true).
-      // The leader has deleted the earlier records, so it cannot tell whether they diverge. They
-      // have to go now: the leader sends its log start offset only once, and this replica could be
-      // elected with them.
+      // Return true if the replica now ends at the leader's log start offset, so that the caller
+      // applies that offset and thus drops all earlier records. The leader has deleted them, so it
+      // cannot tell whether they diverge. This cannot wait: the leader sends its log start offset
+      // only once, and this replica could be elected with these records.
       return Number(data.logStartOffset) === log.logEndOffset;
     }
 
@@ -483,14 +487,15 @@ export class ReplicaFetcher {
     const localEndOffset =
       localEpochEnd.leaderEpoch < 0 ? log.logEndOffset : localEpochEnd.endOffset;
 
-    // This is needed even at the log end offset, where it removes the epoch of a leader that has
-    // appended nothing.
+    // Truncate even at the log end offset. That removes no records, but it removes the epoch of a
+    // leader that has appended nothing.
     await this.#truncateTo(partition, Math.min(endOffset, localEndOffset));
   }
 
   /**
-   * Warns whenever records are removed, even above the high watermark: a follower learns the high
-   * watermark late, and after a crash it has only that of its checkpoint.
+   * Truncates the replica, with a warning if records are removed. It also warns for records above
+   * the high watermark, since they may be committed: a follower learns the high watermark late, and
+   * after a crash it has only that of its checkpoint.
    */
   #truncateTo(partition: Partition, offset: number): Promise<void> {
     const { logEndOffset, highWatermark } = partition.log;
@@ -509,7 +514,10 @@ export class ReplicaFetcher {
     return partition.truncate(offset);
   }
 
-  /** The replica ends above the leader's log end offset, or below the leader's log start offset. */
+  /**
+   * Handles OFFSET_OUT_OF_RANGE. Truncates a replica that ends above the leader's log end offset,
+   * and restarts one that ends below the leader's log start offset.
+   */
   async #handleOutOfRange(fetchState: PartitionFetchState): Promise<void> {
     const { partition } = fetchState;
     const leaderOffsets = await this.#options.leader.fetchOffsetRange(partition);
@@ -569,8 +577,9 @@ const isSameLeadership = ({ partition, leaderEpoch }: PartitionFetchState): bool
   partition.unavailabilityError === ErrorCode.NONE && partition.leaderEpoch === leaderEpoch;
 
 /**
- * DeleteRecords may set a log start offset within a batch. An empty replica then restarts where
- * that batch begins.
+ * Whether the replica is in effect empty, and the first fetched batch begins below its end. That
+ * happens if DeleteRecords has set the log start offset within a batch. The replica then has to
+ * restart where that batch begins.
  */
 function isLogStartInsideFirstBatch(
   { logStartOffset, logEndOffset }: Log,

@@ -76,15 +76,18 @@ interface Move {
   isAssignmentRequested: boolean;
   isAssignmentRecorded: boolean;
   hasEnded: boolean;
-  /** The gaps below this offset are known not to come from damage. */
+  /**
+   * Below this offset, missing offsets in the current log have been checked: they are real gaps,
+   * and hide no damaged batches.
+   */
   verifiedOffset: number;
   /** The lowest offset of the truncations that the future log has not repeated yet. */
   truncationOffset?: number | undefined;
 }
 
 /**
- * Delay after a step that found no data to copy. Also the longest delay before the rate limit is
- * read again.
+ * The pause before a move tries again when it could not copy or proceed. Also the longest delay
+ * before the rate limit is read again.
  */
 const RETRY_MS = 100;
 /**
@@ -103,7 +106,10 @@ export class ReplicaMoves {
   readonly #moves = new Map<Partition, Move>();
   /** Active moves, and the disk operations that complete them. */
   readonly #runningTasks = new Set<Promise<void>>();
-  /** The renames with which moves end. They never reject. */
+  /**
+   * For each partition, the running renames of folders after its move has completed or was
+   * cancelled. The promises never reject.
+   */
   readonly #renamesByPartition = new WeakMap<Partition, Promise<unknown>>();
   readonly #resumeCallbacks = new Set<() => void>();
   #activeMoveCount = 0;
@@ -179,8 +185,9 @@ export class ReplicaMoves {
   }
 
   /**
-   * Set while an ended move renames its folders. Another move would give the partition two future
-   * logs, and a new partition of the same name would take over the old folder.
+   * Returns a promise while a completed or cancelled move renames its folders. Wait for it before
+   * starting another move, which would give the partition two future logs, or creating a partition
+   * of the same name, which would take over the old folder.
    */
   pendingRenamesOf(partition: Partition): Promise<unknown> | undefined {
     return this.#renamesByPartition.get(partition);
@@ -319,8 +326,9 @@ export class ReplicaMoves {
       if (move.truncationOffset !== undefined) {
         await this.#repeatTruncation(move, move.truncationOffset);
       } else if (log.gapOffset !== undefined) {
-        // Wait until the follower has fetched the records of its gap again. A future log that
-        // copied the gap would not know that they are missing.
+        // The current log is a follower's and has lost records in a power failure. Wait until it
+        // has fetched them again, because a future log that copied the gap would not know that they
+        // are missing.
         await this.#throttle(move, 0);
       } else if (futureLog.logEndOffset < log.logStartOffset) {
         // The next records to copy have been deleted, and so have all that were copied before.
@@ -444,8 +452,9 @@ export class ReplicaMoves {
   }
 
   /**
-   * Runs in one turn of the event loop. Returns false if some of the last batches cannot be read
-   * synchronously, or need a sync.
+   * Copies the last batches and makes the future log the partition's log, all synchronously.
+   * Returns false without a swap if some of these batches cannot be read synchronously, or need a
+   * sync.
    */
   #trySwapLogs(move: Move): boolean {
     const { partition, source, destination, futureLog } = move;

@@ -9,10 +9,15 @@ import { readBatchSize } from '../log/segments/batch-header.ts';
 import type { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 
-/** Replication accepts batches of any leader epoch. */
+/**
+ * The highest leader epoch. Passed to `appendAsFollower`, it lets batches of any epoch be appended.
+ */
 const ANY_EPOCH = 0x7fff_ffff;
 
-/** The source has a batch that is damaged, or that exceeds a limit which was lowered since. */
+/**
+ * Thrown if the replica's log refuses a batch of its source: the batch is damaged, or exceeds a
+ * size limit that was lowered after it was written.
+ */
 export class RefusedBatch extends Error {
   override readonly name = 'RefusedBatch';
   readonly errorCode: ErrorCode;
@@ -69,7 +74,10 @@ export function isFirstBatchBelowOffset(chunks: readonly Buffer[], offset: numbe
   return firstChunk !== undefined && new RecordBatch(firstChunk, 0).baseOffset < offset;
 }
 
-/** Unlike `parseBatches`, this accepts any magic. The log's reader has checked the lengths. */
+/**
+ * Yields the batches in `chunks`, whatever their magic is. Their lengths are not checked, since the
+ * log's reader has done that.
+ */
 function* iterateBatches(chunks: readonly Buffer[]): Iterable<RecordBatch> {
   for (const chunk of chunks) {
     for (let position = 0; position < chunk.length; position += readBatchSize(chunk, position)) {
@@ -92,8 +100,8 @@ export function findMissingOffset(chunks: readonly Buffer[], offset: number): nu
 }
 
 /**
- * Appends copied batches unchanged, up to the one for which it throws RefusedBatch. Copies their
- * bytes, because the log keeps the buffer that it appends.
+ * Appends batches from the source log unchanged. If one is refused, appends those before it and
+ * throws RefusedBatch. Copies the bytes, because the log keeps the buffer that it appends.
  */
 export function appendCopiedBatches(replica: Log, chunks: readonly Buffer[]): void {
   try {

@@ -82,8 +82,8 @@ const PROPOSAL_OUTDATED_ERRORS: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Proposals without a response for this long count as an outage. A controller election takes less
- * time.
+ * If proposals get no response for this long, the controllers count as down, and
+ * `onIsrShrinkBlocked` is called. A controller election takes less time.
  */
 const STUCK_AFTER_MS = 2000;
 
@@ -143,7 +143,10 @@ export class Replication implements ReplicaControl {
     return rackOf && selectPreferredReadReplica(partition, fetchOffset, client, rackOf);
   }
 
-  /** In-sync followers are never throttled, because they would drop out of the ISR. */
+  /**
+   * Whether the leader's throttle withholds records from this follower now. In-sync followers are
+   * never throttled, because they would drop out of the ISR.
+   */
   isFollowerThrottled({ isr, topic, index }: Partition, followerId: number): boolean {
     const { leader: leaderThrottle } = this.#options.throttles;
     return (
@@ -164,6 +167,7 @@ export class Replication implements ReplicaControl {
   }
 
   /**
+   * Starts or stops the fetching and the ISR checks for the partition, according to its leader.
    * Must be called when the partition is created on this broker, and after each change of its
    * leader or replicas.
    */

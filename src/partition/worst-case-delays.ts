@@ -1,6 +1,6 @@
 /**
- * The steps that `--worst-case` delays, as the broker's parts see them. `lab/worst-case/`
- * implements them.
+ * The steps of the broker that `--worst-case` delays in order to provoke race conditions in
+ * clients. `lab/worst-case/` implements these interfaces.
  */
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../machine/transaction/transaction.ts';
@@ -22,21 +22,24 @@ export interface DelayablePartition {
   advanceHighWatermark(): void;
 }
 
-/** A result of undefined means that the step is taken at once. */
+/**
+ * Each `delay` method returns the delay for a step, or undefined if the step is to be taken at
+ * once.
+ */
 export interface WorstCaseDelays {
-  /** Before committed changes reach the image that handlers read. */
+  /** Delays the moment when request handlers see committed metadata changes. */
   delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined;
-  /** Before a coordinator learns that this broker leads a partition of its internal topic. */
+  /** Delays telling a coordinator that this broker leads a partition of its internal topic. */
   delayCoordinatorElection(topic: string): StepDelay | undefined;
-  /** Before a coordinator has loaded a partition of its internal topic. */
+  /** Delays the end of a coordinator's loading of a partition of its internal topic. */
   delayCoordinatorLoad(topic: string): StepDelay | undefined;
   delayTransactionMarkers(
     transactionalId: string,
     partitions: TopicPartitions,
   ): StepDelay | undefined;
   /**
-   * Called when a consumer's fetch begins to wait for records. The request alone would not tell the
-   * partition, since those of a share session need not name it.
+   * Called when a consumer's fetch begins to wait for records of `partition`. Watching requests
+   * would not be enough, since a ShareFetch within a session need not name its partitions.
    */
   onConsumerWaiting(partition: DelayablePartition): void;
   /**

@@ -75,7 +75,8 @@ function applyAcknowledgement(
   context: AcknowledgeContext,
   changes: RecordStateChange[],
 ): SharePartitionFailure | undefined {
-  // The log no longer contains these records.
+  // Ignore an acknowledgement of records below the start offset. They are already completed, or
+  // deleted from the log.
   if (acknowledgement.lastOffset < inFlight.startOffset) return undefined;
 
   const failure = validateOffsetRange(inFlight, acknowledgement);
@@ -107,7 +108,10 @@ function validateOffsetRange(
   return { error: ErrorCode.INVALID_REQUEST, message };
 }
 
-/** Returns the message of the first check that fails. */
+/**
+ * Applies the acknowledgement to one in-flight batch, and adds its changes to `changes`. Returns
+ * the message of the first check that fails, if any.
+ */
 function acknowledgeBatch(
   batch: InFlightBatch,
   startOffset: number,

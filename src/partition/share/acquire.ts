@@ -49,8 +49,8 @@ export interface AcquiredRecords {
 }
 
 /**
- * The lowest delivery count at which records are acquired in smaller batches. In a group with a
- * lower delivery limit, that never happens.
+ * Records are acquired in smaller batches only from this delivery count on, at the earliest. With a
+ * delivery limit at or below it, that never happens.
  */
 const MIN_THROTTLED_DELIVERY_COUNT = 2;
 
@@ -177,8 +177,8 @@ class Acquisition {
   }
 
   /**
-   * Acquires only a few records if they have many deliveries. Returns the number of acquired
-   * records.
+   * Acquires available records of a part of the batch. The more often they have been delivered, the
+   * fewer it takes. Returns their number.
    */
   #acquireBatchSubset(batch: InFlightBatch): number {
     const { limits, isRecordLimitStrict } = this.#options;

@@ -82,8 +82,8 @@ function buildStateChange(
 }
 
 /**
- * Rolls back changes that are not persisted, but does not restore locks that have expired in the
- * meantime.
+ * Ends pending changes: they become final if `arePersisted`, and are rolled back otherwise. A
+ * rollback does not restore a lock that has expired in the meantime.
  */
 export function commitOrRollBackChanges(
   inFlight: InFlightRecords,

@@ -1,6 +1,6 @@
 /**
- * The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md
- * has the rules.
+ * The in-flight records of one share partition, in the batches in which they were acquired. Each
+ * record has a state, a delivery count and possibly a lock. SPEC.md has the rules.
  */
 import { findFloorIndex } from '../../basics/binary-search.ts';
 import { type RecordStateChange, isFinalRecordState, RecordState } from './record-state.ts';
@@ -25,8 +25,8 @@ export interface InFlightBatch {
   /** Together, the ranges cover the whole batch. */
   ranges: RecordRange[];
   /**
-   * True if the state is tracked per record. This stays true even if all records have the same
-   * state again.
+   * True once the batch has been acquired or acknowledged in parts, so that its ranges have
+   * separate states. This stays true even if all records have the same state again.
    */
   tracksStatePerRecord: boolean;
 }
@@ -167,8 +167,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Called when the log starts at `logStartOffset`. Members may still acknowledge earlier records
-   * that they have acquired.
+   * Moves the start offset up to `logStartOffset`, and archives the available records below it.
+   * Members may still acknowledge earlier records that they have acquired.
    */
   applyLogStartOffset(logStartOffset: number): void {
     if (logStartOffset <= this.#startOffset) return;
@@ -234,7 +234,10 @@ export function isRangeAvailable({ state, pendingChange }: RecordRange): boolean
   return state === RecordState.AVAILABLE && pendingChange === undefined;
 }
 
-/** A pending change may still be rolled back, so the start offset must not pass its records. */
+/**
+ * Whether the start offset may pass the range: its state is final, and has no pending change that
+ * could be rolled back.
+ */
 function isCompleted({ state, pendingChange }: RecordRange): boolean {
   return isFinalRecordState(state) && pendingChange === undefined;
 }
@@ -261,7 +264,10 @@ export function splitAndSelectRanges(
   return findOverlappingRanges(batch, firstOffset, lastOffset);
 }
 
-/** Returns a new array, which later splits do not change. */
+/**
+ * Returns the ranges of the batch that overlap these offsets, in a new array that later splits do
+ * not change.
+ */
 export function findOverlappingRanges(
   batch: InFlightBatch,
   firstOffset: number,
@@ -274,8 +280,8 @@ export function findOverlappingRanges(
 }
 
 /**
- * A binary search, because a batch can have thousands of ranges, and one request can change each of
- * them.
+ * Returns the index of the last range that starts at or below `offset`. It is a binary search,
+ * because a batch can have thousands of ranges, and one request can change each of them.
  */
 function findRangeIndex({ ranges }: InFlightBatch, offset: number): number {
   return findFloorIndex(ranges.length, (index) => ranges[index]?.firstOffset ?? 0, offset);
@@ -298,7 +304,10 @@ export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   batch.ranges.splice(index, 1, lowerRange, upperRange);
 }
 
-/** Without merging, a batch that is acknowledged in many steps would keep one range per step. */
+/**
+ * Merges neighbouring ranges with the same state. Otherwise a batch that is acknowledged in many
+ * steps would keep one range per step.
+ */
 export function mergeAdjacentRanges(batch: InFlightBatch): void {
   if (batch.ranges.length < 2) return;
 

@@ -95,7 +95,7 @@ export function findDamagedMarker(
   });
 }
 
-/** Undefined if the marker cannot be decoded. */
+/** Whether the control batch aborts a transaction; undefined if it cannot be decoded. */
 function isAbortMarker(batch: RecordBatch): boolean | undefined {
   try {
     const key = decodeBatchRecords(batch)[0]?.key ?? null;

@@ -13,7 +13,7 @@ export const RecordState = {
 
 export type RecordState = (typeof RecordState)[keyof typeof RecordState];
 
-/** Whether records in this state are never delivered again. */
+/** Whether the state is one of the two that a record never leaves. */
 export function isFinalRecordState(state: RecordState): boolean {
   return state === RecordState.ACKNOWLEDGED || state === RecordState.ARCHIVED;
 }

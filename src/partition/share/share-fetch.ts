@@ -71,7 +71,10 @@ class ShareFetch implements WaitingFetch {
     this.#readBound = options.readCommitted ? 'lastStable' : 'highWatermark';
   }
 
-  /** Returns undefined if there are too few records and `isDeadlineReached` is false. */
+  /**
+   * Acquires and returns records. Returns undefined instead if the fetch should keep waiting: there
+   * are too few bytes, and `isDeadlineReached` is false.
+   */
   tryDeliver(
     isDeadlineReached: boolean,
   ): ShareFetchResults | Promise<ShareFetchResults> | undefined {
@@ -160,7 +163,10 @@ class ShareFetch implements WaitingFetch {
     return false;
   }
 
-  /** Returns `minBytes` if the fetch should not wait, whatever the size of the records is. */
+  /**
+   * Returns how many bytes can be read from `offset`. Returns `minBytes` if the read fails or needs
+   * the disk, so that the fetch does not wait.
+   */
   #countBytes({ partition }: SharePartition, offset: number): number {
     const { minBytes } = this.#options;
     try {
@@ -230,7 +236,7 @@ class ShareFetch implements WaitingFetch {
       const damagedMarker = findDamagedMarker(logBatches, logRead);
       if (damagedMarker !== undefined) {
         log.reportDamage(damagedMarker.baseOffset, 'the transaction marker is damaged');
-        // Apache Kafka does not return CORRUPT_MESSAGE here either.
+        // UNKNOWN_SERVER_ERROR, and not CORRUPT_MESSAGE, to match Apache Kafka.
         return buildEmptyResult(sharePartition, ErrorCode.UNKNOWN_SERVER_ERROR);
       }
 
@@ -313,6 +319,7 @@ function checkPartition(sharePartition: SharePartition): ErrorCode {
 
 function toShareReadErrorCode(reason: unknown): ErrorCode {
   const error = toReadErrorCode(reason);
-  // The log was truncated. The next fetch starts at its new start offset.
+  // OFFSET_OUT_OF_RANGE means that the records were deleted meanwhile. The member needs no error,
+  // since the next fetch starts at the new log start offset.
   return error === ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NONE : error;
 }

@@ -47,11 +47,14 @@ export type OffsetReset = 'earliest' | 'latest' | { readonly timestamp: number }
 export interface ShareConfigs {
   getGroupLimits(groupId: string): ShareLimits;
   /**
-   * Includes every change that was made before the call, on any broker. Resolves with undefined if
-   * no controller responds.
+   * Returns the group's `share.auto.offset.reset`, including every change that was made before the
+   * call, on any broker. Resolves with undefined if no controller responds.
    */
   loadOffsetReset(groupId: string): Promise<OffsetReset | undefined>;
-  /** The offset that stands for `latest`. Default: the high watermark. */
+  /**
+   * Returns the offset at which a group with the reset strategy `latest` starts. If it gives none,
+   * the high watermark is used.
+   */
   latestOffsetOf?(groupId: string, partition: Partition): number | undefined;
   isReadCommitted(groupId: string): boolean;
 }
@@ -60,8 +63,9 @@ export interface ShareConfigs {
 export type DeadLetterSource = Pick<SharePartition, 'groupId' | 'partition' | 'leaderEpoch'>;
 
 /**
- * A finished write has succeeded or failed. A write is interrupted if it has not succeeded, and the
- * broker stops or no longer leads.
+ * How a write to the dead-letter queue has ended. `interrupted`: it has not succeeded, and this
+ * broker stops or no longer leads the partition. `finished`: it has succeeded, or has failed
+ * otherwise.
  */
 export type DeadLetterOutcome = 'finished' | 'interrupted';
 
@@ -81,13 +85,16 @@ export interface SharePartitionOptions {
   readonly pendingDeadLetterWrites?: Set<Promise<unknown>>;
 }
 
-/** Members retry after this error. */
+/** The failure if the group's reset strategy cannot be loaded. Members retry after this error. */
 const START_OFFSET_UNAVAILABLE = {
   error: ErrorCode.OFFSET_NOT_AVAILABLE,
   message: 'No controller is available to determine the start offset of the group.',
 };
 
-/** For time slicing, one change of state counts as this many of the cheapest items of work. */
+/**
+ * When deciding whether to yield to the event loop, one state change counts as this many items for
+ * `hasEnoughItemsToYield`.
+ */
 const SLICE_ITEMS_PER_CHANGE = 4;
 
 export class SharePartition {
@@ -152,7 +159,10 @@ export class SharePartition {
     return canAcquire ? nextFetchOffset : undefined;
   }
 
-  /** First waits for the pending writes of the previous share partition (`predecessorWrites`). */
+  /**
+   * Loads the state from the share coordinator. First waits for `predecessorWrites`, the pending
+   * writes of the previous object for this group and partition.
+   */
   async load(
     predecessorWrites: Promise<void> | undefined,
   ): Promise<SharePartitionFailure | undefined> {
@@ -231,7 +241,8 @@ export class SharePartition {
   }
 
   /**
-   * How many of `maxRecords` records the member has to acquire from the records after `nextOffset`.
+   * How many more records the member could acquire, beyond those that are available between
+   * `fetchOffset` and `nextOffset`. `maxRecords` and the free locks limit the total.
    */
   countMissingRecords(
     nextOffset: number,
@@ -362,7 +373,10 @@ export class SharePartition {
     if (this.#waitingFetches.size > 0) this.#wakeWaitingFetches();
   }
 
-  /** There is one write at a time, with all changes that were made during the previous one. */
+  /**
+   * Queues records for the dead-letter queue. One write runs at a time, and takes all records that
+   * were queued during the previous one.
+   */
   #sendToDeadLetterQueue(change: RecordStateChange): void {
     this.#queuedDeadLetters.push(change);
     if (this.#queuedDeadLetters.length > 1) return;

@@ -58,9 +58,12 @@ export class SharePartitions {
    */
   readonly pendingDeadLetterWrites = new Set<Promise<unknown>>();
   readonly #options: SharePartitionsOptions;
-  /** By group id, and then by topic id and partition index. */
+  /** The share partitions by group id, and then by `partitionKey`. */
   readonly #partitionsByGroupId = new Map<string, Map<string, SharePartition>>();
-  /** Removed share partitions whose writes are still pending. */
+  /**
+   * The pending writes of removed share partitions, by group and partition. A successor loads its
+   * state only after them.
+   */
   readonly #predecessorWritesByKey = new Map<string, Promise<void>>();
 
   constructor(options: SharePartitionsOptions) {
@@ -77,7 +80,10 @@ export class SharePartitions {
     return size;
   }
 
-  /** The partitions in which the group has a start offset, which may not be stored yet. */
+  /**
+   * The names of the partitions whose state the group has loaded on this broker. The group has a
+   * start offset in them, even if it is not stored yet.
+   */
   listLoadedNames(groupId: string): readonly string[] {
     return [...(this.#partitionsByGroupId.get(groupId)?.values() ?? [])]
       .filter(({ isLoaded, isLeadershipUnchanged }) => isLoaded && isLeadershipUnchanged)
@@ -146,8 +152,8 @@ export class SharePartitions {
   }
 
   /**
-   * Must be called when topics were deleted or leaders have changed, since members may never ask
-   * for these partitions again.
+   * Removes the share partitions whose leadership has changed. Must be called when topics were
+   * deleted or leaders have changed, since members may never ask for these partitions again.
    */
   removeStalePartitions(): void {
     for (const partitions of this.#partitionsByGroupId.values()) {
@@ -157,7 +163,7 @@ export class SharePartitions {
     }
   }
 
-  /** Must be called when `share.version` was set to 0. */
+  /** Removes all sessions and share partitions. Must be called when `share.version` is set to 0. */
   clear(): void {
     this.sessions.clear();
     for (const groupId of [...this.#partitionsByGroupId.keys()]) this.#removeGroup(groupId);

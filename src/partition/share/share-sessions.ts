@@ -68,8 +68,8 @@ export class ShareSessions {
   }
 
   /**
-   * For ShareFetch. The errors and their order are the same as in Apache Kafka's
-   * SharePartitionManager.newContext.
+   * Opens or continues the session of a ShareFetch request. The errors and their order are those of
+   * Apache Kafka's SharePartitionManager.newContext.
    */
   open(request: ShareSessionRequest): OpenShareSessionResult {
     const { groupId, memberId, epoch, partitions, forgottenPartitions } = request;
@@ -89,7 +89,10 @@ export class ShareSessions {
     return { session, isNew: false };
   }
 
-  /** For ShareAcknowledge, which cannot open a session. */
+  /**
+   * Checks and advances the session's epoch for a ShareAcknowledge request, which cannot open a
+   * session.
+   */
   advanceEpoch(groupId: string, memberId: string, epoch: number): ErrorCode {
     if (epoch === INITIAL_SESSION_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
 
@@ -133,7 +136,8 @@ export class ShareSessions {
     addPartitions(session, request.partitions, false);
     this.#sessions.set(key, session);
 
-    // A closed connection calls the listener at once, which must then find the session.
+    // Store the session before adding the listener. If the connection is already closed, the
+    // listener runs at once, and must find the session.
     const hasCloseListener = this.#sessionsByConnection.has(connection);
     this.#sessionsByConnection.set(connection, session);
     if (!hasCloseListener) connection.onClosed(() => this.#handleConnectionClosed(connection));

@@ -5,7 +5,10 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { SharePartitionFailure } from './acknowledge.ts';
 
-/** Neither method rejects: the response contains the errors. */
+/**
+ * Reads and writes state at the share coordinator. Neither method rejects: the response contains
+ * the errors.
+ */
 export interface ShareStatePersister {
   read(
     request: ApiTypes['readShareGroupState']['requestDraft'],

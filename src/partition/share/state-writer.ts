@@ -8,8 +8,8 @@ import type { RecordStateChange } from './record-state.ts';
 export interface PendingWrite {
   readonly changes: readonly RecordStateChange[];
   /**
-   * Must be sent in a separate request, because the records may have been acquired again in the
-   * meantime.
+   * True for the changes of expired locks. They get a request of their own, because the records may
+   * have been acquired again, and a later change may concern the same offsets.
    */
   readonly needsSeparateRequest: boolean;
   onComplete(failure: SharePartitionFailure | undefined): void;
