@@ -91,13 +91,16 @@ export interface AuthorizationDenial {
   readonly requester: Requester;
   readonly operation: AclOperation;
   readonly resourceType: ResourceType;
-  /** Undefined if any resource of the type would do. */
+  /** The name of the resource; undefined if any resource of the type would do. */
   readonly name: string | undefined;
   /** Kafka's name of the request. */
   readonly apiName: string | undefined;
   /** The DENY that has matched. Undefined if an ALLOW is missing. */
   readonly matchedDenyAcl?: Acl | undefined;
-  /** Set if the denial comes from the rights saved in a cluster's profile, instead of from ACLs. */
+  /**
+   * Set if the denial comes not from ACLs, but from the rights of a real cluster's login, which
+   * were saved in the profile that this broker imitates.
+   */
   readonly profileReason?: { readonly evidence: string; readonly remedy: string } | undefined;
 }
 

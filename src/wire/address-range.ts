@@ -74,7 +74,8 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
     };
   }
 
-  // Refuse named zones, since their meaning depends on the machine. Numbered zones are allowed.
+  // Refuse zones by name, such as `%eth0`, since their meaning depends on the machine. Numbered
+  // zones are allowed.
   const groups = /%.*\D/.test(address) ? undefined : parseIpv6Groups(address);
   if (groups === undefined) {
     const isIpv4 = parseIpv4Octets(formatJavaAddress(address)) !== undefined;

@@ -22,7 +22,8 @@ export const CONSUMER_PROTOCOL_TYPE = 'consumer';
 const MAX_VERSION = 3;
 
 /**
- * Null if `metadata` cannot be decoded. Versions after `MAX_VERSION` begin with the same fields.
+ * Decodes a member's subscription; null if it cannot be decoded. A later version is read as
+ * `MAX_VERSION`, since it begins with the same fields.
  */
 export function decodeSubscription(
   metadata: Buffer,

@@ -1,8 +1,8 @@
 /** The messages with which a broker tells its clients that it has no active controller. */
 
 /**
- * Begins the error message. The error code is Apache Kafka's REQUEST_TIMED_OUT, which has other
- * causes, too.
+ * The start of the error message, by which clients recognise this case. The error code,
+ * REQUEST_TIMED_OUT, has other causes, too.
  */
 export const NO_ACTIVE_CONTROLLER_MESSAGE = 'no active controller';
 

@@ -150,8 +150,8 @@ function writeRecord(
 }
 
 /**
- * Undefined for an unknown type. Throws DecodeError for an unknown version, a malformed body or
- * trailing bytes.
+ * Decodes a record of `__consumer_offsets`. Undefined for an unknown type. Throws DecodeError for
+ * an unknown version, a malformed body or trailing bytes.
  */
 export const readGroupRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(groupCodecs, key, value) as GroupRecord | undefined;
@@ -159,14 +159,14 @@ export const readGroupRecord = (key: Buffer, value: Buffer | null) =>
 export const writeGroupRecord = (record: GroupRecordDraft, version?: number) =>
   writeRecord(groupCodecs, record, version);
 
-/** Like `readGroupRecord`. */
+/** Decodes a record of `__transaction_state`. Undefined for an unknown type; throws DecodeError. */
 export const readTransactionRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(transactionCodecs, key, value) as TransactionRecord | undefined;
 
 export const writeTransactionRecord = (record: TransactionRecordDraft) =>
   writeRecord(transactionCodecs, record);
 
-/** Like `readGroupRecord`. */
+/** Decodes a record of `__share_group_state`. Undefined for an unknown type; throws DecodeError. */
 export const readShareRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(shareCodecs, key, value) as ShareRecord | undefined;
 

@@ -13,7 +13,7 @@ import {
 
 export interface DecodedRecord {
   readonly kind: string;
-  /** Missing in tombstones. */
+  /** The decoded value; null for a tombstone, and missing if the record cannot be decoded. */
   readonly value?: unknown;
   readonly key?: unknown;
 }

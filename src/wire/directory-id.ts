@@ -29,8 +29,8 @@ export function isReservedDirectoryId(directory: string): boolean {
 }
 
 /**
- * `onlineDirectories`: the directories in the broker's registration. If there are none, the broker
- * may have any directory.
+ * Whether a replica's directory counts as online. `onlineDirectories` are the directories in the
+ * broker's registration; if there are none, any directory except DIRECTORY_LOST counts.
  */
 export function isDirectoryOnline(
   directory: string,

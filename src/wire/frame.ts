@@ -23,13 +23,16 @@ const MAX_INITIAL_ALLOCATION_BYTES = 1 << 20;
 const SECOND_ALLOCATION_FACTOR = 16;
 /** If at least this many bytes of a frame are missing, they are read directly into its memory. */
 const MIN_DIRECT_READ_BYTES = 16 * 1024;
-/** Smaller frames come from Node's pool. */
+/**
+ * Frames below this size are allocated from Node's own buffer pool, and larger ones with
+ * `allocatePooledBuffer`.
+ */
 const NODE_POOL_THRESHOLD_BYTES = 4096;
 const EMPTY_BUFFER = Buffer.alloc(0);
 /**
- * A frame of this size is probably followed by another large one. The bytes that arrive with its
- * size have to be copied, so the next read gets only the memory of `sharedFrameStartBuffer`, which
- * all readers share.
+ * A frame of at least this size is probably followed by another large one. The next read then goes
+ * into the small `sharedFrameStartBuffer`, because the bytes that arrive together with a frame's
+ * size have to be copied, and the rest can be read directly into place.
  */
 const LARGE_FRAME_BYTES = 128 * 1024;
 const FRAME_START_BUFFER_BYTES = 4096;
@@ -51,7 +54,10 @@ export class FrameReader {
   #isAdmitted = false;
   /** Received bytes that are not in a frame yet. The first chunk is consumed up to `position`. */
   readonly #chunks: Buffer[] = [];
-  /** This reader has already copied the first `copiedChunkCount` chunks. */
+  /**
+   * The number of chunks at the start of `#chunks` that are this reader's own copies, and not
+   * borrowed from the caller.
+   */
   #copiedChunkCount = 0;
   #position = 0;
   #unconsumedBytes = 0;

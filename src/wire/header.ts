@@ -13,15 +13,15 @@ import { ProtocolViolation } from './protocol-violation.ts';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
-/** An API and the range of versions that this release serves. */
+/** An API and the range of its versions that the broker accepts. */
 export interface ServedApi {
   readonly name: ApiName;
   readonly api: ServerApi;
   readonly minVersion: number;
   readonly maxVersion: number;
   /**
-   * The range in ApiVersions. For Produce it is wider than the served range, because some clients
-   * need a lower minimum.
+   * The range that ApiVersions reports. For Produce it is wider than the accepted range, because
+   * some clients need a lower minimum.
    */
   readonly advertisedRange: AdvertisedRange;
 }
@@ -31,7 +31,7 @@ export interface ParsedRequestHeader {
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string;
-  /** Positioned after the header. */
+  /** A reader of the request's frame, positioned after the header. */
   readonly body: Reader;
 }
 
@@ -75,8 +75,8 @@ export function getServedApi(key: number): ServedApi | undefined {
 }
 
 /**
- * Throws ProtocolViolation for an unknown API, and DecodeError. Does not check whether the version
- * is served.
+ * Parses the header of a request. Throws ProtocolViolation for an unknown API, and DecodeError.
+ * Does not check whether the version is supported.
  */
 export function parseRequestHeader(
   frame: Buffer,

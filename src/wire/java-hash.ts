@@ -42,8 +42,8 @@ export function sortLikeJavaHashMap<T>(
 }
 
 /**
- * For keys that were inserted with `computeIfAbsent`: new keys come first in their bucket, and the
- * table grows later.
+ * The iteration order of a `java.util.HashMap` whose keys were inserted with `computeIfAbsent`.
+ * Unlike with `put`, new keys come first in their bucket, and the table grows one insertion later.
  */
 export function sortLikeJavaComputeIfAbsent<T>(
   entries: readonly T[],

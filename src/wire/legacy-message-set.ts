@@ -1,6 +1,6 @@
 /**
- * Reads message sets of magic 0 and 1, as in old logs. `record/` converts them for clients of older
- * releases.
+ * Reads message sets of magic 0 and 1, as in old logs. `record/` converts between these formats and
+ * magic 2 when the broker acts as an older release of Apache Kafka.
  *
  * Invariants: a compressed message contains uncompressed messages of its own magic, without further
  * nesting. The checksums of inner messages are verified, because the outer checksum covers only the
@@ -15,7 +15,7 @@ import { parseBatches, LEGACY_TIMESTAMP_POSITION, type RecordBatch } from './rec
 const KEY_POSITION = 18;
 const TIMESTAMP_BYTES = 8;
 
-/** A KafkaRecord without the fields that these formats lack. */
+/** A record of magic 0 or 1, in the shape of a KafkaRecord. These formats have no headers. */
 export interface LegacyRecord {
   readonly offset: number;
   readonly timestamp: number;
@@ -68,14 +68,15 @@ function toLegacyRecord(batch: RecordBatch, offset: number, timestamp: number): 
 }
 
 /**
- * An uncompressed batch is itself the only message. `maxBytes` limits the decompressed size of
- * inner messages.
+ * Decodes the records of a message of magic 0 or 1: the message itself, or the inner messages of a
+ * compressed one. `maxBytes` limits their decompressed size.
  */
 export function decodeLegacyRecords(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
   if (batch.codec === 0) return [toLegacyRecord(batch, batch.baseOffset, batch.maxTimestamp)];
 
   const { innerMessages, lastMessage } = decompressInnerMessages(batch, maxBytes);
-  // Some versions of librdkafka leave the wrapper's offset at 0.
+  // In magic 1, the wrapper's offset makes the inner offsets absolute. Some versions of librdkafka
+  // leave it at 0; the inner offsets are then used as they are.
   const offsetShift =
     batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - lastMessage.baseOffset : 0;
   if (offsetShift < 0) {

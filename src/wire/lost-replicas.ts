@@ -19,7 +19,7 @@ interface RunningBroker {
   readonly port: number;
 }
 
-/** Each part is a sentence without a full stop. */
+/** Why partitions have no leader, and what to do. `reason` and `remedy` end without a full stop. */
 export interface LostReplicasDiagnosis {
   readonly partitionIndexes: readonly number[];
   readonly reason: string;
@@ -45,8 +45,8 @@ export function diagnoseLostReplicas(
   );
   const partitionIndexes = leaderlessPartitions.map(({ partitionIndex }) => partitionIndex);
 
-  // For the command's bootstrap server, choose a broker that has lost a directory, because
-  // following the precaution may stop any other.
+  // The suggested election command needs a bootstrap server. Choose a broker that has lost a
+  // directory, because the user may stop any other one when following `precaution`.
   const broker = brokers.find(({ nodeId }) =>
     leaderlessPartitions[0]?.offlineReplicas.includes(nodeId),
   );

@@ -16,12 +16,18 @@ import { decodeUuid, writeUuid } from './uuid.ts';
 type PartitionDraft = Extract<MetadataRecordDraft, { kind: 'PartitionRecord' }>;
 type PartitionValue = Extract<MetadataRecord, { kind: 'PartitionRecord' }>['value'];
 
-/** The frame version, the type and the version come first, with one byte each. */
+/**
+ * Byte positions in an encoded PartitionRecord. The frame version, the type and the version come
+ * first, with one byte each.
+ */
 const PARTITION_ID_POSITION = 3;
 const TOPIC_ID_POSITION = 7;
 const STATE_POSITION = 23;
 
-/** Compares lists by identity, which is enough for records that come from one source. */
+/**
+ * Whether two PartitionRecords are equal apart from partition and topic id. Lists are compared by
+ * identity, so equal copies count as different.
+ */
 export function haveSamePartitionState(
   a: PartitionDraft['value'],
   b: PartitionDraft['value'],
@@ -54,8 +60,8 @@ export class MetadataSequenceEncoder {
   #template: EncodedPartition | undefined;
 
   /**
-   * The next call may overwrite the result. A draft without a version gets version 0. Adds the
-   * record to `decodedRecords` as readers will decode it.
+   * Encodes a record; the next call may overwrite the result. A draft without a version gets
+   * version 0. Also adds the record to `decodedRecords`, as readers will decode it.
    */
   encode(draft: MetadataRecordDraft, decodedRecords?: MetadataRecord[]): Buffer {
     if (draft.kind !== 'PartitionRecord' || draft.value.partitionId === undefined) {

@@ -24,7 +24,10 @@ export interface ProduceRejection {
    * codec.
    */
   readonly failsWholeRequest: boolean;
-  /** For the broker's own log; never empty. */
+  /**
+   * The reason for the rejection, for the broker's own log output. Unlike `message`, it is always
+   * set.
+   */
   readonly reason: string;
 }
 
@@ -113,7 +116,10 @@ function buildRejection(
   };
 }
 
-/** Whether the first batch has a producer id. It creates no object, since each request needs it. */
+/**
+ * Whether the first batch has a producer id. It reads the bytes directly, without a RecordBatch,
+ * since it runs for each Produce request.
+ */
 export const isIdempotent = (records: Buffer): boolean =>
   records.length >= BATCH_HEADER_BYTES &&
   records[MAGIC_POSITION] === 2 &&

@@ -65,7 +65,7 @@ export class ProtobufField<Bytes extends Uint8Array = Buffer> {
     return Number(BigInt.asIntN(64, unsignedValue));
   }
 
-  /** The numbers of a field that contains several, or the only number. */
+  /** The values of a packed repeated varint field, or the one value of a plain varint field. */
   get varints(): readonly bigint[] {
     if (this.type !== LENGTH_DELIMITED) this.#assertWireType(VARINT);
 
@@ -150,8 +150,8 @@ function findFieldEnd(
 }
 
 /**
- * Groups can contain groups. `end` is the position of the tag that ends the group, and
- * `nextFieldPosition` follows that tag.
+ * Finds the end of a group, skipping nested groups. `end` is the position of the tag that ends the
+ * group, and `nextFieldPosition` follows that tag.
  */
 function findGroupEnd(
   message: Uint8Array,

@@ -21,8 +21,8 @@ export function hashQuotaEntity(entity: readonly EntityPart[]): number {
 }
 
 /**
- * Apache Kafka rebuilds these maps on every change, with the smallest capacity instead of the
- * default of 16.
+ * The initial capacity of Apache Kafka's quota maps. It rebuilds them on every change, with the
+ * smallest capacity instead of Java's default of 16.
  */
 const MIN_INITIAL_CAPACITY = 1;
 
@@ -32,8 +32,9 @@ export const sortQuotaEntitiesLikeKafka = <T extends { readonly entity: readonly
   sortLikeJavaHashMap(entries, ({ entity }) => hashQuotaEntity(entity), MIN_INITIAL_CAPACITY);
 
 /**
- * Values that share a bucket keep the order of a map with default capacity, from which Kafka copies
- * them.
+ * Sorts the quota values of one entity in Apache Kafka's order. It sorts twice, because Kafka
+ * copies them from a map with default capacity into a minimal one, where keys that share a bucket
+ * keep their earlier order.
  */
 export const sortQuotaKeysLikeKafka = <T>(
   entries: readonly T[],

@@ -22,7 +22,10 @@ export function compileRe2Pattern(pattern: string): Re2Pattern | undefined {
   return typeof compileResult === 'string' ? undefined : compileResult;
 }
 
-/** A pattern of at most this size is compiled in a few milliseconds. */
+/**
+ * A pattern whose estimated size is at most this compiles in a few milliseconds. The size is its
+ * length, raised for Unicode classes and repetitions.
+ */
 const LARGE_PATTERN_THRESHOLD = 500;
 
 /**
@@ -59,8 +62,8 @@ const TOKEN_PATTERN =
 const REPETITION_OPERATORS = new Set(['*', '+', '?']);
 
 /**
- * Apache Kafka's engine treats an escaped character beyond ASCII as the character itself; the
- * package refuses it.
+ * Removes the backslash before characters beyond ASCII. Apache Kafka's engine reads such an escape
+ * as the character itself, but the package re2js refuses it.
  */
 function unescapeNonAscii(pattern: string): string {
   if (!/\\[^\0-\x7F]/u.test(pattern)) return pattern;
@@ -88,7 +91,7 @@ function compileOrDescribeError(pattern: string): Re2Pattern | string {
     const compileResult = re2Module.RE2JS.compile(unescapeNonAscii(pattern));
     return hasRepeatedBrace(pattern) ? 'invalid nested repetition operator' : compileResult;
   } catch (error) {
-    // Any other error is not caused by the pattern.
+    // Only a syntax error is caused by the pattern. Throw any other error on.
     if (!isError(error) || !error.constructor.name.includes('Syntax')) throw error;
 
     const description = (error as Error & { getDescription(): string }).getDescription();

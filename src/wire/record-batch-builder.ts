@@ -94,7 +94,10 @@ export function assembleBatch(records: Buffer, header: BatchHeader): Buffer {
   return prependHeader(records, header, header);
 }
 
-/** Takes the header in two parts, since joining them costs more than writing a small batch. */
+/**
+ * Builds a batch from a record section and its header fields. The fields come in two objects, since
+ * merging them would cost more than writing a small batch.
+ */
 function prependHeader(
   records: Buffer,
   header: CallerHeaderFields,

@@ -82,8 +82,8 @@ export class RecordBatch {
   }
 
   /**
-   * Most other getters read the magic, so the usual value 2 skips the argument checks of
-   * `readInt8`.
+   * The format version. The usual value 2 is read without the argument checks of `readInt8`,
+   * because most other getters call this one.
    */
   get magic(): number {
     const magicPosition = this.position + MAGIC_POSITION;
@@ -220,7 +220,10 @@ export class RecordBatch {
     this.buffer.writeInt32BE(epoch, this.position + PARTITION_LEADER_EPOCH_POSITION);
   }
 
-  /** Recomputes the checksum, unless neither field changes. Only for magic 2. */
+  /**
+   * Sets the timestamp type and the greatest timestamp, and recomputes the checksum if either
+   * changes. Only for magic 2.
+   */
   setMaxTimestamp(type: TimestampType, timestamp: number): void {
     if (this.timestampType === type && this.maxTimestamp === timestamp) return;
 
@@ -236,8 +239,8 @@ export class RecordBatch {
 }
 
 /**
- * Undefined if the bytes end before the batch does. Throws DecodeError for an invalid length or
- * magic.
+ * The size of the batch at `position`; undefined if the bytes end before the batch does. Throws
+ * DecodeError for an invalid length or magic.
  */
 export function readCompleteBatchSize(
   bytes: Buffer,
@@ -299,8 +302,8 @@ export function parseBatches(bytes: Buffer): RecordBatch[] {
 }
 
 /**
- * Drops an incomplete last batch, since brokers limit responses by size. Throws DecodeError for an
- * invalid length or magic.
+ * Drops an incomplete last batch, which a Fetch response has if the broker cut it at a size limit.
+ * Throws DecodeError for an invalid length or magic.
  */
 export function trimIncompleteBatch(bytes: Buffer): Buffer {
   let end = 0;

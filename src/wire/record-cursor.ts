@@ -15,7 +15,10 @@ import { Reader } from './reader.ts';
 const MAX_INT32 = 0x7fff_ffff;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
-/** Kafka ignores the declared size of a record when it validates a compressed batch. */
+/**
+ * Whether a record must be as long as its size field says. Apache Kafka ignores that field when it
+ * validates a compressed batch that it stores unchanged.
+ */
 export type RecordReadMode = 'enforceDeclaredSize' | 'ignoreDeclaredSize';
 
 export class RecordCursor {
@@ -288,11 +291,11 @@ function decodeZigzag(lowBits: number, highBits: number): number {
  */
 export interface RecordCheck {
   /**
-   * Keys of records without headers pass if they begin with one of these schema ids. Undefined: all
-   * keys pass.
+   * Schema ids that are known to be valid for keys. A key that begins with one of them needs no
+   * call of `findRejectionReason`, if its record has no headers. Undefined if keys are not checked.
    */
   readonly allowedKeySchemaIds: ReadonlySet<number> | undefined;
-  /** The same for values. */
+  /** Schema ids that are known to be valid for values. Undefined if values are not checked. */
   readonly allowedValueSchemaIds: ReadonlySet<number> | undefined;
   /**
    * Returns the name of the interceptor and the reason if the record is refused. `bytes` contains

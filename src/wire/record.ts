@@ -52,9 +52,9 @@ export function decodeBatchRecords(
 }
 
 /**
- * As `decodeBatchRecords`, but creates one record at a time: a small compressed batch may have more
- * records than fit into the heap. Throws DecodeError only when it reaches the damage.
- * `recordSection` is the result of `decompressRecordSection`, if the caller has it.
+ * Yields the records of a batch of any magic, one at a time, because a small compressed batch may
+ * have more records than fit into the heap. For magic 2, throws DecodeError only when it reaches a
+ * damaged record. `recordSection` is the result of `decompressRecordSection`, if the caller has it.
  */
 export function* iterateBatchRecords(
   batch: RecordBatch,

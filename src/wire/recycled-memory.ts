@@ -15,8 +15,8 @@
 const MIN_SIZE_LOG2 = 13;
 const MAX_SIZE_LOG2 = 24;
 /**
- * Limit for released memory. Above it, the garbage collector gets blocks of the least recently
- * requested size.
+ * The most released memory that is kept for reuse. Beyond it, blocks of the least recently
+ * requested size are left to the garbage collector.
  */
 const MAX_FREE_BYTES = 64 * 1024 * 1024;
 /**
@@ -25,9 +25,9 @@ const MAX_FREE_BYTES = 64 * 1024 * 1024;
 export const MIN_SHARED_VIEW_BYTES = 2048;
 
 /**
- * A request for at least this size may reuse a block of up to eight times the size. Smaller blocks
- * must fit exactly, since they may be in use for a long time (cached log ends). V8 also allocates
- * larger blocks as separate memory mappings.
+ * Blocks from 2^LARGE_SIZE_LOG2 bytes on count as large. A request for a large block may reuse one
+ * of up to eight times the size. Smaller requests get only their own size class, since they may
+ * hold the memory for a long time, as the cache of recent batches does.
  */
 const LARGE_SIZE_LOG2 = 18;
 const MAX_OVERSIZE_CLASSES = 3;
@@ -54,7 +54,7 @@ const blockByArrayBuffer = new WeakMap<ArrayBufferLike, PooledBlock>();
 
 interface SizeClass {
   readonly freeBlocks: PooledBlock[];
-  /** When this size was last requested, counted in requests for memory. */
+  /** The value of `requestCount` when this size was last requested. */
   lastRequestNumber: number;
 }
 
@@ -110,7 +110,10 @@ function allocateBlockMemory(sizeLog2: number): Buffer {
   }
 }
 
-/** Prefers larger blocks over new memory, which has to be paged in and garbage-collected. */
+/**
+ * Takes a released block of this size class, or a somewhat larger one for a large request. That is
+ * cheaper than new memory, which has to be paged in and garbage-collected.
+ */
 function takeFreeBlock(sizeClass: number): PooledBlock | undefined {
   const mustFitExactly = sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2;
   const maxSizeClass = mustFitExactly ? sizeClass : sizeClass + MAX_OVERSIZE_CLASSES;

@@ -70,16 +70,15 @@ export function extractErrorReason(errorMessage: string | null | undefined): str
     : `it needs the permission ${permission} on the cluster`;
 }
 
-/** Returns NONE for everything but a Refusal with a protocol error. */
+/** The Kafka error code of a Refusal that has one; NONE for any other error. */
 export function errorCodeOf(error: unknown): number {
   if (!(error instanceof Refusal)) return ErrorCode.NONE;
   return error.error?.errorCode ?? ErrorCode.NONE;
 }
 
 /**
- * The error that a broker has answered with. A broker that is unavailable or unknown has not
- * answered: the error code only tells whether to retry, and the message of the Refusal names the
- * cause.
+ * Returns the error that a broker has answered with. Undefined if no broker was reached: such a
+ * Refusal may have an error code, too, but that only tells whether to retry.
  */
 export function getBrokerResponseError(error: unknown): ProtocolError | undefined {
   if (!(error instanceof Refusal) || error.kind === 'unavailable') return undefined;

@@ -11,7 +11,10 @@ export const READ_COMMITTED = 1;
 
 /** The replica id of a client. */
 export const CONSUMER_REPLICA_ID = -1;
-/** With this replica id, brokers return the log end offset. */
+/**
+ * A replica id for tools. With it, ListOffsets returns the log end offset instead of the high
+ * watermark.
+ */
 export const DEBUGGING_REPLICA_ID = -2;
 
 /** The key types of FindCoordinator. */
@@ -37,6 +40,6 @@ export const NO_START_OFFSET = -1;
 
 /** The highest producer epoch. Coordinators reserve it for fencing. */
 export const MAX_PRODUCER_EPOCH = 0x7fff;
-/** The fewest iterations of SCRAM. */
+/** The lowest iteration count that a SCRAM credential may have. */
 export const MIN_SCRAM_ITERATIONS = 4096;
 export const METADATA_VERSION = 'metadata.version';

@@ -6,8 +6,8 @@
 export const ZERO_UUID = 'AAAAAAAAAAAAAAAAAAAAAA';
 
 /**
- * The last UUID that was read. Often the next one is the same, as in a million committed offsets of
- * one topic.
+ * A cache of the last decoded UUID. Often the next one is the same, as in a million committed
+ * offsets of one topic.
  */
 let lastDecodedUuid: {
   readonly words: readonly [number, number, number, number];
@@ -36,8 +36,8 @@ export function decodeUuid(buffer: Buffer, position = 0): string {
 }
 
 /**
- * Version 4, and without a leading hyphen, which command lines would read as an option. Never one
- * of the first hundred UUIDs, which Kafka reserves.
+ * A random UUID of version 4, in base64url. It has no leading hyphen, which command lines would
+ * read as an option, and is never one of the first hundred UUIDs, which Kafka reserves.
  */
 export function randomUuid(random: RandomByteSource): string {
   for (;;) {

@@ -18,15 +18,15 @@ import { writeUuid } from './uuid.ts';
 const MIN_ZERO_COPY_BYTES = 2048;
 const FIRST_BLOCK_BYTES = 128;
 /**
- * Strings up to this length are written character by character, which is faster than a call to
- * Node.js.
+ * Compact strings up to this length are written character by character if they are ASCII, which is
+ * faster than a call to Node.js.
  */
 const MAX_SHORT_STRING_LENGTH = 32;
 
 /** The value of a bytes field: one buffer, several, or a file range. */
 export type Bytes = Buffer | readonly Buffer[] | FileRange;
 
-/** Shared by all writers without finished chunks; stays empty. */
+/** The empty list that all writers without finished chunks share. Nothing is added to it. */
 const NO_CHUNKS: Chunk[] = [];
 
 export class Writer {
@@ -351,8 +351,8 @@ function byteLength(value: Bytes): number {
 }
 
 /**
- * A client's input can cause this error: each byte of invalid UTF-8 is read as a character that
- * takes three bytes when it is written again.
+ * Thrown for a string of more than 32767 bytes. A client's input can cause it: each byte of invalid
+ * UTF-8 is read as a character that takes three bytes when it is written again.
  */
 export class StringTooLong extends RangeError {}
 

@@ -16,19 +16,27 @@ declare const WebAssembly: {
 };
 
 const PAGE_BYTES = 64 * 1024;
-/** Enough for a megabyte of records in lz4 blocks of 4 MiB. */
+/**
+ * A decoder whose memory has grown beyond this is dropped after use. The size is enough for a
+ * megabyte of records in lz4 blocks of 4 MiB.
+ */
 const MAX_CACHED_MEMORY_BYTES = 8 * 1024 * 1024;
 /**
- * Limits each growth of a large decoder memory. The steps are this big because each costs at least
- * one garbage collection, while pages that are never written take no memory.
+ * A large decoder memory doubles when it grows, but by no more than this, unless more is needed.
+ * The steps are this big because each costs at least one garbage collection, while pages that are
+ * never written take no memory.
  */
 const MAX_GROWTH_BYTES = 256 * 1024 * 1024;
-/** Blocks are read and written in steps of eight bytes, which may go past their end. */
+/**
+ * Spare bytes after the input and the output. The decoders read and write several bytes at a time,
+ * and may go past the end.
+ */
 export const OVERRUN_PADDING_BYTES = 16;
 
 /**
- * `wasmBytes`: a WebAssembly module. The result is a view into its memory, and is copied unless it
- * is transient.
+ * Returns a function that runs `decompress` with an instance of the WebAssembly module `wasmBytes`,
+ * and reuses the instance. The output is copied out of the instance's memory, unless `isTransient`
+ * allows the next call to overwrite it.
  */
 export function createWasmDecoderRunner<T extends WasmDecoder>(
   wasmBytes: Buffer,

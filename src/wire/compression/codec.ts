@@ -36,8 +36,8 @@ export interface DecompressOptions {
 }
 
 /**
- * Must complete before `compress` is called with this codec. Otherwise zstd does not compress on
- * Node before 22.15.
+ * Loads the codec's compressor, if it needs loading. Await it before calling `compress`; otherwise
+ * zstd does not compress on Node before 22.15.
  */
 export async function prepareToCompress(codec: CompressionCodec): Promise<void> {
   if (codec === ZSTD) await loadZstd();

@@ -23,7 +23,7 @@ export function gunzip(data: Buffer, maxBytes: number): Buffer {
 
   let decompressed: Buffer;
   try {
-    // Node does not accept a limit of 0.
+    // The limit is at least 1, because Node does not accept 0.
     decompressed = loadNodeZlib().gunzipSync(data, {
       maxOutputLength: Math.max(1, maxBytes),
       chunkSize,

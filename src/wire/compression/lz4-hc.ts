@@ -32,16 +32,14 @@ const SUFFICIENT_MATCH_LENGTH = 64;
  */
 const MAX_CANDIDATES = 512;
 /**
- * Average budget per position. A candidate costs 1, plus 1 for every few compared bytes. Most data
- * stays far below it.
+ * The average search work that one position may use. Checking a candidate costs 1, plus 1 for every
+ * few compared bytes. Most data stays far below it.
  */
 const WORK_BUDGET_PER_POSITION = 64;
 const COMPARED_BYTES_PER_WORK_UNIT = 4;
 /** This many candidates are checked even when the budget is used up. */
 const MIN_CANDIDATES = 4;
-/**
- * The rarest four bytes of a match are searched only among its first bytes, up to this position.
- */
+/** How far into a match `findRarestSequenceOffset` looks for the rarest four bytes. */
 const RAREST_SEQUENCE_SEARCH_BYTES = 32;
 const HASH_BITS = 15;
 const HASH_FACTOR = 0x9e37_79b1;
@@ -55,17 +53,18 @@ const createWorkspace = () => ({
    */
   chainDistances: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
   /**
-   * For each position, the length of the longest match, later of the chosen match; 0 for a literal.
+   * For each position, the length of the longest match; after `chooseCheapestMatches`, that of the
+   * chosen match. 0 for a literal.
    */
   lengths: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
   distances: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
   /** For each position, the compressed size of the rest of the block. */
   costs: new Int32Array(HIGH_COMPRESSION_BLOCK_BYTES + 1),
-  /** Large enough for a block that does not compress. */
+  /** The output buffer, large enough for a block that does not compress. */
   compressed: Buffer.alloc(
     HIGH_COMPRESSION_BLOCK_BYTES + Math.ceil(HIGH_COMPRESSION_BLOCK_BYTES / 255) + 16,
   ),
-  /** Remaining budget, see WORK_BUDGET_PER_POSITION. */
+  /** The search work that is left. Each position adds WORK_BUDGET_PER_POSITION. */
   remainingWork: 0,
 });
 

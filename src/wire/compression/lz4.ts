@@ -45,10 +45,15 @@ const RESERVED_FLAGS = 0x03;
  */
 const FRAME_HEADER = Buffer.from('04224d18604082', 'hex');
 const BLOCK_BYTES = HIGH_COMPRESSION_BLOCK_BYTES;
-/** This level selects the fast compressor, although it is not the lowest level. */
+/**
+ * Kafka's default lz4 level. It selects the fast compressor, although it is not the lowest level.
+ */
 const DEFAULT_LEVEL = 9;
 
-/** The fastest level of our own compressor. */
+/**
+ * The level at which `lz4-hc.ts` replaces the fast native compressor if that is not installed. It
+ * is its fastest level.
+ */
 const FALLBACK_LEVEL = 1;
 
 const loadNativeLz4 = createNativeModuleLoader<NativeLz4>('lz4-napi', () => ({
@@ -138,7 +143,10 @@ interface Lz4Decoder extends WasmDecoder {
 /** `LZ4_BLOCK` is the WebAssembly module that is compiled from lz4-block.as.ts. */
 const withDecoder = createWasmDecoderRunner<Lz4Decoder>(LZ4_BLOCK);
 
-/** `canReuseOutputBuffer`: the result is valid only until the next call, which saves a copy. */
+/**
+ * Decompresses an lz4 frame. With `canReuseOutputBuffer`, the result is valid only until the next
+ * call, which saves a copy.
+ */
 export function decompressLz4(
   data: Buffer,
   maxBytes: number,
@@ -152,7 +160,10 @@ export function decompressLz4(
   );
 }
 
-/** The memory of the instance contains the current block, then the output of all blocks. */
+/**
+ * Decompresses the frame's blocks, and returns a view into the decoder's memory. That memory holds
+ * the current compressed block first, and the output of all blocks after it.
+ */
 function decompressBlocks(
   decoder: Lz4Decoder,
   frame: FrameHeader,

@@ -1,6 +1,11 @@
-/** Copies matches, for all codecs. AssemblyScript. */
+/**
+ * Copies a match (a repetition of earlier output) for the lz4 and zstd decoders. AssemblyScript.
+ */
 
-/** For longer matches that do not overlap, memory.copy is faster. */
+/**
+ * Matches longer than this are copied with memory.copy, which is then faster, unless they overlap
+ * their source.
+ */
 const LONG_MATCH_BYTES: usize = 64;
 
 /**

@@ -27,7 +27,7 @@ const loadNativeSnappy = createNativeModuleLoader<NativeSnappy>('snappy', (requi
 const FRAME_HEADER = Buffer.from('82534e41505059000000000100000001', 'hex');
 const MAGIC = FRAME_HEADER.subarray(0, 8);
 const BLOCK_BYTES = 32 * 1024;
-/** The longest copy element produces 64 bytes from three bytes. */
+/** The most that snappy data can expand: its densest element produces 64 bytes from three. */
 const MAX_COMPRESSION_RATIO = 22;
 
 export function compressSnappy(data: Buffer): Buffer {

@@ -20,7 +20,8 @@ export function resolveTargetCodec(
 }
 
 /**
- * Undefined if the topic sets no codec, or one without levels: then the codec's default applies.
+ * The topic's compression level. Undefined if the topic sets no codec, or one without levels: then
+ * the codec's default applies.
  */
 export function compressionLevelOf({
   compressionType,

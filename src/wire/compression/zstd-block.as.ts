@@ -82,7 +82,7 @@ let repeatOffset3: usize = 8;
 let literalsPosition: usize = 0;
 let literalsEnd: usize = 0;
 
-/** Memory from here on is free for the caller. */
+/** The start of the memory that the caller may use for input and output. */
 export const input: usize = __heap_base;
 /** Input position at which decompression failed. */
 export let position: usize = 0;
@@ -204,7 +204,10 @@ function readCompressedLiterals(
   return isValid ? compressedEnd : failAt(cursor);
 }
 
-/** Four streams with a quarter of the literals each, after the sizes of the first three. */
+/**
+ * Decodes `size` literals from four Huffman streams with a quarter each. The sizes of the first
+ * three streams come first.
+ */
 function decodeFourStreams(start: usize, end: usize, size: usize): bool {
   if (end - start < 10) return false;
   const quarterSize: usize = (size + 3) / 4;
@@ -238,7 +241,8 @@ function countStreamBits(start: usize, end: usize): isize {
 }
 
 /**
- * May read before the start of the stream. The caller notices from the number of remaining bits.
+ * Returns the bits from `bitPosition` on, the first one lowest. A negative position reads before
+ * the stream; callers detect that from their count of remaining bits.
  */
 function peekBits(stream: usize, bitPosition: isize): u64 {
   return load<u64>(stream + (bitPosition >> 3)) >> (bitPosition & 7);
@@ -312,8 +316,8 @@ function readHuffman(start: usize, end: usize): usize {
 }
 
 /**
- * Two states alternate until all bits are used. Returns the number of weights, or 0 when they are
- * damaged.
+ * Decodes the FSE-compressed weights of a Huffman code, with two states that alternate until all
+ * bits are used. Returns the number of weights, or 0 when they are damaged.
  */
 function decodeWeights(start: usize, end: usize): usize {
   const cursor = readCounts(start, end, weightTable);
@@ -348,7 +352,10 @@ function decodeWeights(start: usize, end: usize): usize {
   return 0;
 }
 
-/** The last symbol's weight completes the total to a power of two. */
+/**
+ * Builds `huffmanTable` from `count` weights; returns false if they are invalid. The last symbol's
+ * weight is not stored: it completes the total to a power of two.
+ */
 function buildHuffman(count: usize): bool {
   let total: u32 = 0;
   for (let i: usize = 0; i < count; i++) {
@@ -373,7 +380,7 @@ function buildHuffman(count: usize): bool {
       }
     }
 
-    // There is an even number of symbols with the longest code.
+    // A valid code has an even number of symbols with the longest code, and at least two.
     const longestCodeCount = (cursor - huffmanTable) >> 1;
     if (weight == 1 && (longestCodeCount < 2 || (longestCodeCount & 1) != 0)) return false;
   }
@@ -537,8 +544,9 @@ function copyLastLiterals(output: usize, limit: usize): usize {
 }
 
 /**
- * The bits of the offset come first, then those of match length and literal length. The bits for
- * the next states follow in reverse order.
+ * Decodes `count` sequences, and copies their literals and matches to `output`. Returns the end of
+ * the output, or 0 if they are damaged. Each sequence has the bits of its offset, match length and
+ * literal length, and then the bits for the next states in reverse order.
  */
 function decodeSequences(
   start: usize,
@@ -619,7 +627,10 @@ function decodeSequences(
   return 0;
 }
 
-/** Most runs are short, so the first 16 bytes are always copied. */
+/**
+ * Copies the next `count` literals. Most runs are short, so 16 bytes are copied even if `count` is
+ * less.
+ */
 function copyLiterals(output: usize, count: usize): void {
   store<u64>(output, load<u64>(literalsPosition));
   store<u64>(output + 8, load<u64>(literalsPosition + 8));
@@ -628,8 +639,9 @@ function copyLiterals(output: usize, count: usize): void {
 }
 
 /**
- * Values 1 to 3 repeat one of the last three offsets. If there are no literals since the last
- * match, the values are shifted by one, and 3 means the last offset minus one.
+ * Returns the distance of a match, and updates the last three distances. Values 1 to 3 repeat one
+ * of those. If there are no literals since the last match, the values are shifted by one, and 3
+ * means the last distance minus one.
  */
 function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
   if (offsetValue > 3) {
@@ -738,7 +750,7 @@ function initializeTables(): void {
   isInitialized = true;
 }
 
-// XXH64 with seed 0. Frames contain its lower half.
+// The content checksum: XXH64 with seed 0. Frames contain its lower 32 bits.
 
 const PRIME_1: u64 = 0x9e3779b185ebca87;
 const PRIME_2: u64 = 0xc2b2ae3d27d4eb4f;

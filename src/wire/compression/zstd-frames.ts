@@ -29,7 +29,7 @@ const RLE_BLOCK = 1;
 const COMPRESSED_BLOCK = 2;
 
 interface ZstdDecoder extends WasmDecoder {
-  /** Memory from here on is free for the caller. */
+  /** The start of the memory that the caller may use for input and output. */
   readonly input: { readonly value: number };
   beginFrame(): void;
   unpackBlock(
@@ -48,7 +48,10 @@ function throwDecodeError(message: string, position: number): never {
   throw new DecodeError(`zstd: ${message}`, position);
 }
 
-/** `canReuseOutputBuffer`: the result is valid only until the next call, which saves a copy. */
+/**
+ * Decompresses all zstd frames in `data`. With `canReuseOutputBuffer`, the result is valid only
+ * until the next call, which saves a copy.
+ */
 export const decompressZstd = (
   data: Buffer,
   maxBytes: number,
@@ -56,7 +59,10 @@ export const decompressZstd = (
 ): Buffer =>
   withDecoder((decoder) => decompressFrames(decoder, data, maxBytes), canReuseOutputBuffer);
 
-/** The memory of the instance contains the compressed data, then the output. */
+/**
+ * Decompresses all frames, and returns a view into the decoder's memory. That memory holds the
+ * compressed data first, and the output after it.
+ */
 function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number): Buffer {
   const inputStart = decoder.input.value;
   const outputStart = inputStart + data.length + OVERRUN_PADDING_BYTES;
@@ -81,7 +87,8 @@ function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number):
     const declaredBytes = header.contentBytes ?? 0;
     const remainingBytes = maxBytes - (outputPosition - outputStart);
 
-    // The smallest block that has contents takes four bytes.
+    // The most that `data` can expand to: a block takes at least four bytes, and yields at most
+    // MAX_BLOCK_BYTES.
     const maxPossibleBytes = (data.length / 4) * MAX_BLOCK_BYTES;
     if (declaredBytes > Math.max(remainingBytes, maxPossibleBytes)) {
       throwDecodeError(
@@ -231,7 +238,10 @@ function decompressBlocks(
   }
 }
 
-/** Returns the end of the frame. */
+/**
+ * Compares the checksum at `inputPosition` with that of the output in [start, end). Returns the
+ * position after the checksum, which is the end of the frame.
+ */
 function verifyContentChecksum(
   decoder: ZstdDecoder,
   data: Buffer,

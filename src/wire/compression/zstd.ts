@@ -40,12 +40,13 @@ export async function loadZstd(): Promise<void> {
 }
 
 /**
- * Undefined in test runners that cannot load ES modules, such as Jest on Node 20. Blocks then stay
- * uncompressed.
+ * Loads the WebAssembly compressor's package. Undefined in test runners that cannot load ES
+ * modules, such as Jest on Node 20. Blocks then stay uncompressed.
  */
 function tryRequireCompressorPackage(): CompressorPackage | undefined {
   try {
-    // Do not use `import()`: it is not available when the command runs from its compile cache.
+    // Do not use `import()`: it is not available when the `blumfeld` command runs from its cache of
+    // compiled code.
     return createRequire(import.meta.url)('@hpcc-js/wasm-zstd') as CompressorPackage;
   } catch (error) {
     if (isEsModuleLoadError(error)) return undefined;

@@ -8,7 +8,10 @@ export interface ConversionResult {
   readonly records: Buffer;
 }
 
-/** What differs between the older releases. */
+/**
+ * The rules of conversion that differ between the older Apache Kafka releases that the broker can
+ * imitate.
+ */
 export interface ConversionRules {
   /**
    * Whether a message set may have messages of both formats, or a compressed message besides
@@ -38,7 +41,7 @@ export const LATEST_CONVERSION_RULES: ConversionRules = {
 
 export const NO_RECORDS: Buffer = Buffer.alloc(0);
 
-/** Ends a conversion. */
+/** Thrown to end a conversion with an error code. `runConversion` turns it into the result. */
 export class Refused extends Error {
   readonly error: ErrorCode;
 

@@ -1,13 +1,15 @@
 /**
  * Converts records to magic 0 or 1, for the responses of Fetch 0 to 3. Loaded only by brokers that
- * act as an older release.
+ * act as an older release of Apache Kafka.
  *
  * - Headers are lost, and control batches are left out. Batches compressed with zstd cannot be
  *   converted.
- * - Plain records before the fetch offset are left out. Compressed batches are converted whole.
- * - From 2.0 on, the result has the size of the records before the conversion, or of the first
- *   converted batch if that is larger. Its last message may be torn. If the converted records are
- *   smaller, a message that is longer than the rest fills it up. Clients ignore both.
+ * - Uncompressed records before the fetch offset are left out. Compressed batches are converted
+ *   whole.
+ * - From Apache Kafka 2.0 on, the result has the size of the records before the conversion, or of
+ *   the first converted batch if that is larger. If the converted records are too long, the last
+ *   message is cut off. If they are too short, the start of an oversized message pads them. Clients
+ *   ignore such incomplete messages.
  *
  * Invariant: the input is not changed. Source: Apache Kafka 3.9's RecordsUtil.downConvert,
  * LazyDownConversionRecords and LazyDownConversionRecordsSend.
@@ -34,8 +36,8 @@ import {
 import { buildMessageSet } from './message-set-builder.ts';
 
 /**
- * Batches after the first are converted in groups of this size. If one cannot be converted, its
- * whole group is left out.
+ * Batches after the first are converted in groups of up to this size. If a batch cannot be
+ * converted, its group and all later ones are left out.
  */
 const CONVERSION_GROUP_BYTES = 128 * 1024;
 

@@ -40,7 +40,10 @@ const TIMESTAMP_BYTES = 8;
 const LENGTH_BYTES = 4;
 
 const LZ4_HEADER_CHECKSUM_POSITION = 6;
-/** The checksum of the frame's magic, flags and block size, instead of flags and block size. */
+/**
+ * The lz4 header checksum that clients of magic 0 expect. It wrongly covers the frame's magic
+ * number, too, and not only flags and block size.
+ */
 const WRONG_LZ4_HEADER_CHECKSUM = 0x1a;
 
 export function buildMessageSet({

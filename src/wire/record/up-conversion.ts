@@ -114,7 +114,10 @@ function parseOuterMessages(
   }
 }
 
-/** `outerMessage` is the compressed message that contains `message`, or the same message. */
+/**
+ * Checks an uncompressed message, and converts it to a record. `outerMessage` is the compressed
+ * message that contains `message`, or else `message` itself.
+ */
 function toRecordDraft(
   message: RecordBatch,
   outerMessage: RecordBatch,
@@ -162,7 +165,8 @@ function decodeCompressedMessage(
 
   const lastMessage = innerMessages.at(-1);
   if (lastMessage === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
-  // Some versions of librdkafka leave the wrapper's offset at 0.
+  // The wrapper's offset must not be below that of its last message. 0 is allowed, because some
+  // versions of librdkafka leave it at 0.
   const hasInvalidOffset = wrapper.baseOffset !== 0 && wrapper.baseOffset < lastMessage.baseOffset;
   if (wrapper.magic === 1 && hasInvalidOffset) throw new Refused(ErrorCode.INVALID_RECORD);
 
