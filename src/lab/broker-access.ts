@@ -1,4 +1,4 @@
-/** The parts of the broker that the laboratory uses. */
+/** The parts of the broker that the test functions (reset, snapshots, faults and so on) use. */
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { RemoteBrokerClient } from '../host/coordinators.ts';
@@ -35,11 +35,11 @@ export interface BrokerAccess extends MetricsSource {
    * contains them when the call returns.
    */
   createTopics(internalTopics: readonly InternalTopic[]): Promise<void>;
-  /** Writes the schemas of the broker's profile. Undefined if there are none. */
+  /** Registers the schemas from the profile (the file of `--like`). Undefined if there are none. */
   readonly writeProfileSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
   /**
-   * Set only with a profile. Lists the topics of `createTopics` that exist and still have their
-   * counts and configs.
+   * Set only with a profile (`--like FILE`). Lists the topics of `createTopics` that exist and
+   * still have the counts and configs with which they were created.
    */
   readonly listUnchangedTopics?: (() => readonly string[]) | undefined;
   /** Stops this broker, and starts it again after `pauseMs`. */

@@ -39,7 +39,9 @@ const ROUTINE_ERROR_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.TOPIC_ALREADY_EXISTS,
 ]);
 
-/** Errors of other APIs matter only if they belong to a group, a topic or a transactional id. */
+/**
+ * The APIs whose errors are remembered even if they belong to no group, topic or transactional id.
+ */
 const APIS_TRACKED_WITHOUT_RESOURCE: ReadonlySet<ApiName> = new Set([
   'initProducerId',
   'saslHandshake',
@@ -81,8 +83,8 @@ interface ErrorDetails extends ErrorLocation {
 }
 
 /**
- * Times are those of the monotonic clock. Of several partitions with the same error, an entry names
- * one.
+ * An error that a client got, with its repetitions. Times are those of the monotonic clock. If
+ * several partitions of a topic have the same error, the entry names one of them.
  */
 export interface ClientError extends ErrorDetails, ClientDescription {
   readonly count: number;
@@ -107,7 +109,10 @@ export interface ClosedConnection
   readonly hasUsedAdvertisedAddress: boolean;
 }
 
-/** A slice of a string keeps the whole string in memory, so the slice is copied. */
+/**
+ * Cuts a text to `MAX_TEXT_LENGTH`. The result is copied, because a slice of a string keeps the
+ * whole string in memory.
+ */
 export const truncateToLimitMemory = (text: string): string =>
   text.length > MAX_TEXT_LENGTH ? Buffer.from(text.slice(0, MAX_TEXT_LENGTH)).toString() : text;
 
@@ -164,7 +169,10 @@ export class ClientErrors {
     }
   }
 
-  /** The reader `header.body` has to be positioned at the start of the request's body. */
+  /**
+   * Remembers the errors in `response`, except routine ones. The reader `header.body` has to be
+   * positioned at the start of the request's body.
+   */
   recordResponse(
     header: ParsedRequestHeader,
     peer: Peer,

@@ -13,8 +13,8 @@ interface ConnectionActivity {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
   hasUsedAdvertisedAddress: boolean;
   /**
-   * The timestamp of the ListOffsets requests, which shows where a consumer has begun. NaN if they
-   * differ.
+   * The timestamp that the connection's ListOffsets requests have asked for, which shows whether a
+   * consumer began at the earliest or the latest offset. NaN if the requests differ.
    */
   listOffsetsTimestamp?: number | undefined;
   /** The ids of the group members that have sent heartbeats on this connection. */
@@ -45,7 +45,9 @@ const BOOTSTRAP_APIS: ReadonlySet<ApiName> = new Set([
   'pushTelemetry',
 ]);
 
-/** Clients can invent member ids, which must not fill the memory. */
+/**
+ * Limits the member ids that are kept for each connection, because clients can invent any number.
+ */
 const MAX_MEMBERS = 100;
 const MAX_MEMBER_ID_LENGTH = 500;
 

@@ -12,8 +12,8 @@ import type { Chunk } from '../world/files.ts';
 export type Struct = Readonly<Record<string, unknown>>;
 
 /**
- * Prefers the codec of the served API if it can also read responses: a broker that imitates an
- * older release has its own codecs for requests and responses.
+ * Returns the codec for the request's API. Prefers the one in `header.servedApi` if it can also
+ * read responses: a broker that imitates an older Kafka release has its own codecs.
  */
 const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
   'readResponse' in api ? (api as Api) : APIS[name];

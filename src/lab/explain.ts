@@ -35,7 +35,10 @@ export type { Question } from '../inspect/explain/question.ts';
 
 type SleepFunction = (ms: number) => Promise<void>;
 
-/** `requests`: the recorded requests of clients. */
+/**
+ * Answers `question` with its likely causes, including harm that the broker has observed in
+ * clients, such as skipped records. `requests`: the recorded requests of clients.
+ */
 export async function explain(
   question: Question,
   runningBroker: RunningBroker,
@@ -47,8 +50,9 @@ export async function explain(
 }
 
 /**
- * Like `explain`, but without the harm that was observed in clients. A failure report uses this
- * function, because it lists the harm itself, as it was when the test failed.
+ * Like `explain`, but without the harm that was observed in clients, such as lost writes or skipped
+ * records. A failure report uses this function, because it lists the harm itself, as it was when
+ * the test failed.
  */
 export async function diagnoseWithoutHarm(
   question: Question,
@@ -150,7 +154,10 @@ function createBrokerDiagnostics(
   };
 }
 
-/** For a topic, returns this broker, because every broker can explain topics. */
+/**
+ * Returns the id of the broker that coordinates the group or transactional id in question. For a
+ * topic, returns this broker's id, because every broker can explain topics.
+ */
 function findCoordinatorId(
   { group, transactionalId }: Question,
   { image, groups, transactions, nodeId }: BrokerServices,

@@ -44,8 +44,8 @@ export interface ReportOptions {
 }
 
 /**
- * The start of the client software with which the nodes of a cluster connect. Their version
- * follows.
+ * The prefix of the client software name with which the nodes of a cluster connect to each other.
+ * The rest of the name is their version.
  */
 const NODE_SOFTWARE_PREFIX = 'blumfeld ';
 
@@ -57,8 +57,8 @@ const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /**
- * `laboratories` belong to the running brokers. `clusterFaults` are the faults of their whole
- * cluster.
+ * Builds the report on a failed test for one broker or a cluster. `laboratories` has one entry for
+ * each running broker. `clusterFaults` are the faults that were injected into the whole cluster.
  */
 export async function buildBrokersReport(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
@@ -134,7 +134,8 @@ async function collectReportParts(
   const { explainMs } = options;
   const sinceMs = resolveSinceMs(options, laboratory);
 
-  // Collects the harms first, because clients go on during the explanation, which takes seconds.
+  // Collects the observed harm to clients (lost writes, skipped records and so on) first, because
+  // clients go on during the explanation, which takes seconds.
   const harmParts = collectHarmParts(laboratory, sinceMs);
   const recorder = await laboratory.requests();
   const recordedRequests = recorder.list();
@@ -182,15 +183,15 @@ async function collectReportParts(
 }
 
 /**
- * Ignores a start time that lies in the broker's future, because a virtual clock may be behind the
- * clock of the test.
+ * Returns the start of the test, or 0 if it lies in the broker's future. That can happen because a
+ * virtual clock may be behind the clock of the test.
  */
 const resolveSinceMs = ({ sinceMs = 0 }: ReportOptions, { services }: Laboratory): number =>
   sinceMs > services.clock.now() ? 0 : sinceMs;
 
 /**
- * Looks for risks in the requests of all brokers together, because a risk may show only in the
- * requests to several brokers.
+ * Looks for client behaviour that is risky in production. Examines the requests of all brokers
+ * together, because a risk may show only in the requests to several brokers.
  */
 async function collectRisks(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
@@ -221,8 +222,8 @@ function collectHarmParts({ running }: Laboratory, sinceMs: number): Partial<Rep
 
   return {
     observations: [observer.collectTest(sinceMs)],
-    // The races are rated without harms here. `mergeReportParts` rates them again with the harms of
-    // all brokers.
+    // A race is a request that met a delay of `--worst-case`. Its rating is provisional here:
+    // `mergeReportParts` rates it again with the harms of all brokers.
     races: races.map(({ timeMs, delay, clientId, cause, remedy }) => ({
       timeMs,
       delay,

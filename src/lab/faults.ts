@@ -42,14 +42,17 @@ export class Faults {
   readonly #layerStateByBroker = new Map<InterceptableBroker, FaultLayerState>();
   #nextId = 1;
 
-  /** `api` is Kafka's name of the API, such as `Produce`. */
+  /**
+   * Begins a fault for the requests of `api` that match `scope`. `api` is Kafka's name of the API,
+   * such as `Produce`.
+   */
   on(api: string, scope: FaultScope = {}): FaultPoint {
     return this.onEach(undefined, api, scope);
   }
 
   /**
-   * @internal Sets a part of a fault that several brokers have. `sharedCounter`: they count their
-   * requests together.
+   * @internal Like `on`, for this broker's copy of a fault that is set on several brokers. With
+   * `sharedCounter`, these brokers count the matching requests together.
    */
   onEach(
     sharedCounter: SharedCallCounter | undefined,
@@ -178,7 +181,10 @@ export class Faults {
     return fault;
   }
 
-  /** Installs the layers while a fault can still hit a request, and removes them afterwards. */
+  /**
+   * Installs the request interceptor in each broker while a fault can still hit a request, and
+   * removes it afterwards.
+   */
   #reconcileLayers(): void {
     const isNeeded = [...this.#faults].some(({ isOver }) => !isOver);
 

@@ -8,7 +8,10 @@ export interface RequestGate {
   open(): void;
 }
 
-/** Requests that `shouldBypass` selects are not held. */
+/**
+ * Creates a gate whose middleware holds requests until `open()`, except those that `shouldBypass`
+ * selects.
+ */
 export function createRequestGate(
   shouldBypass: (header: ParsedRequestHeader) => boolean,
 ): RequestGate {

@@ -1,5 +1,6 @@
 /**
- * Takes notes about clients, and runs the layers that tests add and remove while the broker runs.
+ * Wraps the broker's request handling: remembers the activity and errors of clients, and runs the
+ * layers (middleware, such as faults) that tests add and remove while the broker runs.
  */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';
@@ -14,7 +15,10 @@ import {
 } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 
-/** `hasInnerLayers`: whether a layer such as a fault may hold, change or answer requests. */
+/**
+ * Middleware around the dispatch of requests. `hasInnerLayers` tells an outermost layer whether
+ * other layers, such as faults, may hold, change or answer requests.
+ */
 export type InterceptionLayer = (next: Dispatch, hasInnerLayers: boolean) => Dispatch;
 
 /** The `isOutermost` argument of `intercept` for a layer that sees the same responses as clients. */

@@ -98,9 +98,9 @@ export class Laboratory {
   }
 
   /**
-   * Waits until this broker and the `otherLaboratories` of its cluster show all that clients have
-   * been told is done. Resolves with a warning if they do not. `topic`: the only topic that the
-   * caller reads.
+   * Waits until the work behind already confirmed requests, such as replication and transaction
+   * markers, is done on this broker and the `otherLaboratories` of its cluster. Resolves with a
+   * warning if some is unfinished. With `topic`, other non-internal topics are not awaited.
    */
   async settle(
     topic?: string,
@@ -171,8 +171,8 @@ export class Laboratory {
   }
 
   /**
-   * Counts the requests of a fault that all brokers of the cluster have. Brokers that pass the same
-   * name share one counter.
+   * Returns a counter for the requests that match a fault which is set on all brokers of the
+   * cluster. Brokers that pass the same name share one counter.
    */
   async sharedCount(name: string): Promise<SharedCallCounter> {
     const { createSharedCallCounter } = await import('./faults/shared-count.ts');
@@ -239,7 +239,7 @@ export class Laboratory {
     await this.#broker.restart({ pauseMs });
   }
 
-  /** Call this function after a restart of the broker. */
+  /** Makes the request recorder follow the restarted broker. Call it after each restart. */
   async restarted(): Promise<void> {
     const recorder = await this.#requestRecorder;
     recorder?.record(this.running);
@@ -268,7 +268,7 @@ export class Laboratory {
     return this.#nodeSnapshots;
   }
 
-  /** Forks that were started over HTTP. */
+  /** The running copies of this broker that were started over HTTP. */
   get forks(): Promise<Forks> {
     this.#forks ??= import('./snapshots/forks.ts').then(({ Forks: ForksClass }) => {
       const forks = new ForksClass(() => this.#broker.fork());
@@ -283,7 +283,10 @@ export class Laboratory {
     return this.#shutdownController.signal;
   }
 
-  /** Call this function before the broker stops. */
+  /**
+   * Aborts `shutdownSignal`, releases held requests and stops the forks. Call it before the broker
+   * stops.
+   */
   async close(): Promise<void> {
     this.#shutdownController.abort();
 
@@ -307,7 +310,10 @@ export class Laboratory {
   readonly pause = (ms: number): Promise<void> =>
     new Promise((resolve) => void this.#broker.machineClock.after(ms, resolve));
 
-  /** `decoder`, `messages`, `tail` and `waitFor` exist only for users of earlier releases. */
+  /**
+   * `decoder`, `messages`, `tail` and `waitFor` remain only for programs that were written for
+   * earlier Blumfeld releases.
+   */
   get decoder(): Promise<RecordDecoder> {
     return getRecordDecoder(this.inspectionSource);
   }
@@ -322,7 +328,7 @@ export class Laboratory {
     yield* tailTopic(this.inspectionSource, topic, () => this.settle(topic), options);
   }
 
-  /** `Met<C>` is the result once the condition is met, such as the awaited messages. */
+  /** Resolves once `condition` is met, with its result, such as the awaited messages. */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     const { waitFor } = await import('./waiting.ts');
     return waitFor(this.inspectionSource, condition, options);

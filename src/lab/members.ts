@@ -68,8 +68,9 @@ async function getGroupOrThrow(
 }
 
 /**
- * Removes restored members, whose clients no longer exist: the groups would wait for them. Resolves
- * when all groups are loaded and empty. The groups keep their committed offsets.
+ * Removes the members of all groups after a restore. Their clients no longer exist, and the groups
+ * would wait for them. Resolves when the groups are loaded and empty. They keep their committed
+ * offsets.
  */
 export async function removeAllGroupMembers(runningBroker: RunningBroker): Promise<void> {
   await waitForCoordinatorsToLoad(runningBroker);

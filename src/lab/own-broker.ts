@@ -60,7 +60,8 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
     sendToAnyBroker: sendRequest,
     sendToController: sendRequest,
     async sendToBroker<N extends ApiName>(brokerId: number, name: N, request: ApiRequest<N>) {
-      // For an unknown broker id, this broker returns the protocol error.
+      // An unknown broker id is treated like this broker's own, whose response then has the
+      // protocol's error code.
       if (brokerId === nodeId || !image.brokers.has(brokerId)) return sendRequest(name, request);
 
       const response = await sendToRemoteBroker(remoteBrokers, brokerId, name, request);
@@ -131,8 +132,8 @@ export function assertIsGroupCoordinator(
 }
 
 /**
- * Works like `createInProcessClient`, but sends each request to the broker that `findBroker`
- * returns at that time, by way of `wrapBroker`.
+ * Works like `createInProcessClient`, but calls `findBroker` for each request, so that the client
+ * follows restarts. Each broker is passed through `wrapBroker` before its first use.
  */
 export function createDelegatingClient(
   findBroker: () => LocalBroker,

@@ -1,4 +1,7 @@
-/** The names by which released programs call the methods of `broker.laboratory.kafka`. */
+/**
+ * The method names that `broker.laboratory.kafka` had in earlier Blumfeld releases, so that
+ * programs which use them keep working.
+ */
 import type { Kafka } from '../client/kafka.ts';
 
 export interface LegacyClientMethods {

@@ -30,7 +30,7 @@ export interface PendingWorkScope {
   readonly metadataOffset?: number | undefined;
   /** The running brokers. Default: all that the metadata names. */
   readonly brokerIds?: readonly number[] | undefined;
-  /** Leaves out the partitions of other topics, except internal ones. */
+  /** If set, the wait covers only this topic and the internal topics. */
   readonly topic?: string | undefined;
 }
 
@@ -38,7 +38,10 @@ export interface PendingWorkScope {
 export interface NodeWithPendingWork {
   readonly id: number;
   metadataOffset(): number | Promise<number>;
-  /** Resolves with one sentence for each piece of work that has not ended in time. */
+  /**
+   * Waits for the broker's pending work. Resolves with one sentence for each piece that has not
+   * ended in time.
+   */
   settle(scope: PendingWorkScope): Promise<readonly string[]>;
 }
 
@@ -58,8 +61,8 @@ const COMPLETING_TRANSACTIONS_FILTER = {
 };
 
 /**
- * Resolves with a warning if work is unfinished. The caller then reads what a client would get, and
- * passes the warning on.
+ * Waits for the pending work of all `nodes`. Resolves with a warning if some is unfinished; the
+ * caller then reads what a client would get, and passes the warning on.
  */
 export async function waitForPendingWorkOnAllNodes(
   nodes: readonly NodeWithPendingWork[],
@@ -112,6 +115,7 @@ export class PendingWorkWaiter implements NodeWithPendingWork {
   }
 
   /**
+   * Waits until this broker has applied the latest metadata, without the delays of `--worst-case`.
    * Call it after a test function has changed the metadata. Resolves with false if the broker lacks
    * the change.
    */
@@ -149,8 +153,8 @@ export class PendingWorkWaiter implements NodeWithPendingWork {
   }
 
   async #pollUntilDone(check: PendingWorkCheck, startMs: number): Promise<readonly string[]> {
-    // A check that times out is reported as a silent coordinator, which responds only when its log
-    // is replicated.
+    // The result of a check that does not return in time. It blames a coordinator, because a
+    // coordinator responds only when its log is replicated.
     const timeoutResult = [`a coordinator on broker ${this.id} does not respond`];
 
     const getRemainingMs = (pendingWork: readonly string[]): number => {

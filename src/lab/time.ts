@@ -1,11 +1,13 @@
 /**
- * Uses the broker's clock for the control interface, which reports an invalid duration as a
- * `Refusal`.
+ * Functions with which the HTTP control interface uses the broker's virtual clock. They report an
+ * invalid duration as a `Refusal`.
  */
 import type { AdvanceOptions, Advanced, VirtualClock } from '../world/virtual-clock.ts';
 import { Refusal } from '../wire/refusal.ts';
 
-/** Resolves with `Advanced`, the clock's report on the time that has passed. */
+/**
+ * Moves the clock forward by `duration`, and resolves with its report on the time that has passed.
+ */
 export const advanceVirtualClock = (
   clock: VirtualClock,
   duration: string | number,

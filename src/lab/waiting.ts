@@ -25,9 +25,12 @@ import type { Clock } from '../world/clock.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
 import { tryReadInspectionSource, type InspectionSource } from './sources/source.ts';
 
-/** Functions are polled, because no event reports when their result changes. */
+/**
+ * How often a condition that is a function is called, because no event reports when its result
+ * changes.
+ */
 const POLL_INTERVAL_MS = 10;
-/** After an abort, a function that hangs must not keep the wait from ending. */
+/** How long an aborted wait still waits for the caller's condition function, which may hang. */
 const ABORTED_FUNCTION_TIMEOUT_MS = 1000;
 const STILL_RUNNING: CheckResult = { actualState: 'it has not returned' };
 

@@ -88,7 +88,10 @@ export async function collectEndOffsets(
   return (await Promise.all(endOffsetPromises)).flat().concat(deferredEndOffsets);
 }
 
-/** `endOffsets` holds the results of `collectEndOffsets` from all brokers. */
+/**
+ * Deletes the records below `endOffsets` in the partitions that this broker leads, and moves its
+ * groups there. `endOffsets` holds the results of `collectEndOffsets` from all brokers.
+ */
 export async function clearRecordsUpToOffsets(
   broker: BrokerAccess,
   endOffsets: readonly PartitionEndOffset[],
@@ -147,7 +150,10 @@ async function deleteRecords(
   await waitForReplication(broker, partition, (done) => partition.onTrimmed(offset, done));
 }
 
-/** Returns false if the topic was deleted meanwhile, which leaves nothing to clear. */
+/**
+ * Waits until the partition calls the callback given to `registerCallback`, and throws on an error
+ * or a timeout. Returns false if the topic was deleted meanwhile, which leaves nothing to clear.
+ */
 async function waitForReplication(
   { machineClock }: BrokerAccess,
   { name }: Partition,

@@ -21,7 +21,7 @@ import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 
-/** By `toPartitionKey`. */
+/** The offset at which each partition was cleared, keyed by `toPartitionKey`. */
 type EndOffsetsByPartition = ReadonlyMap<
   string,
   { readonly topicId: string; readonly offset: number }
@@ -67,8 +67,9 @@ export function moveConsumersToClearedOffsets(
 }
 
 /**
- * `groups` lists all groups that have members, each with the partitions in which its offsets are
- * about to be advanced.
+ * Remembers which members may still be behind the cleared offsets, so that their next negative
+ * commit can be raised. `groups` lists the groups that have members, each with the partitions in
+ * which its offsets are about to be advanced.
  */
 export function trackLaggingMembers(
   { services }: RunningBroker,
@@ -96,7 +97,7 @@ export const getLastClearTimeMs = ({ services }: RunningBroker): number =>
 class LaggingConsumers {
   clearedAtMs = 0;
   readonly #runningBroker: RunningBroker;
-  /** By `toPartitionKey`. */
+  /** The fetches below the cleared offset of each partition, keyed by `toPartitionKey`. */
   readonly #outOfRangeFetchesByPartition = new Map<string, readonly OutOfRangeFetch[]>();
   #endOffsets: EndOffsetsByPartition = new Map();
   /**
@@ -157,8 +158,8 @@ class LaggingConsumers {
   }
 
   /**
-   * Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared
-   * one.
+   * Returns the offset at which the partition was last cleared; 0 for a partition that was not
+   * cleared, and for a new topic with the name of a cleared one.
    */
   getClearedOffset(topic: string, partition: number): number {
     const end = this.#endOffsets.get(toPartitionKey({ topic, partition }));
@@ -213,8 +214,9 @@ class LaggingConsumers {
   }
 
   /**
-   * Returns whether the client is out of range. Some clients fetch on one connection, and ask for
-   * offsets on another.
+   * Returns whether the client's last fetch of this partition was below the cleared offset, and
+   * starts its `OFFSET_RESET_WINDOW_MS`. Falls back to the client id, because some clients fetch on
+   * one connection, and ask for offsets on another.
    */
   #isRecovering(key: string, { clientId, connection }: OutOfRangeFetch): boolean {
     const { clock } = this.#runningBroker.services;

@@ -32,15 +32,18 @@ interface LaggingGroup {
  */
 const MAX_PENDING_OFFSETS = 1000;
 /**
- * Lower than `MAX_PENDING_OFFSETS`, because several partitions of `__consumer_offsets` write at
- * once.
+ * Limits the offsets of empty groups in one write to a partition of `__consumer_offsets`. Lower
+ * than `MAX_PENDING_OFFSETS`, because several of these partitions write at once.
  */
 const MAX_OFFSETS_PER_STEP = 250;
 
 const isEmpty = ({ state }: ListedGroup): boolean => state === 'Empty';
 const isShareGroup = ({ type }: ListedGroup): boolean => type === 'share';
 
-/** The keys of `endsByPartition` come from `toPartitionKey`. */
+/**
+ * Advances the offsets of this broker's groups to `endsByPartition`, whose keys come from
+ * `toPartitionKey`.
+ */
 export async function advanceAllGroups(
   runningBroker: RunningBroker,
   endsByPartition: ReadonlyMap<string, PartitionOffset>,
@@ -158,6 +161,7 @@ async function advanceEachGroup(
 }
 
 /**
+ * Returns the ends of the consumed partitions in which the group's offset is below the end.
  * Includes partitions without a committed offset, so that a consumer with auto.offset.reset=latest
  * misses no later record.
  */
@@ -211,7 +215,7 @@ async function advanceStartOffset(
   });
 
   const state = results[0]?.partitions[0];
-  // The state of a topic that has been deleted meanwhile is missing, too.
+  // The group has no start offset in this partition, or the topic has been deleted meanwhile.
   const isMissing =
     state?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
     (state?.errorCode === ErrorCode.NONE && state.startOffset < 0n);

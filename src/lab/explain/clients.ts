@@ -1,6 +1,7 @@
 /**
- * Turns the errors that the broker remembers into causes, for the clients that a question concerns.
- * Also finds quotas.
+ * Turns the errors that the broker has sent to clients into causes for `explain`, for the clients
+ * that concern the group, topic or transactional id in question. Also finds quotas that throttle a
+ * group's members.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -68,14 +69,17 @@ interface QuestionSubject extends Question {
   readonly formerMembers: readonly MembershipPeriod[];
 }
 
-/** A client that retries sends its next request within this time. */
+/**
+ * A retriable error counts as ongoing if it last occurred within this time, because a client that
+ * still retries would have got it again.
+ */
 const ONGOING_ERROR_WINDOW_MS = 10_000;
 /** An error that clients retry is a problem only if it lasts this long. */
 const MIN_PERSISTENT_ERROR_DURATION_MS = 2000;
 const MIN_PERSISTENT_ERROR_COUNT = 3;
-/** For this long, an error from which a client recovers with a loss counts as the cause. */
+/** How long an error in `RECOVERABLE_ERRORS` counts as a present cause after it last occurred. */
 const RECOVERABLE_ERROR_WINDOW_MS = 60_000;
-/** For this long, an error that stops a client counts as the cause. */
+/** How long an error that stops a client counts as a present cause after it last occurred. */
 const FATAL_ERROR_WINDOW_MS = 5 * 60_000;
 const MAX_ERROR_AGE_MS = 60 * 60_000;
 
@@ -222,7 +226,7 @@ export async function findClientErrorCauses(
   );
 }
 
-/** Errors that stop a client come first. */
+/** Returns 0 for an error that stops a client, and 1 for one that it retries or recovers from. */
 const getSeverityRank = (error: ClientError): number =>
   isTransientError(error) || RECOVERABLE_ERRORS.has(error.errorCode ?? ErrorCode.NONE) ? 1 : 0;
 
@@ -432,9 +436,9 @@ const isTopicMissing = ({ errorCode, api }: ClientError): boolean =>
     errorCode === ErrorCode.LEADER_NOT_AVAILABLE);
 
 /**
- * Whether an unknown client with an error for a topic may be the one in question. The topic has to
- * fit those of the group. If these are unknown, the error has to be one that keeps a client from
- * naming its group or transactional id.
+ * Whether an unidentified client with an error for a topic may be the one in question. The topic
+ * has to be one of the group's topics, or a misspelling of one. If the group's topics are unknown,
+ * the error has to be one that keeps a client from naming its group or transactional id.
  */
 function mayBeClientInQuestion(
   error: ClientError,
@@ -527,7 +531,10 @@ const isTransientError = ({
   errorCode !== ErrorCode.CORRUPT_MESSAGE &&
   (RETRIABLE_ERRORS.has(errorCode) || OTHER_RETRIED_ERRORS.has(errorCode));
 
-/** Returns undefined for an error that is overcome, or that healthy clients get, too. */
+/**
+ * Returns whether an error still affects its client ('present') or may be overcome ('past').
+ * Returns undefined for an error that is known to be overcome, or that healthy clients get, too.
+ */
 function classifyErrorRecency(
   error: ClientError,
   { wouldFailAgain }: ErrorDiagnosis,
@@ -624,8 +631,9 @@ function buildErrorCause(
     evidence: evidence.filter((sentence) => sentence !== undefined).join('. '),
     remedy,
     ...(action && { action }),
-    // `error` lets another cause, such as an evicted member, account for this error. It is omitted
-    // for the commits of a client that never was a member, which no eviction explains.
+    // With the error's name in `error`, this cause can be replaced by one that explains the error,
+    // such as an evicted member. The name is omitted for the commits of a client that never was a
+    // member, which no eviction explains.
     ...(error.closeReason === undefined && !isNonMemberCommitError(error) && { error: errorName }),
   };
 }

@@ -39,7 +39,10 @@ export function explainDenialsSince(
   );
 }
 
-/** Returns undefined if the client may not have noticed the denial. */
+/**
+ * Describes a denial with its evidence and remedy. Returns undefined if the client may not have
+ * noticed the denial.
+ */
 export const formatDenial = (
   denial: AuthorizationDenial,
   services: BrokerServices,
@@ -69,9 +72,10 @@ export function buildDenialReport(
 }
 
 /**
- * `nextOperation` is the operation that the client will need after DESCRIBE, and that includes
- * DESCRIBE. A report passes no `connectionFlags`, because its kafka-acls commands are meant for
- * production.
+ * Names the ACL that is missing or that denies, and the remedy. If DESCRIBE is missing, suggests
+ * `nextOperation` instead: the client will need it next, and it includes DESCRIBE.
+ * `connectionFlags` go into the kafka-acls commands; a report passes none, because its commands are
+ * meant for production.
  */
 export function explainDenial(
   denial: AuthorizationDenial,

@@ -25,7 +25,7 @@ export interface ErrorDiagnosis
   readonly wouldFailAgain?: boolean | undefined;
 }
 
-/** What the client of an error wants to do, if its request or the question tells. */
+/** Whether the client that got an error consumes or produces; undefined if that is unknown. */
 export type ClientRole = 'consumer' | 'producer' | undefined;
 
 export const GROUP_JOIN_APIS: ReadonlySet<ApiName | undefined> = new Set([
@@ -126,7 +126,10 @@ function diagnoseUnknownTopic(
   return replicationDiagnosis ?? { ...missingTopicCause, evidence, wouldFailAgain: true };
 }
 
-/** Older releases also report a topic without a leader while they create it. */
+/**
+ * LEADER_NOT_AVAILABLE without a partition is diagnosed as a missing topic, because older Kafka
+ * releases return this error while they create a topic.
+ */
 function diagnoseMissingLeader(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const { topic = '', partition } = error;
   if (partition === undefined) return diagnoseUnknownTopic(error, runningBroker);
@@ -230,7 +233,8 @@ const findErrorPartition = (
 ) => services.partitions.find(topic, partition);
 
 function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
-  // A Produce response has no field for the size. The reason has it, in Apache Kafka's wording.
+  // Takes the batch size from the text of the reason, which has Apache Kafka's wording, because a
+  // Produce response has no field for it.
   const bytes = Number(/ is (\d+) bytes/.exec(error.reason ?? '')?.[1]);
   const limit = findErrorPartition(error, runningBroker)?.log.config.maxMessageBytes;
   if (limit === undefined || Number.isNaN(bytes)) return {};
@@ -274,7 +278,8 @@ function diagnoseOffsetOutOfRange(
   runningBroker: RunningBroker,
 ): ErrorDiagnosis {
   const { topic = '', requestValues } = error;
-  // A test has emptied the topic with `clear`. Consumers recover without losing a record.
+  // The error counts as resolved if a test has emptied the topic with `clear`, because consumers
+  // recover from that without losing a record.
   if (sumClearedOffsets(runningBroker, topic) > 0) return RESOLVED_DIAGNOSIS;
 
   const partition = findErrorPartition(error, runningBroker);
@@ -306,7 +311,10 @@ function diagnoseNonMemberCommit({ groupId }: ClientError): ErrorDiagnosis {
   };
 }
 
-/** Puts the value of the request beside the setting that it has to match. */
+/**
+ * Returns evidence that quotes the refused value of the request, such as a timeout or an assignor,
+ * and for timeouts the broker's limits.
+ */
 function diagnoseSettingMismatch(
   { errorCode, api, requestValues }: ClientError,
   { services: { configs } }: RunningBroker,

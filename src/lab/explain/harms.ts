@@ -1,4 +1,7 @@
-/** Adds the harm that the brokers have seen to an explanation. */
+/**
+ * Adds harm that the brokers have observed in clients, such as lost writes or skipped records, to
+ * the causes that `explain` returns.
+ */
 import {
   type Cause,
   buildExplanation,
@@ -13,7 +16,7 @@ import { coversAllBrokers, judgeHarms } from '../harm/judge.ts';
 import type { HarmObservations } from '../harm/observations.ts';
 import { formatOrigin } from '../harm/text.ts';
 
-/** For this long, a harm counts as a cause. */
+/** A harm counts as a cause only if it occurred within this time before the question. */
 const MAX_HARM_AGE_MS = 5 * 60_000;
 
 /** The explanation of one broker. In a cluster, harm is added when all of them are merged. */
@@ -78,8 +81,9 @@ export function addHarmCause(
 }
 
 /**
- * Whether a harm tells more than the explanation does. The explanation already knows more about
- * errors that no delay of `--worst-case` has caused, and about the group's current members.
+ * Whether a harm is worth adding: if a delay of `--worst-case` caused it, or if it is a certain
+ * harm from skipped records or timing and the explanation has no certain reason. For other errors,
+ * and for the group's current members, the explanation already knows more.
  */
 function addsToExplanation(harm: Harm, explanation: Explanation): boolean {
   if (harm.kind === 'never-started' && hasNoCauseBeyondSummary(explanation)) return false;

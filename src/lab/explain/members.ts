@@ -43,7 +43,10 @@ interface WaitingPosition extends Omit<ConnectionPosition, 'refetchesSameRecords
   readonly key: string;
 }
 
-/** Apache Kafka's consumers fetch at least every 500 ms, and send heartbeats every 3 s. */
+/**
+ * The time between two checks of the observed fetches, at most `MAX_POLLS` of them. Apache Kafka's
+ * consumers fetch at least every 500 ms, and send heartbeats every 3 s.
+ */
 const POLL_INTERVAL_MS = 1000;
 const MAX_POLLS = 4;
 

@@ -46,7 +46,9 @@ interface Member extends PreResetGroupMember {
   readonly group: GroupDescription | undefined;
 }
 
-/** A problem from which a client does not recover. */
+/**
+ * Topics or state that the reset took from a client, and without which the client cannot recover.
+ */
 interface UnrecoverableLoss {
   readonly client: Client;
   readonly topics: readonly string[];
@@ -250,8 +252,8 @@ export async function attributeCausesToBrokerReset(
   if (topic !== undefined) {
     const isAboutTopic = ({ cause }: Cause): boolean =>
       [SYMPTOM_MESSAGES.missingTopic(topic), SYMPTOM_MESSAGES.emptyTopic(topic)].includes(cause);
-    // An empty topic is also explained by the loss of any group, because an application that has
-    // lost its input or its state writes nothing to its output topics.
+    // If the topic is empty, also blames what the reset took from any group, because an application
+    // that has lost its input or its state writes nothing to its output topics.
     const isEmpty = causes.some(({ cause }) => cause === SYMPTOM_MESSAGES.emptyTopic(topic));
     const relevantLosses = losses.filter(
       ({ topics, client }) => topics.includes(topic) || (isEmpty && client.groupId !== undefined),
@@ -392,7 +394,8 @@ async function describeResetEffects(
 
   const { reset, members, losses } = impact;
   const membershipsByClientId = groupBy(reset.members, ({ clientId }) => clientId);
-  // The set lists each client id's memberships once, although many connections may have that id.
+  // Uses a set so that the group memberships of a client id are listed once, although many
+  // connections may have that id.
   const clientLists = new Set<readonly Client[]>(
     reset.clients.map((client) => membershipsByClientId.get(client.clientId) ?? [client]),
   );
@@ -426,8 +429,9 @@ async function describeResetEffects(
 }
 
 /**
- * Merges the explanations of several brokers by taking the longest text. That is the text of the
- * group's coordinator, which knows the most.
+ * Merges the explanations of several brokers: takes the text and causes of the one with the longest
+ * text, and the `recoveries` of all. The longest text is usually that of the group's coordinator,
+ * which knows the most.
  */
 export function mergeResetExplanations(
   explanations: readonly ResetExplanation[],

@@ -1,6 +1,6 @@
 /**
- * Explains the groups and topics of a failed test until it has a cause. Works with any Kafka
- * cluster.
+ * Finds the likely cause of a failed test, by running `explain` on its groups and topics until one
+ * gives a cause. Works with any Kafka cluster.
  */
 import { listGroupSummaries } from '../../admin/groups.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -36,7 +36,10 @@ export const DEFAULT_EXPLAIN_TIMEOUT_MS = 2000;
 const GRACE_MS = 15_000;
 const MAX_TOPICS = 20;
 
-/** Never rejects. */
+/**
+ * Returns the best cause as a part of the report. Never rejects: an error or a timeout is returned
+ * in `gaps`.
+ */
 export function findLikelyCause(
   explainer: Explainer,
   explainMs = DEFAULT_EXPLAIN_TIMEOUT_MS,

@@ -1,4 +1,7 @@
-/** Rates each request that has met a delay of `--worst-case` by the harm that followed. */
+/**
+ * Rates each request that has met a delay of `--worst-case` by whether its client then suffered
+ * harm, such as a lost write or skipped records.
+ */
 import type { Harm } from '../harm/harm.ts';
 
 export interface RaceRating {
@@ -7,7 +10,10 @@ export interface RaceRating {
   readonly evidence: string;
 }
 
-/** `harms` must list the certain harms first, because the first match decides. */
+/**
+ * Rates a delayed request by the first of `harms` with the same delay and client id. `harms` must
+ * therefore list the certain harms first.
+ */
 export function rateRace(
   { delay, clientId }: { readonly delay: string; readonly clientId: string },
   harms: readonly Harm[],

@@ -29,17 +29,17 @@ export interface ReportParts {
   readonly faults: readonly { readonly text: string; readonly hits: number }[];
   readonly harms: readonly Harm[];
   /**
-   * Present only while the observations of other brokers are missing, so that a later merge can
-   * judge the harms again.
+   * The brokers' raw observations of their clients. Present only while those of other brokers are
+   * missing, so that a later merge can derive `harms` again.
    */
   readonly observations?: readonly HarmObservations[] | undefined;
   readonly races: readonly ReportedRace[];
   readonly errors: readonly { readonly timeMs: number; readonly text: string }[];
   /** What the ACLs have refused, each with the ACL that is missing or that denies. */
   readonly denials: readonly string[];
-  /** The cause with the lowest rank is the most likely one. */
+  /** The likely causes of the failure. The one with the lowest rank is the most likely. */
   readonly causes: readonly { readonly rank: number; readonly text: string }[];
-  /** What the requests show that may do harm in production. */
+  /** Client behaviour in the recorded requests that may cause trouble in production. */
   readonly risks: readonly string[];
   /**
    * The reasons why this report may be incomplete, printed under "This report may be incomplete:".
@@ -145,8 +145,8 @@ function computeRankLimit({
 }
 
 /**
- * Whether the report lists a harm. Other possible harms are left out, because the sections on the
- * last errors and the likely cause cover them.
+ * Whether the report lists a harm: it must be certain, or have a known origin, such as a delay or a
+ * broker setting. The sections on the last errors and the likely cause cover the others.
  */
 const isWorthPrinting = (harm: Harm): boolean => harm.isCertain || hasKnownOrigin(harm);
 

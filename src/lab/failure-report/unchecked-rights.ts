@@ -1,6 +1,6 @@
 /**
- * The warning that the ACLs of a profile's cluster do not apply. It is printed when the broker
- * starts, and in the report on a failed test.
+ * Returns a warning if this broker does not enforce the ACLs of the cluster that it imitates
+ * (`--like FILE`). It is printed when the broker starts, and in the report on a failed test.
  */
 import { UNCHECKED_RIGHTS_NOTE } from '../../profile/login-rights.ts';
 import type { Profile } from '../../profile/profile.ts';

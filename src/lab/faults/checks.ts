@@ -26,7 +26,10 @@ const createInvalidArgumentError = (message: string): Refusal => new Refusal('in
 const formatSuggestion = (suggestion: string | undefined): string =>
   suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
 
-/** Accepts any letter case. */
+/**
+ * Converts Kafka's name of an API, in any letter case, to its `ApiName`. Throws if brokers have no
+ * such API.
+ */
 export function parseApiName(api: string): ApiName {
   if (typeof api !== 'string') {
     throw createInvalidArgumentError(`name an API, such as 'Produce', not ${String(api)}`);
@@ -126,7 +129,10 @@ export function parseFaultError(
 /** With `pretend()`, the broker reports success but stores nothing. */
 const APIS_SUPPORTING_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 'txnOffsetCommit'];
 
-/** `isAfter`: the broker would process the request first. */
+/**
+ * Throws unless `pretend()` supports the API. Also throws if `isAfter`, with which the broker would
+ * store the request.
+ */
 export function validateFakeSuccessFault(name: ApiName, isAfter: boolean): void {
   const apis = APIS_SUPPORTING_PRETEND.map((apiName) => SERVER_APIS[apiName].name).join(', ');
   if (!APIS_SUPPORTING_PRETEND.includes(name)) {

@@ -25,8 +25,8 @@ import {
 } from './message-resources.ts';
 
 /**
- * For these APIs, errors apply only to single topics and partitions in the response, because
- * clients react to these errors.
+ * For these APIs, an injected error is set on each topic or partition of the response instead of on
+ * the whole response, because that is where clients react to it.
  */
 const APIS_WITH_PER_RESOURCE_ERRORS: ReadonlySet<ApiName> = new Set(['fetch', 'metadata']);
 
@@ -73,7 +73,10 @@ export function respondWithError(
   return respondWithPartialError(call, fault, { errorCode, resources, messageContext }, services);
 }
 
-/** Returns a successful response for the parts that were hit, and processes only the others. */
+/**
+ * Carries out `pretend()`: reports success for the parts of the request that the fault hit, and
+ * lets the broker process only the others.
+ */
 export async function respondWithFakeSuccess(
   { header, request, matchedResources, forward }: InterceptedCall,
   services: BrokerServices,
@@ -168,7 +171,8 @@ function selectResourcesToFail(
   const isForAllTopics = firstResource.topic === undefined && isAllTopicsRequest(request);
   if (isForAllTopics) return resources;
 
-  // A trial with an empty response shows whether this version has an error code for the resource.
+  // Tries to set the error in an empty response, to learn whether this version has an error field
+  // for the resource.
   const trialResponse = withResourceError(
     {},
     PLACES[name].response,
@@ -286,8 +290,8 @@ const buildErrorResponseBody = (
   buildErrorResponse(servedApi.name, request as never, errorCode, apiVersion) as unknown as Struct;
 
 /**
- * Throws for a Produce request with acks=0, which has no response, so that the connection is closed
- * instead.
+ * Encodes a response in which the whole request fails. Throws for a Produce request with acks=0,
+ * which has no response, so that the connection is closed instead.
  */
 function encodeErrorResponse(
   header: ParsedRequestHeader,

@@ -30,8 +30,8 @@ export interface FaultError {
 }
 
 /**
- * The effects without an argument. Each is a method of `FaultPoint`, whose comment the manual and
- * the libraries repeat.
+ * The effects without an argument. Each is a method of `FaultPoint`. The manual and the test
+ * libraries for other languages repeat the comments of these methods.
  */
 export const ARGUMENTLESS_EFFECTS = ['hold', 'pretend', 'disconnect', 'silence'] as const;
 
@@ -167,9 +167,14 @@ export interface ActiveFault extends Fault {
   readonly listeners: Set<(hit: FaultHit) => void>;
   /** Number of matching requests so far. */
   callCount: number;
-  /** Absent if the fault counts only the requests to this broker. */
+  /**
+   * Counts the matching requests of the whole cluster. Absent if the fault counts only those to
+   * this broker.
+   */
   readonly sharedCounter?: SharedCallCounter | undefined;
-  /** Requests for which this function returns false do not count. */
+  /**
+   * An additional filter. The fault neither hits nor counts requests for which it returns false.
+   */
   matches?: (request: Pick<FaultHit, 'clientId' | 'correlationId'>) => boolean;
 }
 

@@ -20,8 +20,9 @@ export function isClientIdOfOtherBroker(
 }
 
 /**
- * The client id alone does not decide, because a client may have a node's id, too. A broker also
- * names `blumfeld` as its software before it sends any request that a client could send.
+ * Whether another broker of the cluster sent the request. The client id alone does not decide,
+ * because a client may have a node's id, too. A broker also names `blumfeld` as its software before
+ * it sends any request that a client could send.
  */
 export function isRequestOfOtherBroker(
   header: ParsedRequestHeader,

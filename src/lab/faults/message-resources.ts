@@ -40,8 +40,9 @@ export interface MessageContext {
 }
 
 /**
- * Keeps the parts for which `shouldKeep` is true; undefined if none remain. A topic without
- * partitions is a part, too.
+ * Returns the message with only the resources (partitions, topics, groups and so on) for which
+ * `shouldKeep` is true; undefined if none remain. A topic without partitions counts as one
+ * resource.
  */
 export function filterMessageResources(
   message: Struct,
@@ -131,7 +132,10 @@ function resolveTopicNameAndId(
   };
 }
 
-/** Sets the error in the innermost struct with an error field; undefined if there is none. */
+/**
+ * Returns `response` with `errorCode` set for `resource`, in the innermost struct that has an error
+ * field. Returns undefined if there is no such struct.
+ */
 export function withResourceError(
   response: Struct,
   fieldDescriptors: readonly Place[],

@@ -13,7 +13,8 @@ import type { SharedCallCounter } from './fault.ts';
 export const FAULT_COUNTERS_FOLDER = '.faults';
 
 /**
- * `dataDir` is the directory of one broker. The directories of all brokers have the same parent.
+ * Creates the counter `name`, which all brokers of the cluster share. `dataDir` is the directory of
+ * one broker; the directories of all brokers have the same parent.
  */
 export function createSharedCallCounter(
   files: Files,

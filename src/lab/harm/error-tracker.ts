@@ -1,4 +1,7 @@
-/** Keeps each error until its client asks about the same resource again. */
+/**
+ * Finds errors after which a client gave up: keeps each error that a client got until that client
+ * asks about the same resource again.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
@@ -15,7 +18,7 @@ import type { LastError, ObservedPeriod } from './observations.ts';
 import type { ObservedRequest, TrackerContext } from './observed-request.ts';
 import { WorkBudget } from './work-budget.ts';
 
-/** The errors that a request retries, by key. */
+/** The earlier errors that a request retries, keyed by `buildResourceKey`. */
 export type RetriedErrors = ReadonlyMap<string, LastError>;
 
 const createErrorSet = (...resourceNames: ErrorName[]): ReadonlySet<string> =>
@@ -122,8 +125,8 @@ export class ErrorTracker {
   }
 
   /**
-   * Forgets and returns the errors that a request retries. Call it when the request arrives,
-   * because a client that waits for a response has not given up.
+   * Forgets and returns the earlier errors of which this request is a retry. Call it when the
+   * request arrives, because a client that waits for a response has not given up.
    */
   recordAttempt(request: ObservedRequest): RetriedErrors | undefined {
     const { isInCluster, services } = this.#context;
@@ -188,7 +191,7 @@ export class ErrorTracker {
   ): void {
     const { api, clientId, monotonicMs, header } = request;
     if (IGNORED_APIS.has(api) || request.annotations.errorSource === 'clear') return;
-    // Blumfeld's commands and fixtures print the errors that matter themselves.
+    // Skips Blumfeld's own commands and fixtures, which print the errors that matter themselves.
     if (isBlumfeldClient(clientId, request.connection.clientSoftwareName)) return;
 
     const { services } = this.#context;

@@ -1,4 +1,7 @@
-/** Notes where each connection begins to read a partition, and which records lie just before. */
+/**
+ * Notes the offset at which each connection begins to read a partition, and the recently written
+ * records that it skipped by starting at the end.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
@@ -60,7 +63,7 @@ const MAX_PARTITIONS_PER_CONNECTION = 1000;
 const MAX_LOOKUP_KEYS = 2000;
 /** Several lookups are kept for each key, because several consumers may have the same client id. */
 const MAX_LOOKUPS_PER_KEY = 8;
-/** A consumer retries a lookup, or fetches from its result, within this time. */
+/** How long a ListOffsets lookup is linked to a later retry, or to a fetch from its result. */
 const LOOKUP_VALIDITY_MS = 10_000;
 
 export class FetchTracker {
@@ -80,7 +83,10 @@ export class FetchTracker {
     { beganAtMs: number; monotonicMs: number; waits: ClientWait[] }
   >();
 
-  /** The connections of `previousTracker` are not taken for new consumers. */
+  /**
+   * Takes over the connection states of `previousTracker`, so that its connections are not mistaken
+   * for new consumers.
+   */
   constructor(context: TrackerContext, writes: WriteTracker, previousTracker?: FetchTracker) {
     this.#context = context;
     this.#writes = writes;
@@ -111,7 +117,10 @@ export class FetchTracker {
     }
   }
 
-  /** `offset` is undefined after an error. */
+  /**
+   * Records one partition's lookup of the end offset, with the recent batches before that offset.
+   * `offset` is undefined if the lookup failed.
+   */
   #recordEndLookup(
     request: ObservedRequest,
     topic: string,

@@ -1,10 +1,11 @@
 /**
- * Collects the observations from which `judge.ts` concludes harm. It sees each response as the
- * client gets it. Under load, it examines only samples of the successful Produce, Fetch and
- * OffsetCommit requests.
+ * Observes client requests, so that `judge.ts` can find harm to clients, such as lost writes or
+ * skipped records. It sees each response as the client gets it. Under load, it examines only
+ * samples of the successful Produce, Fetch and OffsetCommit requests.
  *
- * A reset ends a period. A single broker judges that period at once. A broker of a cluster keeps
- * its observations, up to a limit, because the other brokers' observations are missing.
+ * Observations are kept in periods, and a reset or clear ends a period. A single broker judges that
+ * period at once. A broker of a cluster keeps its observations, up to a limit, because the other
+ * brokers' observations are missing.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
@@ -72,7 +73,10 @@ export const findHarmObserver = ({ services }: RunningBroker): HarmObserver | un
   observerByLoggers.get(services.loggers);
 
 export class HarmObserver implements TrackerContext {
-  /** Rises when there may be new observations. */
+  /**
+   * Counts the examined requests and closed connections. A change tells callers that there may be
+   * new observations.
+   */
   requestCount = 0;
   #runningBroker: RunningBroker;
   readonly #clock: Clock;
@@ -149,7 +153,8 @@ export class HarmObserver implements TrackerContext {
     clientErrors.onErrorResponse = (header, peer, response) =>
       this.#observeSkippedFailure(header, peer, response);
 
-    // This hook also sees the records of test functions.
+    // Records writes with a hook on the partitions, which also sees the records that test functions
+    // append.
     services.partitions.trafficHooks.onClientAppend = (partition, records, result) =>
       this.#period.writes.recordAppend(partition, records, result);
 
@@ -326,8 +331,8 @@ export class HarmObserver implements TrackerContext {
   }
 
   /**
-   * Returns the observations since the latest reset or clear. Refusals are left out, because a
-   * failure report lists them anyway.
+   * Returns the observations since the latest reset or clear. Refusals, such as denials by ACLs,
+   * are left out, because a failure report lists them anyway.
    */
   collectTest(sinceMs: number): HarmObservations {
     const periods = this.#archive

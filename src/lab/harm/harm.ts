@@ -1,4 +1,7 @@
-/** What a report says about harm to clients, and how equal harms are counted together. */
+/**
+ * Describes harm that the broker has observed in a client, such as a lost write or skipped records,
+ * and counts equal harms together.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 
 /** The most important first. */
@@ -21,7 +24,7 @@ export interface Harm {
   /** False if the broker cannot see whether the application was affected. */
   readonly isCertain: boolean;
   readonly count: number;
-  /** By the broker's clock, in milliseconds since the Unix epoch. */
+  /** When the harm first occurred, by the broker's clock, in milliseconds since the Unix epoch. */
   readonly timeMs: number;
   readonly lastTimeMs: number;
   readonly clientIds: readonly string[];
@@ -94,8 +97,8 @@ export const isCausedByTiming = (harm: Harm): boolean =>
   harm.delays.length > 0 || (harm.setting !== undefined && isConsumerStartHarm(harm));
 
 /**
- * A harm on empty topics is minor outside a failed test, because many passing tests start a
- * consumer and close it at once.
+ * Whether a certain harm concerns only empty topics and happened outside a failed test. Such a harm
+ * is minor, because many passing tests start a consumer and close it at once.
  */
 export const isMinorHarm = ({ isCertain, hasOnlyEmptyTopics, isInFailedTest }: Harm): boolean =>
   isCertain && hasOnlyEmptyTopics === true && isInFailedTest !== true;

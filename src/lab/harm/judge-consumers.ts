@@ -43,7 +43,10 @@ interface SkippedPartition extends ConsumerStart {
   readonly batches: EndOffsetLookup['batches'];
 }
 
-/** `concurrentPeriods` holds `period` itself and the overlapping periods of all brokers. */
+/**
+ * Finds consumers that started at the end of a partition and so skipped records.
+ * `concurrentPeriods` holds `period` itself and the overlapping periods of all brokers.
+ */
 export function findSkippedRecords(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -325,8 +328,8 @@ export function findUnstartedConsumers(
 
   const endLookups = concurrentPeriods.flatMap(({ unusedEndLookups }) => unusedEndLookups);
 
-  // Shares the waits among a group's members, because a delay is recorded only for the first of the
-  // members that wait together.
+  // Shares the waits that a broker setting caused among a group's members, because such a wait is
+  // recorded only for the first of the members that wait together.
   return [...groupBy(unstartedMembers, ({ groupId }) => groupId).values()].flatMap((members) => {
     const sharedWaits = members
       .flatMap(({ waits }) => waits)

@@ -10,7 +10,10 @@ import { canStillBeStored } from './write-tracker.ts';
 
 const OUT_OF_ORDER = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
 
-/** `concurrentPeriods` holds `period` itself and the overlapping periods of all brokers. */
+/**
+ * Finds refused or dropped writes that no retry has stored. `concurrentPeriods` holds `period`
+ * itself and the overlapping periods of all brokers.
+ */
 export function findLostWrites(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
@@ -42,7 +45,8 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
   const { clientId, partitionName, error, lastError, isUnacknowledged } = write;
   const isOvertaken = lastError === OUT_OF_ORDER && error !== OUT_OF_ORDER;
   // If a retry got another error, the producer has got past the first one, so the last error is the
-  // cause and no delay is blamed. An overtaken batch keeps its first error.
+  // cause and no delay of `--worst-case` is blamed. A batch whose retries failed only because a
+  // later batch overtook it keeps its first error.
   const cause =
     isOvertaken || error === lastError
       ? write

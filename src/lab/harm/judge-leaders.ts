@@ -1,6 +1,7 @@
 /**
- * Finds consumers that read one topic from several leaders. In a cluster, the partitions' records
- * arrive separately even without a delay, and no single broker can see that.
+ * Finds consumers that read one topic from several leaders. Such a consumer gets the partitions'
+ * records in separate responses even without a delay of `--worst-case`, and no single broker can
+ * see that.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { SEPARATE_PARTITIONS_ADVICE } from '../worst-case/cluster-advice.ts';
@@ -29,8 +30,8 @@ export function findReadsFromSeveralLeaders(
   const missingReadsByReader = groupBy(listMissingReads(period, concurrentPeriods), buildReaderKey);
 
   return [...fetchesByReader.values()].flatMap(([fetch, ...otherFetches]) => {
-    // Only the leader of the reader's first fetch in the list reports the harm, so that it counts
-    // once.
+    // Reports the harm only for the period that contains the reader's first fetch in the list, so
+    // that it is not counted again for each broker.
     if (fetch?.leaderPeriod !== period) return [];
 
     const otherFetch = otherFetches.find(

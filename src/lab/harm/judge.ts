@@ -1,6 +1,7 @@
 /**
- * Concludes harm from the observations of one broker, or of all brokers of one cluster. What the
- * observations do not prove is at most possible.
+ * Finds harm to clients, such as lost writes or skipped records, in the observations of one broker,
+ * or of all brokers of one cluster. A harm that the observations do not prove is marked as not
+ * certain.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { DelayName } from '../worst-case/delays.ts';
@@ -26,7 +27,10 @@ export function coversAllBrokers(observations: readonly HarmObservations[]): boo
   return observations.every(({ brokerIds }) => brokerIds.every((id) => nodeIds.has(id)));
 }
 
-/** `isRelevant` selects harms before equal ones are counted together. */
+/**
+ * Returns the harms that `observations` show, the most important first. `isRelevant` filters them
+ * before equal ones are counted together.
+ */
 export function judgeHarms(
   observations: readonly HarmObservations[],
   isRelevant: (harm: Harm) => boolean = () => true,

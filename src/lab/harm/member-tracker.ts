@@ -39,7 +39,10 @@ interface Rebalance {
 }
 
 const REBALANCE_DELAY_SETTING = 'group.initial.rebalance.delay.ms';
-/** A client takes its next step within this time after a FindCoordinator request. */
+/**
+ * The longest pause after a FindCoordinator request that still counts as part of the same attempt
+ * to find and join a group.
+ */
 export const MAX_LOOKUP_PAUSE_MS = 3000;
 const FREQUENT_REBALANCE_COUNT = 4;
 const FREQUENT_REBALANCE_WINDOW_MS = 30_000;

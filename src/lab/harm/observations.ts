@@ -1,14 +1,14 @@
 /**
  * What one broker has seen of its clients, as plain JSON. A client that fails at one broker may go
- * on at another, so only the observations of all brokers together show harm.
+ * on at another, so only the observations of all brokers together show harm, such as a lost write.
  *
  * `monotonicMs`, like each field that ends in `AtMs`, orders the observations. It comes from the
  * machine's monotonic clock, which all processes share and tests do not move. `timeMs` is the
- * broker's time, for people.
+ * broker's time, which reports show.
  */
 import type { Harm, HarmFindings, HarmSubject } from './harm.ts';
 
-/** A time for which the broker has kept a client from going on. */
+/** A span of time in which a client had to wait for the broker. */
 export interface ClientWait {
   readonly startAtMs: number;
   readonly endAtMs: number;
@@ -48,7 +48,7 @@ export interface MemberStart {
   /** Whether an error or a fault has ended the member's latest attempt to join. */
   hasFailed: boolean;
   isRefusedByDelay?: boolean;
-  /** Undefined until the member's first assignment. */
+  /** The topics of the member's latest assignment; undefined until its first one. */
   assignedTopics?: readonly string[];
   /** Each partition that the member has ever been assigned, by partition name. */
   readonly partitions: Record<string, { readonly assignedAtMs: number; hasCommit?: boolean }>;
@@ -59,8 +59,8 @@ export interface MemberStart {
   rebalancesAtMs: readonly number[];
   readonly offsetResets: OffsetReset[];
   /**
-   * Whether the broker stopped tracking the member in the middle of a test, because there were too
-   * many observations.
+   * Whether the broker stopped tracking the member in the middle of a test, because it had too many
+   * observations. It is then unknown whether the member went on.
    */
   readonly isOutcomeUnknown?: boolean;
   leftAtMs?: number | undefined;
@@ -80,7 +80,7 @@ export interface StoredBatch {
   readonly recordCount: number;
 }
 
-/** A client has asked for the end of a partition. */
+/** A ListOffsets request of a client for the end offset of a partition, with its result. */
 export interface EndOffsetLookup {
   /** When the client first asked. Failed attempts count, too. */
   readonly beganAtMs: number;
@@ -107,7 +107,7 @@ export interface FirstFetch {
   readonly partitionName: string;
   readonly timeMs: number;
   readonly monotonicMs: number;
-  /** Set if the fetch begins at the end that the client has asked for. */
+  /** The client's lookup of the end offset, if the fetch begins at that offset. */
   readonly endLookup?: EndOffsetLookup | undefined;
 }
 
@@ -116,7 +116,9 @@ export interface FirstFetch {
  * either by reading or by an offset reset.
  */
 export interface RepeatedFetch extends FirstFetch {
-  /** The lookup's `batches` are only those from the previous fetch offset on. */
+  /**
+   * The lookup of that end offset. Its `batches` are only those from the previous fetch offset on.
+   */
   readonly endLookup: EndOffsetLookup;
   readonly previousAtMs: number;
   /**
@@ -125,14 +127,14 @@ export interface RepeatedFetch extends FirstFetch {
   readonly idleSinceAtMs: number | undefined;
 }
 
-/** A test for which the broker has written a report. */
+/** The time span of a test for which a failure report was requested. */
 export interface FailedTest {
   readonly startTimeMs: number;
   readonly endTimeMs: number;
   readonly endAtMs: number;
 }
 
-/** Why a request has failed. */
+/** The injected fault or the delay of `--worst-case` that made a request fail, if any. */
 export interface FailureOrigin {
   readonly worstCaseDelayName?: string | undefined;
   /** The sentence that describes how the request ran into the delay of `--worst-case`. */
@@ -168,7 +170,10 @@ export interface UnstoredWrite extends FailureOrigin {
 /** The hashes of the records that a topic has stored, by which a retry is recognised. */
 export interface StoredRecords {
   readonly topic: string;
-  /** The time of the latest write whose records have no hashes in `batches`. */
+  /**
+   * The time of the latest write that could not be compared by hashes. Such a write may have been
+   * the retry of any earlier unstored write.
+   */
   unhashedWriteAtMs: number;
   readonly batches: { readonly monotonicMs: number; readonly recordHashes: readonly number[] }[];
 }
@@ -200,7 +205,9 @@ export interface LastError extends FailureOrigin, HarmSubject {
   readonly hasTopic?: boolean;
 }
 
-/** The observations between two resets. */
+/**
+ * The observations from one reset or clear to the next. Too many observations also end a period.
+ */
 export interface ObservedPeriod {
   readonly startAtMs: number;
   readonly endAtMs: number;
@@ -214,14 +221,17 @@ export interface ObservedPeriod {
   readonly deletedTopics: readonly string[];
   /** Those topics of `members` and `lastErrors` that are known to have no records at the end. */
   readonly emptyTopics: readonly string[];
-  /** Only for the report on a whole run. */
+  /** The tests that failed in this period. Set only for the report on a whole run. */
   readonly failedTests?: readonly FailedTest[];
-  /** What was not checked. */
+  /** Sentences that tell the user what was not checked. */
   readonly gaps: readonly string[];
   readonly unstoredWrites: readonly UnstoredWrite[];
   readonly storedRecords: readonly StoredRecords[];
   readonly lastErrors: readonly LastError[];
-  /** The latest request of each client on each resource. */
+  /**
+   * For each key of a client, API and resource: the time of the latest request. It shows whether an
+   * error from another broker was retried here.
+   */
   readonly attempts: readonly (readonly [key: string, monotonicMs: number])[];
   /** The harms that this broker can conclude without the observations of other brokers. */
   readonly harms: readonly Harm[];
@@ -234,11 +244,13 @@ export interface HarmObservations {
   readonly worstCase: string | undefined;
   /** Harms before this time, by the broker's clock, are not reported. */
   readonly sinceMs: number;
-  /** When the observer began. A node of a cluster gets a new observer at each start. */
+  /**
+   * When the broker began to observe its clients. A node of a cluster begins anew at each start.
+   */
   readonly startedAtMs: number;
   /** The broker has dropped its observations from before this time. */
   readonly completeFromAtMs: number;
   readonly periods: readonly ObservedPeriod[];
-  /** What was concluded from observations that are no longer kept. */
+  /** The harms that were found in older observations, before these were dropped. */
   readonly earlierFindings: HarmFindings;
 }

@@ -1,4 +1,7 @@
-/** The request and the context that the harm observer passes to its trackers. */
+/**
+ * The request and the context that `HarmObserver` passes to its trackers, which look for lost
+ * writes, skipped records and other harm to clients.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
 import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
@@ -13,9 +16,14 @@ export interface TrackerContext {
   /** The broker's current services. A restart replaces them. */
   readonly services: BrokerServices;
   readonly isInCluster: boolean;
-  /** Whether another broker may delay the markers of transactions. */
+  /**
+   * Whether this broker is in a cluster in which `--worst-case` delays the markers of transactions.
+   */
   readonly hasLateRemoteMarkers: boolean;
-  /** Each call returns a later time. */
+  /**
+   * Returns the machine's monotonic time, increased if necessary so that no two calls return the
+   * same.
+   */
   readMonotonicMs(): number;
 }
 
@@ -79,8 +87,8 @@ export class ObservedRequest {
   }
 
   /**
-   * Do not call this for a response with records, whose chunks may be ranges of files instead of
-   * buffers.
+   * Decodes the response. Not for a response with records, whose chunks may be ranges of files
+   * instead of buffers.
    */
   decodeResponse<N extends ApiName>(): ApiTypes[N]['response'] {
     const bytes = Buffer.concat((this.responseChunks ?? []) as readonly Buffer[]);
@@ -109,7 +117,10 @@ export class ObservedRequest {
   }
 }
 
-/** Keeps one wait for each delay or setting, however often a client retries. */
+/**
+ * Adds `wait` to `waits` if a delay of `--worst-case` or a setting caused it. If that cause already
+ * has a wait, extends that one instead, so that retries do not grow the list.
+ */
 export function addWait(waits: ClientWait[], wait: ClientWait): void {
   if (wait.worstCaseDelayName === undefined && wait.setting === undefined) return;
 

@@ -1,4 +1,7 @@
-/** Passes the requests between two resets to the trackers that need them. */
+/**
+ * Observes the client requests of one period, which usually lasts from one reset to the next.
+ * Passes each request to the trackers of writes, members, fetches and errors.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import type { ClientConnection } from '../broker-access.ts';
@@ -18,11 +21,11 @@ import type { FailedTest, ObservedPeriod } from './observations.ts';
 import type { ObservedRequest, ResponseListener, TrackerContext } from './observed-request.ts';
 import { canStillBeStored, WriteTracker } from './write-tracker.ts';
 
-/** No client waits longer before a retry. */
+/** The longest time that a client is assumed to wait before a retry. */
 const MAX_BACKOFF_MS = 30_000;
 /**
- * A response that these delays hold back is not reported by itself, because the start of the
- * consumer shows whether they have done harm.
+ * The delays of `--worst-case` whose late responses are not reported as a possible harm. The checks
+ * of the consumer's start show whether they have done harm.
  */
 const MEMBER_DELAYS: ReadonlySet<string> = new Set(['rebalance', 'offsets']);
 
@@ -37,8 +40,8 @@ export class PeriodTracker {
   readonly #startAtMs: number;
 
   /**
-   * `previousTracker` is set if the period begins without a reset, so that its consumers are not
-   * taken for new ones.
+   * `previousTracker` is set if the period begins without a reset. Its fetching connections are
+   * then taken over, so that they are not mistaken for new consumers.
    */
   constructor(context: TrackerContext, previousTracker?: PeriodTracker) {
     this.#context = context;

@@ -1,4 +1,7 @@
-/** What ACLs, limits and logins have refused, from the errors that every broker remembers. */
+/**
+ * Lists what ACLs, limits and logins have refused as `Harm` entries for reports. The source is
+ * `clientErrors`, which every broker keeps.
+ */
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import { ResourceType } from '../../wire/acl.ts';
 import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
@@ -89,6 +92,9 @@ function listLimitRefusals({ clientErrors, services: { clock } }: RunningBroker)
   });
 }
 
-/** Continues a sentence with the broker's own message. */
+/**
+ * Returns the broker's error message as a suffix for a sentence, such as `: too large`; empty
+ * without one.
+ */
 export const formatReason = (reason: string | undefined): string =>
   reason === undefined ? '' : `: ${reason.replace(/[.?]$/, '')}`;

@@ -1,4 +1,7 @@
-/** What a user can type to avoid a harm. */
+/**
+ * Advice for users on harm that the broker saw in their clients, such as a consumer that started
+ * too late.
+ */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import { type Harm, isConsumerStartHarm } from './harm.ts';

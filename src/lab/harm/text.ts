@@ -1,4 +1,4 @@
-/** The harms as text for a terminal. */
+/** Formats the harm that the broker saw in clients, such as lost writes, as text for a terminal. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -76,8 +76,8 @@ function formatTime(timeMs: number): string {
 }
 
 function formatHeadline({ kind, timeMs, delays, cause, count }: Harm): string {
-  // Harms with a number of records say "similar case" instead of "times", because the other cases
-  // may have other numbers.
+  // Says "similar case" instead of "times" if the headline states a number of records, because the
+  // other cases may have other numbers.
   const countText =
     kind === 'skipped-records' || kind === 'lost-write'
       ? `and ${formatCountWithNoun(count - 1, 'similar case')}`

@@ -1,8 +1,11 @@
-/** Selects the requests of one API and connection that the observer examines. */
+/**
+ * Selects which requests of one API and connection `HarmObserver` examines. The busier the
+ * connection, the more requests are skipped.
+ */
 
 /**
- * The first requests are all examined, because a consumer may need this many to fetch from all its
- * new partitions.
+ * This many requests at the start of an epoch are all examined, because a consumer may need them to
+ * fetch from all its new partitions.
  */
 const START_REQUEST_COUNT = 16;
 const MAX_SKIPPED_REQUESTS = 511;
@@ -21,8 +24,8 @@ export class TrafficSampler {
   }
 
   /**
-   * Whether the next request may be skipped. The first request of a new `epoch` never is, because a
-   * client may be starting or retrying.
+   * Whether the next request may be skipped. The first request of a new `epoch` never is: the
+   * caller raises `epoch` when a client may be starting or retrying.
    */
   trySkip(epoch: number): boolean {
     return epoch === this.#samplingEpoch && this.#remainingSkipCount-- > 0;

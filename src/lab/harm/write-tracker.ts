@@ -17,7 +17,7 @@ import { WorkBudget } from './work-budget.ts';
 
 export interface RecentBatch extends StoredBatch {
   readonly crc: number;
-  /** Set for a batch of a transaction. */
+  /** The producer id, if the batch belongs to a transaction. */
   readonly producerId: number | undefined;
 }
 
@@ -25,11 +25,14 @@ export const MAX_RECENT_BATCHES = 16;
 const MAX_HASHED_BATCH_BYTES = 2 * 1024 * 1024;
 const MAX_HASHED_BATCH_RECORDS = 2000;
 const MAX_UNSTORED_WRITES_PER_TOPIC = 100;
-/** Reading a record costs about as much as hashing this many bytes. */
+/**
+ * The fixed charge to the hashing budget for each record. Reading a record costs about as much as
+ * hashing this many bytes.
+ */
 const RECORD_COST_BYTES = 2000;
 const BUDGET_BYTES = 8_000_000;
 const BUDGET_BYTES_PER_SECOND = 200_000;
-/** This many hashes count as one observation, because they take about as much memory. */
+/** This many hashes add 1 to `observationCount`, which limits the memory of the tracker. */
 const HASHES_PER_OBSERVATION = 20;
 const MAX_HASHED_BATCHES_PER_TOPIC = 100;
 
@@ -45,7 +48,7 @@ export class WriteTracker {
   hasOmittedWrites = false;
   readonly #context: TrackerContext;
   readonly #recentBatchesByPartition = new WeakMap<object, RecentBatch[]>();
-  /** By topic, and then by the checksum of the batch. */
+  /** The batches that were received but not stored, by topic and then by checksum. */
   readonly #unstoredWrites = new Map<string, Map<number, UnstoredWrite>>();
   readonly #storedRecordsByTopic = new Map<string, StoredRecords>();
   readonly #writtenTopics = new Set<string>();

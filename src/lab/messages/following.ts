@@ -23,7 +23,10 @@ import {
   type InspectionSource,
 } from '../sources/source.ts';
 
-/** Grants amounts below an equal share in full, and shares the rest equally. */
+/**
+ * Divides `maxTotal` among `requestedAmounts`: grants amounts below an equal share in full, and
+ * shares the rest equally.
+ */
 export function allocateFairShares(
   requestedAmounts: readonly number[],
   maxTotal: number,
@@ -47,7 +50,7 @@ export function allocateFairShares(
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 export interface TailBatchPart {
-  /** Only with `shouldGroupByLeader`. */
+  /** The leader of this part's partitions. Set only with `shouldGroupByLeader`. */
   readonly leaderId: number | undefined;
   readonly records: RecordEntry[];
   skippedCount: number;
@@ -67,8 +70,8 @@ export interface TailRecordsOptions {
   /** The first offset in each partition that exists at the start. Default: only new records. */
   readonly from?: number | undefined;
   /**
-   * Without `from`, the records from this offset of a partition on count as new, even if they are
-   * already readable.
+   * Without `from`, the tail of a partition begins at its readable end, but at most at the offset
+   * that this function returns.
    */
   readonly getMaxStartOffset?: (index: number) => number;
   readonly isolation?: Isolation | undefined;
@@ -177,17 +180,17 @@ interface ReadPosition {
   readonly offset: number;
   /** The latest leader epoch whose log is known to contain the records that were read. */
   readonly leaderEpoch: number;
-  /** The caller's `from`. A truncation does not move the position below it. */
+  /** The lowest offset to which a truncation may move the position: the caller's `from`, or 0. */
   readonly minOffset: number;
 }
 
 interface Cursor {
   readonly topic: ReadableTopic;
-  /** The topic at the start, until it is replaced. */
+  /** The topic as it was when the tail began; undefined once it has been replaced. */
   readonly initialTopic: ReadableTopic | undefined;
   /**
-   * The highest reset number so far. A source may report a lower one while the brokers that know of
-   * the reset are unavailable.
+   * The highest `resetNumber` that the topic has had; a rise means that a reset or restore replaced
+   * it. A source may report a lower one while the brokers that know of the reset are unavailable.
    */
   readonly resetNumber: number;
   /**
@@ -358,7 +361,8 @@ async function readNextBatch(
     for (const [index, range] of unreadRanges.entries()) {
       if (batchBytes >= MAX_BATCH_BYTES) break;
       const position = await readRange(range, shares[index] ?? 0, part);
-      // Moves the partition to the end, so that it does not starve the others.
+      // If the batch is full, moves the partition to the end of the map, so that the next batch
+      // reads the others first.
       if (batchBytes >= MAX_BATCH_BYTES) cursor.positionsByPartition.delete(range.partition.index);
       cursor.positionsByPartition.set(range.partition.index, position);
     }
@@ -374,8 +378,8 @@ async function readNextBatch(
 }
 
 /**
- * Ends without an error if the partition has lost its leadership, because a reset may delete it
- * while it is being read.
+ * Yields `records`, and ends without an error if the read fails after the partition has lost its
+ * leadership. A reset may delete it while it is being read.
  */
 async function* readWhileLeader(
   partition: ReadablePartition,

@@ -4,9 +4,9 @@ import type { InspectionSource } from '../sources/source.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 /**
- * While clients are busy, a search gets this share of the event loop. Its whole cost is higher,
- * because it also reads files and leaves garbage. `compat/console` measures it. A short slice
- * hardly delays a request.
+ * While clients are busy, the read runs for `BUSY_SLICE_MS` at a time, which hardly delays a
+ * request, and gets `EVENT_LOOP_SHARE` of the event loop. Its whole cost is higher, because it also
+ * reads files and leaves garbage. `compat/console` measures it.
  */
 const BUSY_SLICE_MS = 2;
 const EVENT_LOOP_SHARE = 0.02;

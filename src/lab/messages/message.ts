@@ -16,7 +16,10 @@ export interface Message {
   readonly value: string | null;
   /** If a header occurs several times, its value is a list. */
   readonly headers: Readonly<Record<string, string | null | readonly (string | null)[]>>;
-  /** With the option `decoded`, and only if the key or value has a schema. */
+  /**
+   * The key and value as JSON. Present only with the option `decoded`, and if one of them has a
+   * schema.
+   */
   readonly decoded?: DecodedRecord;
   /**
    * The exact bytes. These three properties are not enumerable, so that comparisons of messages

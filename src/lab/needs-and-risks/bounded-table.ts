@@ -1,6 +1,6 @@
 /**
- * A table of limited size for the notes of a review, so that names that clients invent cannot fill
- * the memory.
+ * A table of limited size for what the broker notes about the ACLs and risks of clients, so that
+ * names that clients invent cannot fill the memory.
  */
 
 const MAX_ROWS = 5000;
@@ -29,7 +29,10 @@ export class BoundedTable<Row> {
     return this.#rowsByKey.get(JSON.stringify(key));
   }
 
-  /** If there is no room for `newRow`, it is returned without being stored. */
+  /**
+   * Returns the row with this key, or else stores and returns `newRow`. If there is no room,
+   * `newRow` is returned without being stored.
+   */
   getOrAdd(key: RowKey, newRow: Row): Row {
     const keyText = JSON.stringify(key);
     const existingRow = this.#rowsByKey.get(keyText);

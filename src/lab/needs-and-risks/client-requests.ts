@@ -1,4 +1,7 @@
-/** What `blumfeld check` has to know of the requests of clients, apart from their rights. */
+/**
+ * Collects what `blumfeld check` needs besides ACLs: the APIs that clients used, the topics that
+ * they created, and the API versions that the broker refused.
+ */
 import type { Request } from '../../api/context.ts';
 import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../../wire/header.ts';
 import { BoundedTable } from './bounded-table.ts';
@@ -7,7 +10,7 @@ import { toClientIdPattern } from './stable-names.ts';
 /** A topic as its creator has asked for it. */
 export interface RequestedTopic {
   readonly name: string;
-  /** -1 stands for `num.partitions`. */
+  /** The number of partitions; -1 stands for the broker's `num.partitions`. */
   readonly partitions: number;
   readonly configs: Readonly<Record<string, string>>;
 }
@@ -26,7 +29,10 @@ export interface ClientRequestNotes {
   readonly apis: readonly string[];
   readonly requestedTopics: readonly RequestedTopic[];
   readonly refusedVersions: readonly RefusedVersion[];
-  /** The clients that have asked for the list of all topics. Releases before 1.5 leave it out. */
+  /**
+   * The clients that have asked for the list of all topics. Absent in notes from Blumfeld before
+   * 1.5.
+   */
   readonly listingClientIds?: readonly string[];
 }
 
@@ -36,7 +42,10 @@ export class ClientRequestTracker {
   readonly #refusedVersions = new BoundedTable<RefusedVersion>();
   readonly #listingClientIds = new BoundedTable<string>();
 
-  /** Returns whether the broker serves the version of the request. */
+  /**
+   * Notes the request's API, and its version if the broker refuses that. Returns whether the broker
+   * supports the version.
+   */
   trackHeader({ servedApi, apiVersion: version, clientId }: ParsedRequestHeader): boolean {
     const { api, minVersion, maxVersion } = servedApi;
     this.#apis.add(api.name);

@@ -1,4 +1,4 @@
-/** Collects the ACLs that clients need, and leaves out those that others include. */
+/** Collects the ACLs that clients need, and leaves out those that a wider one implies. */
 import type { Permission } from '../../api/access/required-permissions.ts';
 import { compareStrings } from '../../basics/compare-texts.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -14,7 +14,7 @@ import type { Principal } from '../../wire/requester.ts';
 import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
 import { findPrefixBeforeUuid, toClientIdPattern } from './stable-names.ts';
 
-/** An entry of `acls` in a profile. */
+/** An entry of `acls` in a profile, the file that describes a cluster for `--like`. */
 export interface ProfileAcl {
   readonly principal: string;
   readonly resourceType: keyof typeof ResourceType;
@@ -44,7 +44,10 @@ export interface UsedRight extends Omit<ProfileAcl, 'patternType'> {
   readonly topics: readonly string[];
 }
 
-/** The limit is high, because each client needs several rights for each topic. */
+/**
+ * The default limit of `UsedRights`. It is high, because each client needs several rights for each
+ * topic.
+ */
 const MAX_USED_RIGHTS = 50_000;
 const MAX_TOPICS_PER_GROUP = 1000;
 
@@ -162,7 +165,10 @@ export const groupAclsByClient = (acls: readonly NeededAcl[]): (readonly NeededA
   ...groupBy(acls, ({ principal, clientId }) => JSON.stringify([principal, clientId])).values(),
 ];
 
-/** Returns the smallest list for each user or client id, sorted. */
+/**
+ * Removes duplicates and the ACLs that another ACL of the same user or client id implies, and sorts
+ * the rest.
+ */
 export function minimizeAcls(acls: readonly NeededAcl[]): { acls: NeededAcl[]; gaps: string[] } {
   const collector = new NeededAclCollector();
   for (const acl of acls) collector.add(acl);
@@ -205,7 +211,10 @@ function impliesAcl(widerAcl: ProfileAcl, acl: ProfileAcl): boolean {
   return implyingOperations?.has(AclOperation[widerAcl.operation]) === true;
 }
 
-/** A profile knows no client ids, so the clients without a login share their entries. */
+/**
+ * Converts the ACLs to entries for a profile. A profile has no client ids, so the ACLs of all
+ * clients without a login are merged.
+ */
 export function toProfileAcls(acls: readonly NeededAcl[]): ProfileAcl[] {
   return minimizeAcls(acls.map((acl) => ({ ...acl, clientId: null }))).acls.map(
     ({ clientId: _clientId, apis: _apis, ...profileAcl }) => profileAcl,

@@ -3,8 +3,8 @@
 const OWN_SOFTWARE_NAMES: ReadonlySet<string> = new Set(['blumfeld', 'blumfeld-client']);
 
 /**
- * Blumfeld's clients are also recognized by id, because a broker of a Kafka release before 2.4 is
- * not told the name of a client's software.
+ * The client ids of Blumfeld's clients. They are needed when the broker imitates Kafka before 2.4,
+ * where clients cannot send the name of their software.
  */
 const OWN_CLIENT_IDS: ReadonlySet<string> = new Set(['blumfeld', 'blumfeld-fixture']);
 

@@ -1,4 +1,7 @@
-/** Finds the risks in recorded requests, for `prove` and the report on a test. */
+/**
+ * Finds client behaviour that is risky in production, such as writes without acks=all, in recorded
+ * requests. Used by `prove` and the report on a failed test.
+ */
 import type { TopicReference } from '../../api/access/required-permissions.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';

@@ -32,7 +32,10 @@ export class RepeatedRequests {
   readonly #patterns: RequestPattern[] = [];
   #decodedCount = 0;
 
-  /** Returns false if the request has to be decoded. */
+  /**
+   * If the request matches a stored pattern, calls its `onRepeat` and returns true. Returns false
+   * if the request has to be decoded.
+   */
   handleIfRepeated(header: ParsedRequestHeader): boolean {
     for (const pattern of this.#patterns) {
       if (!matchesPattern(header, pattern)) continue;
@@ -42,7 +45,10 @@ export class RepeatedRequests {
     return false;
   }
 
-  /** The pattern includes the transactional id and acks. */
+  /**
+   * Stores a pattern for later Produce requests with the same transactional id, acks, timeout and
+   * topic. `onRepeat` is called for each match.
+   */
   addProduce(header: ParsedRequestHeader, request: object, onRepeat?: () => void): void {
     const { transactionalId, topicData } = request as Request<'produce'>;
     const leadingBytes = measureString(transactionalId ?? '') + ACKS_AND_TIMEOUT_BYTES;

@@ -1,6 +1,7 @@
 /**
- * Notes the ACLs and risks that the requests to one node show, across its resets and restarts. It
- * also sees the requests that the node refuses or forwards, and changes none.
+ * Notes which ACLs the client requests to one node need, and which of them are risky in production,
+ * across the node's resets and restarts. It also sees the requests that the node refuses or
+ * forwards, and changes none.
  */
 import {
   APIS_AUTHORIZED_BY_RESPONSE,
@@ -30,9 +31,15 @@ import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
 /** What one node has observed, as plain JSON. */
 export interface ReviewNotes {
   readonly acls: readonly NeededAcl[];
-  /** Absent in the notes from a fixture of release 1.2. */
+  /**
+   * The rights that clients have used, with exact names. Absent in notes from a test fixture of
+   * Blumfeld 1.2.
+   */
   readonly usedRights?: ReturnType<UsedRights['toNotes']>;
-  /** Absent in the notes from a fixture of release 1.3. */
+  /**
+   * The APIs, topics and versions that clients have requested. Absent in notes from a test fixture
+   * of Blumfeld 1.3.
+   */
   readonly clientRequests?: ClientRequestNotes;
   readonly risks: RiskNotes;
   readonly gaps: readonly string[];
@@ -77,7 +84,8 @@ export class ReviewObserver {
       );
     }
 
-    // Only the outermost layer also sees the requests that a fault answers.
+    // Observes as the outermost layer, so that it also sees requests that an injected fault
+    // answers.
     intercept(
       (next) => (header, connection, isDuringShutdown) => {
         let onResponse: ResponseListener | undefined;
@@ -159,8 +167,9 @@ export class ReviewObserver {
   }
 
   /**
-   * Records the permissions of a Produce request only if it has a new topic. The ACL for the
-   * transactional id is already known from InitProducerId.
+   * Passes a Produce request to the risk tracker. Records its permissions only if it has a topic
+   * that is new for the connection; the ACL for the transactional id is already known from
+   * InitProducerId.
    */
   #observeProduce(
     connection: ObservedConnection,
@@ -301,7 +310,10 @@ function findSingleTopic(client: TrackedClient, topicsField: unknown): string | 
   return topics.length === 1 ? client.findTopicName(topics[0] ?? {}) : undefined;
 }
 
-/** Returns false if the previous commit had the same group and topic, and so the same ACLs. */
+/**
+ * Remembers the group and topic of a commit. Returns false if the previous commit had the same
+ * ones, and so needed the same ACLs.
+ */
 function updateLastCommit(connection: ObservedConnection, { groupId, topics }: Struct): boolean {
   const { client, lastCommit } = connection;
   const topic = findSingleTopic(client, topics);

@@ -11,11 +11,11 @@ export interface Review {
   readonly acls: readonly NeededAcl[];
   readonly profileAcls: readonly ProfileAcl[];
   readonly risks: readonly Risk[];
-  /** Why the review may lack something. */
+  /** The reasons why the lists of ACLs and risks may be incomplete. */
   readonly gaps: readonly string[];
 }
 
-/** Takes the notes of a single broker, or of the nodes of one cluster. */
+/** Builds the review from the notes of a single broker, or of the nodes of one cluster. */
 export function buildReview(notesOfNodes: readonly ReviewNotes[]): Review {
   return mergeReviews([
     {

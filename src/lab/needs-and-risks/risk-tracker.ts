@@ -1,6 +1,7 @@
 /**
- * Notes what the requests to a broker show of risks. `risks.ts` judges the notes of all brokers
- * together, since a client commits at one broker, and reads or writes at another.
+ * Notes the facts in a broker's requests that may show risks for production, such as writes without
+ * acks=all. `risks.ts` judges the notes of all brokers together, since a client commits at one
+ * broker, and reads or writes at another.
  */
 import {
   resolveTopicReference,
@@ -90,7 +91,10 @@ export class TrackedClient {
   readonly fetchedPartitionsByTopic = new Map<string, Set<number>>();
   lastCommittedGroup: GroupState | undefined;
   hasWritten = false;
-  /** Set while the connection counts in this row's `singleRecordProducerCount`. */
+  /**
+   * The row whose `singleRecordProducerCount` includes this connection. Set only while the
+   * connection has written a single record.
+   */
   singleRecordWrites: TopicWrites | undefined;
 
   constructor(clientId: string, topicsById: TrackedClient['topicsById']) {
@@ -140,13 +144,19 @@ export class RiskTracker {
     };
   }
 
-  /** Call it when a request arrives. Returns a time that no other request has. */
+  /**
+   * Sets the tracker's time for a request that has arrived at `timeMs`, and returns it. The time is
+   * raised if necessary, so that no two requests have the same.
+   */
   advanceTime(timeMs: number): number {
     this.#timeMs = Math.max(timeMs, this.#timeMs + MIN_TIME_STEP_MS);
     return this.#timeMs;
   }
 
-  /** Returns false if the connection has written to all of these topics before. */
+  /**
+   * Notes the acks, idempotence and time of a Produce request. Returns whether it has a topic to
+   * which the connection has not written before.
+   */
   trackProduce(client: TrackedClient, request: object, summary: ProduceSummary): boolean {
     const { acks, transactionalId, topicData } = request as Request<'produce'>;
     if (client.singleRecordWrites !== undefined) {
@@ -195,7 +205,10 @@ export class RiskTracker {
     return writes;
   }
 
-  /** Returns false if the connection has fetched all of these topics before. */
+  /**
+   * Notes the first fetch offset of each partition on this connection. Returns false if the
+   * connection has fetched all of the request's topics before.
+   */
   trackFetch(client: TrackedClient, request: object): boolean {
     const { clientId, fetchedPartitionsByTopic } = client;
     if (fetchedPartitionsByTopic.size > MAX_TOPICS_PER_CONNECTION) fetchedPartitionsByTopic.clear();
@@ -220,8 +233,8 @@ export class RiskTracker {
   }
 
   /**
-   * Tracks a request of an API that has no method of its own here. `api` is Kafka's name of the
-   * API.
+   * Notes topic creations and new group members, and ignores other requests. `api` is Kafka's name
+   * of the API.
    */
   trackRequest(client: TrackedClient, api: string, request: object): void {
     if (api === 'CreateTopics') {
@@ -258,7 +271,10 @@ export class RiskTracker {
     });
   }
 
-  /** For an OffsetCommit or TxnOffsetCommit that has succeeded. `timeMs` is that of its arrival. */
+  /**
+   * Notes the offsets of an OffsetCommit or TxnOffsetCommit that has succeeded. `timeMs` is the
+   * time of its arrival.
+   */
   trackCommit(client: TrackedClient, request: object, timeMs: number): void {
     const { groupId, memberId, topics } = request as Request<'offsetCommit'>;
     const isTransactional = 'transactionalId' in request;

@@ -1,6 +1,6 @@
 /**
- * The risks that show in requests, for `run`, `prove` and the report on a test. They are no
- * failures, because an application may allow for them.
+ * Finds and describes client behaviour that is risky in production, for `run`, `prove` and the
+ * report on a test. Risks do not count as failures, because an application may allow for them.
  */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -32,7 +32,10 @@ export interface Risk {
   readonly name: string;
   readonly clientId: string;
   readonly text: string;
-  /** Set if this entry stands for several risks whose names differ only in a random part. */
+  /**
+   * The number of risks that this entry stands for, whose names differ only in a random part.
+   * Absent if it is one.
+   */
   readonly count?: number;
 }
 
@@ -49,7 +52,9 @@ export const isUsualInTests = ({ kind }: Risk): boolean =>
  */
 export const needsLoneApplication = ({ kind }: Risk): boolean => kind === 'write-after-commit';
 
-/** Takes the notes of the brokers of one cluster. The result may contain a risk twice. */
+/**
+ * Finds the risks in the notes of the brokers of one cluster. The result may contain a risk twice.
+ */
 export function findRisks(notesOfBrokers: readonly RiskNotes[]): Risk[] {
   const risks: Risk[] = [];
   const addRisk = (kind: Risk['kind'], name: string, clientId: string): void => {

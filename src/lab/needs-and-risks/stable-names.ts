@@ -8,15 +8,18 @@ export function findPrefixBeforeUuid(name: string): string | undefined {
   return index < 0 ? undefined : name.slice(0, index);
 }
 
-/** Libraries give each instance of a client a number or a UUID: `producer-7` is `producer-*`. */
+/**
+ * Replaces the number or UUID that client libraries append to a client id with `*`: `producer-7`
+ * becomes `producer-*`.
+ */
 export function toClientIdPattern(clientId: string): string {
   const prefix = findPrefixBeforeUuid(clientId);
   return prefix === undefined ? clientId.replace(/-\d+$/, '-*') : `${prefix}*`;
 }
 
 /**
- * A UUID; a hexadecimal word with a digit; a word that changes between letters and digits more than
- * once; or a long number, such as a time.
+ * Matches the parts of a name that look random: a UUID; a hexadecimal word with a digit; a word
+ * that changes between letters and digits more than once; or a long number, such as a time.
  */
 const RANDOM_PART_PATTERN = new RegExp(
   [

@@ -1,4 +1,7 @@
-/** Reads from requests where a consumer begins and continues, for explanations, harm and risks. */
+/**
+ * Extracts the fetch offsets from Fetch requests, and the lookups of end offsets from ListOffsets
+ * requests.
+ */
 import type { Request } from '../../api/context.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';

@@ -27,8 +27,8 @@ const MAGIC = 2;
 const LARGE_RECORDS_BYTES = 2048;
 
 /**
- * A message: either its bytes, with the size of each record set in place of its contents, or the
- * decoded message. `Shown` is plain JSON without secrets.
+ * A kept request or response: either its bytes, in which a number stands for that many dropped
+ * bytes of records, or the decoded message. `Shown` is plain JSON without secrets.
  */
 type StoredMessage = readonly (Buffer | number)[] | { readonly message: Shown } | undefined;
 
@@ -151,7 +151,7 @@ export class RecordedRequest {
     return this.#annotations;
   }
 
-  /** @internal Called once, with the response that the client gets. */
+  /** @internal Stores the response that the client gets, and its duration. Called once. */
   answered(response: ResponseChunks, durationMs: number): void {
     this.durationMs = durationMs;
     this.responseBytes = response?.reduce((sum, { length }) => sum + length, 0) ?? 0;
@@ -191,7 +191,10 @@ export class RecordedRequest {
   }
 }
 
-/** Copies the bytes, because the memory of messages is reused. */
+/**
+ * Returns a copy of the chunk, because the memory of messages is reused. For a large record batch
+ * or a range of a file, returns only the length.
+ */
 function toStoredChunk(chunk: Chunk): Buffer | number {
   return Buffer.isBuffer(chunk) && !isLargeRecordBatch(chunk) ? Buffer.from(chunk) : chunk.length;
 }

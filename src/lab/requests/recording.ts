@@ -9,7 +9,10 @@ import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { filterMessageResources } from '../faults/message-resources.ts';
 import { RecordedRequest } from './recorded-request.ts';
 
-/** Returns undefined for requests between brokers, and for unsupported versions. */
+/**
+ * Creates the record of a request that has arrived. Returns undefined for requests between brokers,
+ * and for unsupported versions.
+ */
 export function createRecordedRequest(
   header: ParsedRequestHeader,
   connection: MutableConnection,

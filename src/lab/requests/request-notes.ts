@@ -14,7 +14,10 @@ export interface RequestAnnotations {
   errorSource?: ErrorSource;
   /** The faults that have hit the request. */
   faults?: readonly Fault[];
-  /** The name of the deliberate worst-case delay that the request has met, and its explanation. */
+  /**
+   * Set if the request has met a delay of `--worst-case`: the delay's name, an explanation and a
+   * remedy.
+   */
   race?: {
     readonly delay: string;
     readonly text: string;
@@ -25,7 +28,7 @@ export interface RequestAnnotations {
     readonly resource?: MessageResource;
     /** The name of the error that the delay has caused. */
     readonly error?: string | undefined;
-    /** Whether the response shows a former state. */
+    /** Whether the response shows outdated state because of the delay. */
     readonly isStale?: boolean | undefined;
   };
 }
@@ -36,7 +39,10 @@ export interface RequestAnnotations {
  */
 const annotationsByConnection = new WeakMap<MutableConnection, Map<number, RequestAnnotations>>();
 
-/** Call `deleteRequestAnnotations` when the request is answered. */
+/**
+ * Returns the annotations of a request, and creates them if necessary. Call
+ * `deleteRequestAnnotations` when the request is answered.
+ */
 export function createRequestAnnotations(
   connection: MutableConnection,
   correlationId: number,
@@ -53,7 +59,8 @@ export function deleteRequestAnnotations(
 }
 
 /**
- * For a request that is not recorded, returns a new object, so that annotations on it are dropped.
+ * Returns the annotations of a request. If `createRequestAnnotations` was not called for it,
+ * returns a new object, so that what the caller sets is dropped.
  */
 export const getRequestAnnotations = (
   connection: MutableConnection,

@@ -17,8 +17,8 @@ import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recor
 const MAX_REQUESTS = 10_000;
 const MAX_BYTES = 16 * 1024 * 1024;
 /**
- * Maximum number of requests that wait for a caller of `follow`. A caller that is too slow misses
- * the other requests.
+ * Maximum number of requests that are queued for a caller of `follow`. If the caller is too slow,
+ * further requests are only counted as skipped.
  */
 const MAX_QUEUED_REQUESTS = 10_000;
 
@@ -56,7 +56,8 @@ export class RequestRecorder {
    */
   record(runningBroker: RunningBroker): void {
     const { services, intercept } = runningBroker;
-    // Also starts the harm observer, because whoever records requests may ask for a failure report.
+    // Also starts to watch for harm to clients, such as lost writes, because whoever records
+    // requests may ask for a failure report.
     observeHarms(runningBroker);
 
     intercept(

@@ -12,16 +12,16 @@ import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recor
 import { deleteRequestAnnotations } from './request-notes.ts';
 
 /**
- * Maximum number of requests to record between two batches. 20 consecutive requests show the
- * pattern of a client.
+ * The most requests that are recorded between two batches: for one connection and API, and in
+ * total. 20 consecutive requests show the pattern of a client.
  */
 const MAX_SAMPLES_PER_API = 20;
 const MAX_SAMPLES_PER_BATCH = 100;
-/** Limits for the requests whose details can still be opened. */
+/** Limits for the recorded requests that are kept so that the console can show their details. */
 const MAX_STORED_REQUESTS = 5000;
 const MAX_STORED_BYTES = 8 * 1024 * 1024;
 
-/** The number of requests that were not recorded. */
+/** The number of requests of one connection and API that were counted but not recorded. */
 export interface UnsampledRequestCount {
   readonly nodeId: number;
   readonly connectionId: number;
@@ -46,7 +46,7 @@ export class RequestSampler {
   /** Number of requests recorded since the last batch, by connection and API. */
   readonly #sampleCountByKey = new Map<string, number>();
   #totalSampleCount = 0;
-  /** Cleared when the first watcher starts. */
+  /** The recorded requests that `find` searches. Cleared when the first watcher starts. */
   readonly #recentRequests = new RecentRequestBuffer(MAX_STORED_REQUESTS, MAX_STORED_BYTES);
   #nextId = 1;
   #removeInterceptor: (() => void) | undefined;

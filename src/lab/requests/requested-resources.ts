@@ -1,4 +1,7 @@
-/** The topics, partitions, groups and transactions of a request, and the words for them. */
+/**
+ * Extracts the topics, partitions, groups and transactional ids of a request, and describes the
+ * request in words for reports.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { PLACES } from '../../wire/generated/places.ts';
@@ -19,7 +22,10 @@ const VERB_BY_API: Partial<Record<ApiName, string>> = {
   offsetFetch: 'asked for the committed offsets of',
 };
 
-/** Empty for a version that the broker does not serve. */
+/**
+ * Lists the topics, partitions, groups and transactional ids in a request. Empty for a version that
+ * the broker does not support.
+ */
 export function extractRequestedResources(
   header: ParsedRequestHeader,
   services: BrokerServices,

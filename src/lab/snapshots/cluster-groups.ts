@@ -1,6 +1,7 @@
 /**
- * Describes groups on their coordinators. The leader of a partition has to know whether its
- * consumers have joined again.
+ * Fetches the members and offsets of groups from their coordinators, which may be other brokers.
+ * After a reset, the leader of a partition needs them to know whether its consumers have joined
+ * again.
  */
 import {
   fetchCommittedOffsets,

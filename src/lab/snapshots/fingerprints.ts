@@ -7,7 +7,10 @@ import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
 import { formatArgument } from '../arguments.ts';
 import type { InspectionSource } from '../sources/source.ts';
 
-/** Each key is a description for people, such as `the topic orders`. */
+/**
+ * A fingerprint for each part of the data. Each key describes its part for people, such as `the
+ * topic orders`.
+ */
 export type DataFingerprints = Readonly<Record<string, string>>;
 
 /**

@@ -1,10 +1,16 @@
-/** Forks started through the control interface. They stop when the original stops or is reset. */
+/**
+ * Manages forks: copies of the broker that are started through the HTTP control interface. They
+ * stop when the original stops or is reset.
+ */
 
 export interface Fork {
   readonly bootstrapServers: string;
   readonly controlUrl: string | undefined;
   readonly schemaRegistryUrl: string | undefined;
-  /** The CA of a fork with `--tls auto`, which is not the CA of the original. */
+  /**
+   * The file of the fork's certificate authority with `--tls auto`. It differs from that of the
+   * original.
+   */
   readonly caFile: string | undefined;
   stop(): Promise<void>;
 }
@@ -55,7 +61,7 @@ export class Forks {
     await Promise.all([...this.#runningForksById.keys()].map((id) => this.stop(id)));
   }
 
-  /** Also stops forks that are still starting. */
+  /** Stops all forks, including those that are still starting. */
   async close(): Promise<void> {
     await Promise.allSettled(this.#pendingStarts);
     await this.stopAll();

@@ -52,7 +52,7 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
  */
 const MIN_TOPIC_ID_FETCH_VERSION = 13;
 const JAVA_CLIENT_SOFTWARE_NAME = 'apache-kafka-java';
-/** How long an empty response is delayed, so that the consumer does not spin. */
+/** How long an empty Fetch response is delayed, so that the consumer does not spin. */
 const EMPTY_RESPONSE_DELAY_MS = 25;
 /**
  * How long fetches wait for a client's first member to join again. This is the default session
@@ -77,18 +77,18 @@ interface FetchPosition extends TopicPartition {
 
 /** What a connection has done since the reset. The sets contain names of partitions. */
 interface ConnectionProgress {
-  /** Partitions in which the position belongs to the new log. */
+  /** The partitions that the connection has fetched from a position in the new log. */
   readonly fetchedPartitions: Set<string>;
   /**
-   * The `fetchedPartitions` that were fetched only once, by a request that the join may have
-   * overtaken.
+   * The `fetchedPartitions` that were fetched only once, by a request that the consumer may have
+   * sent before it joined its group again.
    */
   readonly unconfirmedPartitions: Set<string>;
   readonly listOffsetsPartitions: Set<string>;
   readonly outOfRangePartitions: Set<string>;
   /**
-   * For each partition: the state of the group's members when the connection last got the end
-   * offset from the time of the reset.
+   * For each partition: the ids and epochs of the group's members when a ListOffsets request of
+   * this connection was last answered with the end offset from the time of the reset.
    */
   readonly memberStateAtEndLookup: Map<string, string>;
   hasSession: boolean;
@@ -420,7 +420,10 @@ class FormerPositions {
     return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
   }
 
-  /** Ends the fetch session, so that the next request shows all positions again. */
+  /**
+   * Builds a Fetch response without records. It has no fetch session, or ends the existing one, so
+   * that the next request lists all positions again.
+   */
   #buildEmptyFetchResponse(
     { header }: InterceptedCall,
     request: FetchRequest,
@@ -554,9 +557,9 @@ class FormerPositions {
   }
 
   /**
-   * Whether a lookup of the end serves to get a position. That is so from the moment when a
-   * consumer has lost its position, or has got the partition again, until it fetches. Other
-   * lookups, such as those for the lag, get the current end.
+   * Whether the consumer asks for the end offset in order to start reading there. That is so from
+   * the moment when it has lost its position, or has got the partition again, until it fetches.
+   * Other lookups, such as those for the lag, get the current end.
    */
   async #needsPosition(
     { survivor, progress }: InterceptedCall,

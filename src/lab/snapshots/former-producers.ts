@@ -51,7 +51,7 @@ const COORDINATOR_NOT_READY_ERRORS: readonly ErrorCode[] = [
   ErrorCode.NOT_COORDINATOR,
 ];
 
-/** The transactional ids that this broker coordinates. */
+/** Returns the states of the transactional ids that this broker coordinates. */
 export async function captureTransactionalProducers(
   { transactions }: BrokerServices,
   waitUntil: WaitUntil,
@@ -185,8 +185,8 @@ export async function restoreTransactionalProducers(
       partition.log.allowSequenceGap(epochByProducerId);
     }
   };
-  // Without producers, visits only the active partitions, so that an empty list does not replace
-  // the producers that an earlier reset has left for an empty log.
+  // If no producer continues, visits only the active partitions. Visiting all would replace the
+  // producers that an earlier reset has left for an empty log with an empty list.
   if (epochByProducerId.size === 0) partitions.listActive().forEach(allowSequenceGap);
   else partitions.visitAllLazily('sequence gaps', allowSequenceGap);
 
@@ -213,7 +213,10 @@ export async function restoreTransactionalProducers(
   });
 }
 
-/** `index`: the partition of `__transaction_state` to which the producers belong. */
+/**
+ * Gives the coordinator the former states of `producers`, and returns its error codes. `index` is
+ * their partition of `__transaction_state`.
+ */
 async function resumeProducers(
   { transactions }: BrokerServices,
   index: number,

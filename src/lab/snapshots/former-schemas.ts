@@ -14,8 +14,7 @@ import type { WaitUntil } from './former-producers.ts';
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
 
 /**
- * Several schemas share a batch up to this length, which is well below Kafka's default limit for a
- * batch.
+ * The size limit for a batch of schema records. It is well below Kafka's default limit for a batch.
  */
 const MAX_BATCH_LENGTH = 200_000;
 
@@ -23,7 +22,8 @@ const createRegistry = (broker: LocalBroker): Registry =>
   new Registry({ kafka: createInProcessClient(broker), formats: [], topic: SCHEMAS_TOPIC });
 
 /**
- * Call this only on the leader of the schemas topic. A request to another broker would be held
+ * Returns the records with which the current schemas can be written again under the same ids. Call
+ * it only on the leader of the schemas topic, because a request to another broker would be held
  * during the reset.
  */
 export async function captureSchemaRecords(broker: LocalBroker): Promise<readonly NewRecord[]> {

@@ -1,7 +1,7 @@
 /**
- * Lets clients use the ids that topics had before a reset or a restore, in every API. They continue
- * with the new topic of the same name, like clients that send names. Many would otherwise repeat
- * their request for ever, without new metadata.
+ * Translates the ids that topics had before a reset or a restore in the requests of clients, except
+ * for `UNTRANSLATED_APIS`. The clients continue with the new topic of the same name, like clients
+ * that send names. Many would otherwise repeat their request for ever, without new metadata.
  */
 import type { Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -19,8 +19,8 @@ import { getPendingTopicReplacement } from './replacing.ts';
 export const FRANZ_GO_SOFTWARE_NAME = 'kgo';
 const NO_SESSION = { sessionId: 0, sessionEpoch: -1 };
 /**
- * The number of former topic ids that a broker remembers. Clients refresh their metadata after five
- * minutes at the latest.
+ * The number of former topic ids that a broker remembers. Old ones can be dropped, because clients
+ * refresh their metadata after five minutes at the latest.
  */
 const MAX_FORMER_TOPIC_IDS = 1000;
 
@@ -64,7 +64,10 @@ export function prepareOldToNewTopicIdMapping({ services }: RunningBroker): () =
   };
 }
 
-/** A `Place` describes a field of a message. `PLACES` has those of each API. */
+/**
+ * Whether a message with these fields has a topic id in this version. A `Place` describes one
+ * field.
+ */
 const hasTopicIdFields = (fieldDescriptors: readonly Place[], version: number): boolean =>
   fieldDescriptors.some(
     ({ role, from: minVersion, to: maxVersion, fields = [] }) =>
@@ -89,7 +92,10 @@ function mapTopicIds(
   return mappedMessage;
 }
 
-/** Install it as an outermost layer, so that faults also find the topics of these requests. */
+/**
+ * Replaces former topic ids in requests with the new ones, and the reverse in their responses.
+ * Install it as an outermost layer, so that injected faults also find the topics of these requests.
+ */
 export const createTopicIdTranslationMiddleware =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {

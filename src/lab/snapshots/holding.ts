@@ -1,9 +1,10 @@
 /**
- * Holds the requests of clients while the state of a broker changes: each request sees the old
- * state or the new one.
+ * Holds the requests of clients during a reset, snapshot, restore or truncation, so that each
+ * request sees the old state or the new one.
  *
- * The change also waits for the work that earlier requests have begun, so a handler whose work
- * continues in a later turn has to pass it to `partitions.trackPendingWork`.
+ * The change also waits for the work that earlier requests have begun. A handler whose work
+ * continues in a later turn of the event loop must therefore pass it to
+ * `partitions.trackPendingWork`.
  */
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
@@ -72,8 +73,8 @@ const isFollowerRequest = (header: ParsedRequestHeader): boolean =>
   isInterBrokerRequest(header, decodeRequestBody(header));
 
 /**
- * Another broker may open a connection during the hold. A follower needs a new one if the leader of
- * a new partition led none of its partitions before.
+ * Whether this is the handshake of another broker, which is not held. A follower needs a new
+ * connection during the hold if the leader of a new partition led none of its partitions before.
  */
 const isConnectingBroker = (
   { servedApi, clientId }: ParsedRequestHeader,

@@ -48,8 +48,8 @@ export interface LastReset {
 
 const MAX_DELETED_TOPICS = 1000;
 /**
- * Node.js needs one turn each to read the last request, read the end, and shut the socket down. TLS
- * may need more.
+ * How many turns of the event loop `waitForSocketCloseEvents` waits. Node.js needs one turn each to
+ * read the last request, read the end of the stream, and shut the socket down. TLS may need more.
  */
 const SOCKET_CLOSE_EVENT_LOOP_TURNS = 6;
 
@@ -74,7 +74,11 @@ export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Pr
   }
 }
 
-/** Call this function before the topics are replaced, and the returned function afterwards. */
+/**
+ * Notes the clients, members and topics for `getLastReset`. Call it before the topics are replaced.
+ * Call the returned function afterwards: it stores the result, and clears the remembered client
+ * errors.
+ */
 export function beginRecordingReset(
   runningBroker: RunningBroker,
   groups: readonly GroupDescription[],
@@ -178,8 +182,9 @@ function createMemberConnectionsFinder(
 
   return ({ memberId, clientId }) => {
     const clientConnections = connectionsByClientId.get(clientId) ?? [];
-    // The client id alone finds the connections only for Kafka Streams, where each thread has its
-    // own id. Many other clients share their library's default id, so their heartbeats decide.
+    // Each thread of Kafka Streams has its own client id, which therefore identifies its
+    // connections. Other clients often share their library's default id, so the connections that
+    // sent the member's heartbeats are preferred.
     if (clientId.includes('StreamThread')) return clientConnections;
 
     const heartbeatConnections = (connectionsByMemberId.get(memberId) ?? []).filter(

@@ -76,9 +76,15 @@ export interface PreResetClientState {
   readonly groups: readonly GroupDescription[];
   readonly producers: readonly PreResetProducer[];
   readonly schemas: readonly NewRecord[];
-  /** With a profile: the partitions that a reset or a restore may keep. */
+  /**
+   * The names of the unused partitions, whose topics a reset or a restore may keep. Empty unless
+   * the broker has a profile (`--like FILE`).
+   */
   readonly unused?: readonly string[];
-  /** True for a reset, after which the profile's schemas are written again. False for a restore. */
+  /**
+   * True for a reset, which registers the schemas of the profile (`--like FILE`) again. False for a
+   * restore.
+   */
   readonly isReset?: boolean;
 }
 
@@ -90,8 +96,9 @@ export interface StartupAdminState {
 }
 
 /**
- * The steps that a node performs for its cluster. In each step, `folders` are the folders of a
- * snapshot: one for each data directory, or one for the whole cluster.
+ * The steps that a node performs when its cluster is reset, saved or restored. In each step,
+ * `folders` are the folders of a snapshot: one for each data directory, or one for the whole
+ * cluster.
  */
 export interface SnapshotNode {
   readonly id: number;
@@ -101,7 +108,8 @@ export interface SnapshotNode {
    */
   hold(willReplaceTopics: boolean): Promise<void>;
   /**
-   * The groups and producers that this broker coordinates, and the schemas if it leads their topic.
+   * Captures, before topics are replaced, the groups and producers that this broker coordinates,
+   * and the schemas if it leads their topic.
    */
   former(): Promise<PreResetClientState>;
   /** The latest writes of open transactions in the partitions that this broker leads. */
@@ -111,7 +119,10 @@ export interface SnapshotNode {
    * the topics were replaced.
    */
   resume(clientState: PreResetClientState): Promise<void>;
-  /** Releases the held client requests. Removes received logs that were not used. */
+  /**
+   * Releases the held client requests. Removes the logs that `receive` has copied and no partition
+   * has used.
+   */
   release(): Promise<void>;
   /**
    * Copies partitions before `hold`, so that `copy` has to copy only those that change. Only for a
@@ -125,7 +136,10 @@ export interface SnapshotNode {
    * controller can do this.
    */
   finish(folders: readonly string[]): Promise<void>;
-  /** Copies the logs of a snapshot for the partitions that this broker will host. */
+  /**
+   * Copies a snapshot's logs for the partitions that this broker will host, and returns the log
+   * directory of each copy.
+   */
   receive(folders: readonly string[]): Promise<DirectoryIdsByReplica>;
   /**
    * Replaces all topics with the topics of a snapshot, with higher leader epochs. A topic that is
@@ -226,7 +240,10 @@ export class NodeSnapshots implements SnapshotNode {
   #willReplaceTopics = false;
   #formerGroups: readonly GroupDescription[] = [];
   #earlyCopies: PrecopiedLogsByFolder = new Map();
-  /** Kept from `receive` until `release`, so that a single broker reads the snapshot only once. */
+  /**
+   * The snapshot that `receive` has read. Kept until `release`, so that `replaceTopics` on a single
+   * broker need not read it again.
+   */
   #receivedSnapshot: LoadedSnapshot | undefined;
   /**
    * Caches the decoded metadata of the last snapshot that was taken or restored, because suites
@@ -506,11 +523,11 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   #keepUnusedTopics(unusedPartitionNames: readonly string[]): readonly string[] {
-    // Forgets which topics clients have created, so that the next test may create them again
-    // although they are kept.
+    // Forgets which topics of the profile clients have created, so that the next test may create
+    // them again even if they are kept.
     this.#services.settings.imitatedBrokers?.topicCreation?.createdNames.clear();
 
-    // The topics of the profile that still have its partition counts and configs.
+    // The topics of the profile (`--like FILE`) whose partition counts and configs are unchanged.
     const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
     return findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
   }
@@ -540,9 +557,9 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   /**
-   * Deletes topics through the metadata log, as in any deletion. Internal topics have many
-   * partitions with few records. If they have no followers, the topics are kept, and only their
-   * records are deleted.
+   * Deletes topics through the metadata log, like any deletion, and creates the initial ones again.
+   * The coordinators' internal topics have many partitions with few records, so if they have no
+   * followers, they are kept and only their records are deleted.
    */
   async empty(
     startState?: StartupAdminState,

@@ -4,8 +4,10 @@
  * The first reset or restore installs this layer around the dispatch. `former-members.ts` answers
  * group requests, `former-positions.ts` answers Fetch and ListOffsets, and `former-topic-ids.ts`
  * translates the ids of former topics. Transactional ids and schema ids are stored again
- * (`former-producers.ts`, `former-schemas.ts`). These layers get no more rules for single clients,
- * because `clear` is the way for clients that stay connected.
+ * (`former-producers.ts`, `former-schemas.ts`).
+ *
+ * Do not add more special cases for single client libraries: tests whose clients stay connected
+ * should use `clear` instead.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
@@ -34,8 +36,9 @@ interface Recovery {
 const recoveryByBroker = new WeakMap<RunningBroker['services'], Recovery>();
 
 /**
- * Call this function before requests are held, so that the recovery also applies to held requests.
- * Call the function that it returns when the new topics exist, with the groups that existed before.
+ * Prepares the recovery of the clients that are connected during a reset or restore. Call it before
+ * requests are held, so that the recovery also applies to held requests. Call the returned function
+ * when the new topics exist, with the groups that existed before.
  */
 export function prepareClientRecovery(
   runningBroker: RunningBroker,
@@ -129,7 +132,10 @@ function startShareGroupsAtReset(
 const isFetching = (connection: ClientConnection): boolean =>
   connection.isFetching || connection.api === 'fetch';
 
-/** A broker gets these layers only once, however often it is reset. */
+/**
+ * Installs the recovery's layers in a broker. This happens only once, however often the broker is
+ * reset.
+ */
 function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
   const recovery: Recovery = {
     survivors: { runningBroker, clock, clientsByKey: new Map(), hasNextResetBegun: false },

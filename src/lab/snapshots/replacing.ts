@@ -18,8 +18,9 @@ const resetNumbers = new WeakMap<LocalBroker['services'], number>();
 let resetCount = 0;
 
 /**
- * Begins the wait for replaced topics, and returns a function that ends it. Call that function
- * before clients write again.
+ * Marks the broker's topics as being replaced, so that in-process readers wait. The returned
+ * function ends that, and notes each partition's end offset and leader epoch. Call it before
+ * clients write again.
  */
 export function beginTopicReplacement({ services }: LocalBroker): () => void {
   let complete = (): void => undefined;
@@ -46,7 +47,9 @@ export function beginTopicReplacement({ services }: LocalBroker): () => void {
   };
 }
 
-/** Returns undefined unless topics are being replaced. */
+/**
+ * Returns a promise for the end of the reset or restore in progress; undefined if there is none.
+ */
 export const getPendingTopicReplacement = (
   services: LocalBroker['services'],
 ): Promise<void> | undefined => replacementByBroker.get(services)?.completion;
@@ -56,7 +59,10 @@ export const getEndOffsetsAtReset = (
   services: LocalBroker['services'],
 ): WeakMap<Partition, number> | undefined => resetEndOffsetsByBroker.get(services);
 
-/** Undefined unless the broker has had this replica since its latest reset or restore. */
+/**
+ * Returns the end offset and leader epoch that a replica had after the latest reset or restore.
+ * Undefined if the broker did not have this replica then.
+ */
 export function getReplicaStateAtReset(
   services: LocalBroker['services'],
   topic: string,
@@ -71,7 +77,10 @@ export function getReplicaStateAtReset(
     : { index, endOffset, leaderEpoch: resetEpochByPartition.get(partition) ?? 0 };
 }
 
-/** A later reset or restore has a higher number, also in another broker of this process. */
+/**
+ * Returns the number of the broker's latest reset or restore, or 0. Later ones have higher numbers,
+ * also across the brokers of this process.
+ */
 export const getResetNumber = (services: LocalBroker['services']): number =>
   resetNumbers.get(services) ?? 0;
 

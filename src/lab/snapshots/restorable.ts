@@ -4,7 +4,7 @@ import type { Forks } from './forks.ts';
 import type { SnapshotInfo } from './snapshot-folder.ts';
 
 export interface SnapshotStore {
-  /** Replaces a snapshot of the same name. */
+  /** Saves the current state under `name`, replacing a snapshot of that name. */
   snapshot(name: string): Promise<void>;
   restore(name: string): Promise<void>;
   /** Returns the snapshots, oldest first. */
@@ -31,15 +31,18 @@ export interface RestorableKafka {
   reset(): Promise<void>;
   /** Deletes the records, but keeps topics and groups. */
   clear(): Promise<void>;
-  /** Stops a node of a cluster until `restart` is called. `restart` then skips its `pauseMs`. */
+  /**
+   * Stops a node of a cluster until `restart` is called for it. That call then ignores its
+   * `pauseMs`.
+   */
   stopNode(nodeId: number, options: Pick<NodeRestartOptions, 'kill'>): Promise<void>;
   /** Stops a broker, and starts it again on the same port. Resolves when it serves clients. */
   restart(nodeId: number, options: NodeRestartOptions): Promise<void>;
-  /** Empty unless this is a whole cluster. */
+  /** Returns the states of a cluster's controllers. Empty for a single broker or node. */
   controllers(): Promise<readonly ControllerState[]>;
   /** Returns the active controller, after any election that is in progress. */
   activeController(): Promise<ControllerState>;
   readonly snapshotStore: Promise<SnapshotStore>;
-  /** Forks that were started over HTTP. */
+  /** The running copies of this broker or cluster that were started over HTTP. */
   readonly forks: Promise<Forks>;
 }

@@ -79,9 +79,10 @@ export async function copyLogFromSnapshot(
 type ReplicaSelector = (partition: PartitionImage) => readonly number[];
 
 /**
+ * Replaces all topics except `keptTopics` with those of `snapshotImage`, and restores its configs,
+ * quotas, ACLs and users. Submits all changes at once, so that no other change comes between them.
  * `selectReplicas` returns the brokers that will host a partition, leader first. `directoryIds`
- * contains directory ids by broker, topic and partition index. Submits all changes at once, so that
- * no other change comes between them.
+ * contains directory ids by broker, topic and partition index.
  */
 export async function replaceTopics(
   controller: MetadataLog,

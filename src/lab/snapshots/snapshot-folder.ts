@@ -61,7 +61,8 @@ export const toUnfinishedSnapshotFolder = (folder: string): string => `${folder}
 const toOutdatedFolder = (folder: string): string => `${folder}~old`;
 
 /**
- * Removes files of failed attempts and crashed processes. Keeps a snapshot that was being replaced.
+ * Removes what a failed or crashed attempt to take this snapshot has left. If the attempt was
+ * replacing an older snapshot, that one stays.
  */
 export async function removeUnfinishedSnapshot(
   files: Files,
@@ -95,7 +96,10 @@ export async function removeAllUnfinishedSnapshots(
   }
 }
 
-/** Replaces a snapshot of the same name. If this fails, the old snapshot stays. */
+/**
+ * Renames the unfinished folders to their final names, replacing a snapshot of the same name. If
+ * this fails, the old snapshot stays.
+ */
 export async function commitSnapshotFolders(
   files: Files,
   folders: readonly string[],

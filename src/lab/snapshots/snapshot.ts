@@ -13,7 +13,10 @@ import type { CopiedPartition } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import { createIgnoredDirectory } from '../../log/directories/ignored-directory.ts';
 
-/** A larger active segment is rolled first, because closed segments are shared and not copied. */
+/**
+ * An active segment above this size is rolled before the snapshot, because the files of closed
+ * segments can be shared instead of copied.
+ */
 const MAX_COPIED_SEGMENT_BYTES = 1024 * 1024;
 
 /** Records that describe this node, and not the state of the cluster. */
@@ -65,13 +68,16 @@ const getTargetFolder = (
   { folders }: LogCopyContext,
 ): string => `${folders[folderIndex]}/${formatPartitionDirectoryName(topic, index)}`;
 
-/** A truncation raises the leader epoch, so equal fingerprints mean equal records. */
+/**
+ * Identifies a log's contents, to detect changes since its early copy. It includes the leader
+ * epoch, which a truncation raises, so equal fingerprints mean equal records.
+ */
 const computeLogFingerprint = (log: Log): string =>
   `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
 
 /**
- * Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their
- * errors.
+ * Copies the logs before client requests are held. Ignores failures: `copyLogs` repeats those
+ * copies, and reports their errors.
  */
 export async function precopyLogsWhileClientsRun(
   context: LogCopyContext,

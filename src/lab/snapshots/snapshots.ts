@@ -39,8 +39,8 @@ export interface SnapshotClusterNodes {
 }
 
 /**
- * First the transaction states: if a transaction is complete in their copy, the partitions that are
- * copied afterwards contain all of its markers.
+ * The order in which a snapshot is copied. Transaction states come first: if a transaction is
+ * complete in their copy, the partitions that are copied afterwards contain all of its markers.
  */
 const COPY_ORDER: readonly SnapshotPart[] = ['transactions', 'others'];
 
@@ -80,8 +80,8 @@ export class Snapshots implements SnapshotStore {
   }
 
   /**
-   * Resolves when all brokers have the new topics. Brokers that are stopped get them when they
-   * start.
+   * Returns to the topics, configs, ACLs and users from startup, without records. Resolves when the
+   * running brokers have the new topics; stopped ones get them when they start.
    */
   reset(): Promise<void> {
     return this.#runExclusively(async () => {
@@ -101,8 +101,9 @@ export class Snapshots implements SnapshotStore {
   }
 
   /**
-   * Returns the earliest start state of a cluster's nodes, and remembers it. The controller's own
-   * start state would contain the changes of earlier tests if it has restarted.
+   * Returns the configs, quotas, ACLs and users from the startup of the node that started first,
+   * and caches them; undefined for a single broker. A restarted controller's own startup state
+   * would contain the changes of earlier tests.
    */
   async #findEarliestStartState({
     controller,
@@ -143,8 +144,8 @@ export class Snapshots implements SnapshotStore {
   }
 
   /**
-   * If a folder is on the same file system as its data directory, both share files instead of
-   * copying them.
+   * Takes a snapshot into `folders`. If a folder is on the same file system as its data directory,
+   * files are shared instead of copied.
    */
   snapshotTo(folders: readonly string[]): Promise<void> {
     return this.#runExclusively(async () => {
@@ -184,7 +185,10 @@ export class Snapshots implements SnapshotStore {
     );
   }
 
-  /** A failure before the first deletion of a topic changes nothing. */
+  /**
+   * Restores the snapshot in `folders`. A failure before the first deletion of a topic changes
+   * nothing.
+   */
   restoreFrom(
     folders: readonly string[],
     createMissingError: () => Refusal | Promise<Refusal> = () =>
@@ -240,7 +244,7 @@ export class Snapshots implements SnapshotStore {
       const nodes = await this.#getNodes();
       return runAndReleaseBrokers(nodes, async () => {
         await holdAllBrokers(nodes, { willReplaceTopics: false });
-        // Followers must not lose records at an offset that the leader refuses.
+        // Validates the offset first, so that followers lose no records if the leader refuses it.
         await truncateAllReplicas(nodes, truncation, { validateOnly: true });
         const endOffsets = await truncateAllReplicas(nodes, truncation);
 
@@ -363,7 +367,10 @@ async function runAndReleaseBrokers<T>(
   }
 }
 
-/** Waits for all nodes, even after a failure. */
+/**
+ * Runs `step` on all nodes at once. If some fail, waits for the others and then throws the first
+ * error.
+ */
 async function runOnAllNodes(
   nodes: readonly SnapshotNode[],
   step: (node: SnapshotNode) => Promise<unknown>,

@@ -1,6 +1,6 @@
 /**
- * Finds the topics that a reset or a restore need not create again. A profile may have thousands of
- * partitions, and a test uses a few.
+ * Finds the topics that a reset or a restore can keep because no client has used them. That saves
+ * time: a profile (`--like FILE`) may have thousands of partitions, and a test uses a few.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';

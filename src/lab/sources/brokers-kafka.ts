@@ -15,7 +15,10 @@ export const createUnavailableError = (
 ): Refusal =>
   new Refusal('unavailable', message, { subject: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
 
-/** `getBrokersById` returns the brokers in the order in which they are asked. */
+/**
+ * Creates a client that tries the brokers in the order of `getBrokersById` until one is available,
+ * unless a request is for a particular broker.
+ */
 export function createMultiBrokerClient(
   getBrokersById: () => ReadonlyMap<number, SingleBrokerClient>,
   world: Pick<Kafka, 'clock' | 'random'>,

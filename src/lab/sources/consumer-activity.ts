@@ -80,8 +80,8 @@ function listFetches(broker: RunningBroker): readonly ClientPartitions[] {
 }
 
 /**
- * A fetch offset outside the log is no position: the consumer gives it up, and applies
- * auto.offset.reset.
+ * Whether the fetch offset lies within the log. An offset outside it does not count as a position,
+ * because the consumer gives it up and applies auto.offset.reset.
  */
 function isOffsetInRange(
   { topic = '', index, fetchOffset }: FetchedPartition,

@@ -21,10 +21,16 @@ import { createMultiBrokerClient } from './brokers-kafka.ts';
 import { toReadablePartition } from './own-partition.ts';
 import type { ReadableTopic, InspectionSource } from './source.ts';
 
-/** The source is also polled, because no event reports that a broker has started again. */
+/**
+ * The pause between two reads without a reported change. Polling is needed because no event reports
+ * that a broker has started again.
+ */
 const POLL_INTERVAL_MS = 250;
 
-/** The first broker that `getBrokers` returns provides the metadata. */
+/**
+ * Creates a source that reads from the brokers that `getBrokers` returns. The first of them
+ * provides the metadata.
+ */
 export const createLocalBrokersInspectionSource = (
   getBrokers: InspectionSource['getBrokers'],
   kafka: Kafka,
@@ -63,7 +69,10 @@ export const createLocalBrokersInspectionSource = (
   },
 });
 
-/** `world` has the brokers' clock and randomness. `clock` is the machine's real time. */
+/**
+ * Creates a source for a cluster whose brokers run in this process. `world` has the brokers' clock
+ * and randomness. `clock` is the machine's real time.
+ */
 export function createLocalClusterInspectionSource(
   getRunningBrokers: InspectionSource['getBrokers'],
   world: Pick<Kafka, 'clock' | 'random'>,
@@ -164,7 +173,10 @@ function createNotLeaderError(partitionName: string, leaderId: number, nodeId: n
   });
 }
 
-/** Listeners of a controller cannot be removed, so one listener serves all signals. */
+/**
+ * The signals to wake at each metadata change of a controller. They share one listener, because a
+ * controller's listeners cannot be removed.
+ */
 const metadataSignals = new WeakMap<BrokerServices['controller'], Set<ChangeSignal>>();
 
 const getMetadataSignals = ({ controller }: BrokerServices): Set<ChangeSignal> =>

@@ -38,11 +38,14 @@ export interface InspectionSource {
     name: string,
     indexes?: readonly number[],
   ) => Promise<ReadableTopic | undefined>;
-  /** Like `getTopic`, in a source that needs more requests to learn of resets. */
+  /**
+   * Like `getTopic`, but also sets `resetNumber` and the other fields about resets where it can.
+   * Absent in a source whose `getTopic` already sets them, or that does not know of resets.
+   */
   readonly getTopicWithResetInfo?: InspectionSource['getTopic'];
   /**
-   * Reports the changes of the metadata and of the subject's current partitions, until the returned
-   * function is called.
+   * Wakes `changeSignal` when the metadata or the subject's current partitions change, until the
+   * returned function is called.
    */
   watch?(
     subject: { readonly topic: string } | { readonly group: string },
@@ -55,7 +58,7 @@ export interface InspectionSource {
   readConsumerActivity?(shareGroupId: string | undefined): Promise<readonly ConsumerActivity[]>;
   /** Tells people what could not be checked. */
   readonly warn?: (message: string) => void;
-  /** Throws if such a condition can never be met. */
+  /** Throws if this source does not support `waitFor` conditions of this kind. */
   assertWaitConditionSupported?(kind: 'request' | 'fault'): void;
 }
 
@@ -74,7 +77,10 @@ export interface ReadableTopic {
   readonly leaderEpochs?: readonly number[];
   /** If a single partition was requested and is left out of `partitions`: the reason. */
   readonly refusal?: Refusal | undefined;
-  /** Rises with each reset or restore, because a restored topic may keep its id. */
+  /**
+   * Rises with each reset or restore. Readers detect a replaced topic by it, because a restored
+   * topic may keep its id.
+   */
   readonly resetNumber?: number;
   readonly isBeingReplaced?: boolean;
   /** The end of a partition after the latest reset or restore, if it is known. */
@@ -129,7 +135,10 @@ export async function getReadableTopicOrThrow(
   throw new Refusal('missing', `there is no topic ${name}; ${existingTopicsHint}`);
 }
 
-/** Returns a Refusal if a later attempt may succeed. */
+/**
+ * Runs `read`. If it fails in a way that a later attempt may overcome, or a broker stops meanwhile,
+ * returns a Refusal instead of throwing.
+ */
 export async function tryReadInspectionSource<T extends object>(
   source: InspectionSource,
   read: () => Promise<T>,

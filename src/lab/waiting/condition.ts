@@ -19,10 +19,13 @@ export interface MessagesCondition {
 
 export interface GroupCondition {
   readonly group: string;
-  /** Default: `Stable`, unless `lag` is given. */
+  /** The state to wait for. Default: `Stable`, unless `lag` is given. */
   readonly state?: string | undefined;
   readonly members?: number | undefined;
-  /** The members have a position in each of their partitions, so they get every later record. */
+  /**
+   * If true, waits until the members have a position in each of their partitions, so that they get
+   * every later record.
+   */
   readonly ready?: boolean | undefined;
   /** The maximum lag of the group, in records. */
   readonly lag?: number | undefined;
@@ -62,7 +65,7 @@ export interface RequestCondition extends FaultScope {
 
 export interface FaultCondition {
   readonly fault: Fault;
-  /** Default: 1. */
+  /** The number of requests that the fault must have hit. Default: 1. */
   readonly hits?: number | undefined;
 }
 
@@ -126,8 +129,8 @@ export interface ConditionWatcher {
   /** Overrides the poll interval of the broker or cluster that is watched. */
   readonly pollIntervalMs?: number | undefined;
   /**
-   * Called before each check. Reports what may affect the condition, until the returned function is
-   * called.
+   * Called before each check. Wakes `changeSignal` at changes that may affect the condition, until
+   * the returned function is called.
    */
   watch?(changeSignal: ChangeSignal): (() => void) | undefined;
   dispose?(): void;

@@ -36,8 +36,8 @@ const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
 const FAULT_CONDITION_PROPERTIES: PropertySet<FaultCondition> = { fault: true, hits: true };
 
 /**
- * In the order in which `waitFor` recognizes the kinds. A request condition refuses unknown
- * properties itself.
+ * The known properties of each kind of condition, in the order in which `waitFor` recognizes the
+ * kinds. A request condition has none here, because it refuses unknown properties itself.
  */
 const PROPERTIES_BY_CONDITION_KIND = {
   messages: MESSAGES_CONDITION_PROPERTIES,
@@ -46,7 +46,10 @@ const PROPERTIES_BY_CONDITION_KIND = {
   fault: FAULT_CONDITION_PROPERTIES,
 };
 
-/** The values that an option takes, if its function would misread others without an error. */
+/**
+ * Describes and checks the valid values of an option. Only options whose function would misread
+ * other values without an error have such a rule.
+ */
 type ValueRule = readonly [description: string, isValid: (value: unknown) => boolean];
 type OptionRules<T> = Readonly<Record<keyof T, true | ValueRule>>;
 
@@ -144,8 +147,8 @@ export function findUnknownPropertyWarnings(condition: Condition): readonly stri
 }
 
 /**
- * Whether a condition is about state, so that the broker may settle before the wait. Other
- * conditions wait for an event, which could be missed while the broker settles.
+ * Whether a condition is about state, so that the broker may first finish its pending work, such as
+ * replication. Other conditions wait for an event, which could be missed meanwhile.
  */
 export const waitsForStateNotEvent = (condition: unknown): boolean =>
   typeof condition === 'object' &&

@@ -34,7 +34,10 @@ export class ClientRequestDelayer {
   readonly #clock: Clock;
   /** The broker's actions that are being delayed now, by subject, such as a partition. */
   readonly #pendingSteps: PendingSteps;
-  /** The hooks through which the broker starts delays. They also know the order of writes. */
+  /**
+   * The hooks through which the broker starts delays. Also used to find the partition that was
+   * written last.
+   */
   readonly #delayedSteps: DelayedSteps;
   /** Which clients have run into a delay, and what they did next. */
   readonly #races: RaceRegistry;
@@ -97,7 +100,8 @@ export class ClientRequestDelayer {
       }
 
       const runHandler = () => delayedDispatch(header, connection, isDuringShutdown);
-      // With ZooKeeper, a broker confirms a change to topics only when its own metadata shows it.
+      // Skips the `topics` delay when imitating a release with ZooKeeper, whose brokers confirm a
+      // change to topics only when their own metadata shows it.
       if (
         services.olderRelease?.hasZooKeeper === true &&
         TOPIC_CHANGE_API_PATTERN.test(firstResource.api)
@@ -197,8 +201,8 @@ export class ClientRequestDelayer {
       return this.#fetchSeparately(options, read);
     }
 
-    // The delay begins only when there are records. A fetch that was merely held on arrival would
-    // then wait for records, and return the first write alone.
+    // Begins the delay only once there are records. If the fetch were delayed on arrival, it would
+    // afterwards wait for records as usual, and return the first write alone.
     const results = await read(options);
     if (!results.some(hasRecords)) return results;
 

@@ -1,6 +1,6 @@
 /**
- * The advice for two delays of `--worst-case`. It is apart from `delays.ts`, because reports on
- * clusters also give it, and must not load that file's table.
+ * The advice for two delays of `--worst-case`. It has its own file, because reports on clusters
+ * also give it, and should not load the whole table of delays in `delays.ts`.
  */
 export const LATE_MARKERS_ADVICE =
   'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets';

@@ -1,4 +1,7 @@
-/** Decides which steps of the broker are delayed. */
+/**
+ * Decides which actions of the broker `--worst-case` delays, such as publishing a new topic,
+ * writing transaction markers or advancing the high watermark.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
@@ -19,8 +22,8 @@ import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import { COORDINATOR_DELAYS } from './selection.ts';
 
 /**
- * Only the metadata changes that clients request are delayed. Nodes request the other kinds, and
- * expect to see them in their own metadata image at once.
+ * The kinds of metadata changes that are delayed: those that clients request. Nodes request the
+ * other kinds, and expect to see them in their own metadata image at once.
  */
 const CLIENT_REQUESTED_CHANGE_KINDS: ReadonlySet<MetadataChange['kind']> = new Set([
   'topicCreated',
@@ -46,8 +49,8 @@ export class DelayedSteps implements WorstCaseDelays {
   #undelayedTopicChangeCount = 0;
 
   /**
-   * With `hasZooKeeper`, changes of configs, ACLs and quotas are not delayed, because such brokers
-   * read them from ZooKeeper.
+   * `hasZooKeeper`: the broker imitates a Kafka release with ZooKeeper. Changes of configs, ACLs
+   * and quotas are then not delayed, because such brokers read them from ZooKeeper.
    */
   constructor(
     pendingSteps: PendingSteps,
@@ -78,8 +81,8 @@ export class DelayedSteps implements WorstCaseDelays {
       return false;
     }
 
-    // Internal topics are delayed only together with the coordinators, because a cluster whose
-    // coordinators are running also has their topics.
+    // Internal topics are delayed only if one of `COORDINATOR_DELAYS` is selected, because a
+    // cluster whose coordinators are running also has their topics.
     const hasColdCoordinators = COORDINATOR_DELAYS.some((delay) =>
       this.#pendingSteps.isSelected(delay),
     );
@@ -99,7 +102,8 @@ export class DelayedSteps implements WorstCaseDelays {
         return undefined;
       }
 
-      // Requests find a delay by its subjects. The wildcard is for those that name no topic.
+      // Registers the delay under each topic's name, and under the wildcard for requests that list
+      // all topics.
       return this.#pendingSteps.beginDelay('topics', changes, [WILDCARD_DELAY_KEY, ...topics], () =>
         this.#delayLeaders(changes),
       );
@@ -203,8 +207,8 @@ export class DelayedSteps implements WorstCaseDelays {
       return offset;
     }
 
-    // Records that are written during a delay get the next one, so the latest record is always
-    // late.
+    // Reuses the partition's running delay, if there is one. Records that are written during it get
+    // a new delay when it ends, so the latest record is always late.
     const step =
       this.#replicationStepByPartition.get(partition) ?? this.#delayReplication(partition, offset);
     if (step === undefined) return offset;

@@ -29,8 +29,8 @@ export type DelayTrigger = string | readonly MetadataChange[];
 
 interface Timing {
   /**
-   * The time from the first request of a connection that meets the delay. If absent, the delay
-   * always lasts `maxWaitMs`.
+   * How long the delay lasts after a connection's first request has met it. If absent, the delay
+   * lasts `maxWaitMs`.
    */
   readonly durationMs?: number;
   /** The time after which the delay ends if no request has met it. */
@@ -38,19 +38,23 @@ interface Timing {
 }
 
 export interface Delay extends Timing {
-  /** The subject is what is delayed, such as a partition. A request for it meets the delay. */
+  /**
+   * Returns what the request asks about, such as a partition name. The request meets the delay if a
+   * running delay has this subject.
+   */
   getSubject(resource: RequestedResource): string | undefined;
   readonly advice: string;
 }
 
-/** The subject of a request that names no topic. No topic has this name. */
+/** The subject of a request that is about no particular topic. No topic has this name. */
 export const WILDCARD_DELAY_KEY = '*';
 
 export const toTransactionDelayKey = (transactionalId: string): string =>
   `transaction ${transactionalId}`;
 
 /**
- * The key includes the group, because consumers of different groups often have the same client id.
+ * The subject of the delay `offsets`. It includes the group, because consumers of different groups
+ * often have the same client id.
  */
 export const toMemberDelayKey = ({ groupId, clientId }: RequestedResource): string =>
   JSON.stringify([groupId, clientId]);
@@ -59,7 +63,8 @@ const LEADER_API_PATTERN =
   /^(?:produce|fetch|listOffsets|offsetForLeaderEpoch|deleteRecords|describeProducers)$/;
 
 /**
- * The kinds of changes that Apache Kafka's brokers describe from their own copy of the metadata.
+ * For each API that a Kafka broker answers from its own copy of the metadata: the kind of change
+ * that the API shows.
  */
 const CHANGE_KIND_BY_DESCRIBE_API: Partial<Record<ApiName, string>> = {
   describeConfigs: 'configsChanged',
@@ -98,8 +103,8 @@ const POST_ACKNOWLEDGEMENT_TIMING: Timing = { durationMs: 50, maxWaitMs: 900 };
 
 export const DELAYS: Readonly<Record<DelayName, Delay>> = {
   /**
-   * This delay has a fixed length, because kafkajs asks for a new topic after 100 ms, and only
-   * once.
+   * Delays the moment when changes to topics show in the metadata. The length is fixed, because
+   * kafkajs asks for a new topic after 100 ms, and only once.
    */
   topics: {
     maxWaitMs: 50,
@@ -172,8 +177,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
       'Kafka shows a record only when the followers have it: write with acks=all, or wait for the end offset',
   },
   /**
-   * The OffsetFetch request itself waits. The delay has to outlast a producer's retry, so that the
-   * records are written before the member gets its position.
+   * Holds a member's OffsetFetch request after its join. The delay has to outlast a producer's
+   * retry, so that the records are written before the member gets its position.
    */
   offsets: {
     durationMs: 700,
@@ -184,8 +189,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
       'A member gets its offsets after its join, and with auto.offset.reset=latest it skips the records written meanwhile: start from the earliest offset, or wait for its first fetch',
   },
   /**
-   * The length is Apache Kafka's default of group.initial.rebalance.delay.ms. The group coordinator
-   * applies this delay itself.
+   * Makes an empty group wait for more members, for Apache Kafka's default of
+   * group.initial.rebalance.delay.ms. The group coordinator applies this delay itself.
    */
   rebalance: {
     maxWaitMs: 3000,
@@ -193,7 +198,10 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
     advice:
       'A new group waits for more members (group.initial.rebalance.delay.ms): wait for the assignment or the records, not for silence',
   },
-  /** Splits a fetch's records over several responses, as `separate-partitions.ts` describes. */
+  /**
+   * Spreads the records of a fetch's partitions over several responses, as if they had different
+   * leaders.
+   */
   partitions: {
     maxWaitMs: 50,
     getSubject: () => undefined,
@@ -201,8 +209,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
   },
   // `slow-requests.ts` applies the delays below. Each request waits for a delay of its own.
   /**
-   * This delay has to outlast `produce`, so that a record is written before the consumer gets the
-   * end offset.
+   * Holds each ListOffsets request. The delay has to outlast `produce`, so that a record is written
+   * before the consumer gets the end offset.
    */
   'list-offsets': {
     maxWaitMs: 400,
@@ -223,8 +231,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
       'A record is stored some time after it is sent: flush the producer, or wait for the result of the send',
   },
   /**
-   * This delay has to outlast `produce`, so that a consumer's reply is written before the producer
-   * gets its acknowledgement.
+   * Holds each Produce response. The delay has to outlast `produce`, so that a consumer's reply is
+   * written before the producer gets its acknowledgement.
    */
   acknowledgement: {
     maxWaitMs: 400,
@@ -246,9 +254,9 @@ export function getDelayTiming(
   hasOtherBrokers: boolean,
 ): Timing {
   if (delay === 'offsets' && hasOtherBrokers) {
-    // Makes `offsets` longer in a cluster. Another broker cannot know that a member is starting
-    // (`starting-consumers.ts`), so the member has to wait until that broker's delays have stopped
-    // hiding new records.
+    // Makes `offsets` longer in a cluster. A single broker ends the delays that hide new records
+    // when a member starts, but the other brokers of a cluster do not see the start. So the member
+    // has to wait until their delays have run out.
     const { durationMs = 0, maxWaitMs } = DELAYS.offsets;
     return { durationMs: durationMs + POST_ACKNOWLEDGEMENT_TIMING.maxWaitMs, maxWaitMs };
   }

@@ -1,4 +1,7 @@
-/** The steps that are being delayed, and their timers. */
+/**
+ * Tracks the actions of the broker (steps) that `--worst-case` is delaying, and their timers. A
+ * request "meets" a delay if it asks about the delay's subject, such as a partition.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { StepDelay } from '../../partition/worst-case-delays.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -50,7 +53,10 @@ export class PendingSteps {
     return this.#activeSteps;
   }
 
-  /** No delay begins until the returned function is called, once. */
+  /**
+   * Keeps new delays from beginning until the returned function is called. Call that function only
+   * once.
+   */
   suspend(): () => void {
     this.#suspensionCount++;
     return () => {
@@ -59,8 +65,9 @@ export class PendingSteps {
   }
 
   /**
-   * Returns undefined if the delay is suspended or not selected. Otherwise,
-   * `onEnd` runs in the turn in which the delay ends.
+   * Begins a delay for `subjects`, such as partition names. `onEnd` runs synchronously when it
+   * ends. Returns undefined, and never calls `onEnd`, if delays are suspended or this one is not
+   * selected.
    */
   beginDelay(
     delay: DelayName,

@@ -1,6 +1,6 @@
 /**
- * Tells from a request and its response whether a delay has changed the response, and which event
- * the client has raced.
+ * Tells from a request and its response whether a delay of `--worst-case` has changed the response,
+ * and describes the change that the client was too early for.
  */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -25,10 +25,10 @@ export const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 ];
 
-/** For the delays that cause only a wait. `race-watch.ts` records each of them in its own way. */
+/** The symptoms of delays that only make a client wait: no error, and no outdated response. */
 const WAIT_ONLY_SYMPTOMS: DelaySymptoms = { errors: [] };
 
-/** The keys name what the broker delays on purpose, such as the `loading` of a coordinator. */
+/** How each delay of `--worst-case` shows in responses. */
 export const SYMPTOMS_BY_DELAY: Readonly<Record<DelayName, DelaySymptoms>> = {
   topics: {
     errors: [
@@ -80,7 +80,10 @@ const narrowRequest = <N extends ApiName>(
 ): ApiTypes[N]['request'] | undefined =>
   api === name ? (request as unknown as ApiTypes[N]['request']) : undefined;
 
-/** NaN unless the request is a ListOffsets request. */
+/**
+ * Returns the timestamp that a ListOffsets request asks for in this partition; NaN for other
+ * requests.
+ */
 function getListOffsetsTimestamp(requestedResource: RequestedResource): number {
   const request = narrowRequest('listOffsets', requestedResource);
   const topic = request?.topics.find(({ name }) => name === requestedResource.topic);

@@ -1,6 +1,6 @@
 /**
- * Records a race if a delay has changed the response to a client, or has made the client wait. A
- * request that merely arrives during a delay is no race.
+ * Records a race if a delay of `--worst-case` has changed the response to a client, or has made the
+ * client wait. A request that merely arrives during a delay is no race.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
@@ -42,7 +42,7 @@ export interface ClientRequest {
 interface DetectedRace {
   readonly delay: DelayName;
   readonly resource: MessageResource;
-  /** A sentence without its subject, which is the client. */
+  /** What the client did and what came of it. The client id is put in front to form a sentence. */
   readonly actionText: string;
   readonly isStale?: boolean;
   readonly error?: string | undefined;
@@ -76,7 +76,7 @@ export class RaceDetector {
     this.#races = races;
   }
 
-  /** `forward` processes the request. */
+  /** Processes the request with `forward`, and records the races that it runs into. */
   observeRequest(
     request: ClientRequest,
     forward: () => ResponseChunks | Promise<ResponseChunks>,
@@ -215,8 +215,8 @@ export class RaceDetector {
   }
 
   /**
-   * `errorResponse`: the response, if it has an error. A request gets at most one race for each
-   * delay.
+   * Records a race for each delay that has caused an error or an outdated response, at most one for
+   * each delay. `errorResponse` is the response if it has an error.
    */
   #detectRaces(
     request: ClientRequest,

@@ -1,4 +1,4 @@
-/** Remembers which clients have met an injected delay (a race). `lab/harm/` finds the harm. */
+/** Remembers the races: client requests that have run into a delay of `--worst-case`. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
@@ -27,13 +27,16 @@ const MAX_RACES_PER_DELAY = 50;
 export type RatedRace = Race & RaceRating;
 
 export class RaceRegistry {
-  /** Set by the observer of harms. */
+  /**
+   * Returns the harm that clients have suffered, such as lost writes, for rating the races.
+   * `HarmObserver` replaces this default.
+   */
   listHarms = (): readonly Harm[] => [];
   /** The transactional id that has last committed offsets, by group. */
   readonly transactionalIdByGroup = new Map<string, string>();
   /**
-   * By topic: when the controller confirmed its creation, if this broker answered without waiting
-   * to see the topic.
+   * When each topic was created, if this broker confirmed the creation before its own metadata
+   * showed the topic.
    */
   readonly creationMsByTopic = new Map<string, number>();
   readonly #racesByDelay = new Map<DelayName, Map<string, Race>>();

@@ -40,7 +40,10 @@ export type DelayName = (typeof USUAL_DELAYS)[number] | OptionalDelayName;
 
 const ALL_DELAYS: readonly DelayName[] = [...USUAL_DELAYS, ...OPTIONAL_DELAYS];
 
-/** A cluster has these delays only before its first group or transaction. */
+/**
+ * The delays of a new coordinator. A real cluster has them only before its first group or
+ * transaction.
+ */
 export const COORDINATOR_DELAYS: readonly DelayName[] = ['election', 'loading'];
 const COORDINATORS_ALIAS = 'coordinators';
 
@@ -52,7 +55,10 @@ export interface DelaySelection {
   readonly delays: ReadonlySet<DelayName>;
 }
 
-/** Throws SettingsError. `origin`: the name of the option, flag or variable. */
+/**
+ * Parses a value of `--worst-case`. Throws a SettingsError that names `origin`, the option, flag or
+ * variable that had the value.
+ */
 export function parseDelaySelection(option: WorstCaseOption, origin = 'worstCase'): DelaySelection {
   const createError = (advice: string): Error =>
     new SettingsError(`${origin} ${option} is not valid; ${advice}`);
@@ -107,7 +113,10 @@ function resolveName(text: string, createError: (advice: string) => Error): read
   throw createError(`no delay is named "${text}". ${advice}`);
 }
 
-/** Returns the text with the fewest names. For the usual delays, that is only the scale. */
+/**
+ * Formats a selection as a value of `--worst-case`, with as few names as possible. For the usual
+ * delays, that is only the scale.
+ */
 export function formatDelaySelection({ scale, delays }: DelaySelection): string {
   if (scale === 0 || delays.size === 0) return '0';
 

@@ -1,7 +1,8 @@
 /**
- * The optional delays. Each does what the fault `delay` does to one kind of request. Unlike a
- * fault, it follows the mode's scale and clock, outlasts a reset, and keeps the records of a
- * producer that leaves meanwhile, as a healthy cluster does.
+ * Applies the delays of `--worst-case` that are off by default. Each holds one kind of request, or
+ * its response. Unlike an injected `delay` fault, such a delay follows the scale and clock of
+ * `--worst-case`, and outlasts a reset. It also keeps the records of a producer that disconnects
+ * meanwhile, as a healthy cluster does.
  */
 import type { ResponseChunks } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -25,7 +26,10 @@ const ARRIVAL_DELAY_BY_API: Partial<Record<ApiName, OptionalDelayName>> = {
  */
 const sharedDelaysByConnection = new WeakMap<object, Set<OptionalDelayName>>();
 
-/** Returns undefined if the request does not have to wait. */
+/**
+ * Begins `delay` for this request, notes it in the request's annotations, and returns a promise for
+ * its end. Returns undefined if the delay is off.
+ */
 export function waitForOptionalDelay(
   pendingSteps: PendingSteps,
   delay: OptionalDelayName,
@@ -41,7 +45,10 @@ export function waitForOptionalDelay(
   return step.whenElapsed;
 }
 
-/** `forward` processes the request. The delay `fetch` begins later, when there are records. */
+/**
+ * Calls `forward`, which processes the request, with the selected delays before and after it. The
+ * delay `fetch` is not applied here, because it begins only when there are records.
+ */
 export function forwardWithOptionalDelays(
   pendingSteps: PendingSteps,
   request: ClientRequest,

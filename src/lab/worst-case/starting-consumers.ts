@@ -1,8 +1,8 @@
 /**
- * Recognizes consumers that are starting, and gives them the true end offset. A delay makes
- * ListOffsets return a former end offset, which is the worst case for a client that checks a write.
- * But it would help a consumer that starts at the end, which then gets a record that it would
- * otherwise skip.
+ * Recognizes consumers that are starting, and gives them the true end offset. A delay of
+ * `--worst-case` makes ListOffsets return an outdated end offset, which is the worst case for a
+ * client that checks a write. But it would help a consumer that starts at the end, which then gets
+ * a record that it would otherwise skip.
  *
  * Both clients send the same ListOffsets request, so only their earlier requests tell them apart. A
  * member of a group has sent OffsetFetch. A consumer without a group was connected before the
@@ -24,7 +24,7 @@ import type { ClientRequest } from './race-watch.ts';
  */
 const MAX_START_DURATION_MS = 10_000;
 
-/** Only producers and admin clients send requests of these APIs. */
+/** APIs that mark a connection as that of a producer or an admin client. */
 const NON_CONSUMER_API_PATTERN = /^(?:produce|initProducerId|create|delete|describe|.*[aA]lter)/;
 
 interface ConnectionHistory {
@@ -114,8 +114,8 @@ export class StartingConsumers {
       listedPartitions.add(partition);
 
       const isStarting =
-        // With `list-offsets`, every lookup counts as a start, because that delay exists for
-        // consumers that no earlier request reveals.
+        // With the delay `list-offsets`, every lookup counts as a consumer's start. That delay is
+        // meant for consumers whose earlier requests do not identify them.
         this.#pendingSteps.isSelected('list-offsets') ||
         this.#isRecent(this.#offsetFetchMsByConsumer.get(toConsumerKey(resource))) ||
         (isFirstEndLookup && this.#mayHaveBegunBeforeWrite(request, partition));

@@ -1,11 +1,10 @@
 /**
- * `--worst-case`: the broker takes its steps as late as a healthy cluster of Apache Kafka may. No
- * handler knows of it, and no response is invented: the errors follow from the state that handlers
- * find. `delays.ts` lists the delays.
+ * `--worst-case`: the broker carries out its internal actions (steps), such as electing a leader,
+ * as late as a healthy cluster of Apache Kafka may. No response is invented: the errors follow from
+ * the state that the request handlers find. `delays.ts` lists the delays.
  *
  * Most steps are delayed where the broker takes them (`delayed-steps.ts`). New partitions, producer
- * ids and fetched records are late only in the services of clients' requests
- * (`client-requests.ts`).
+ * ids and fetched records are late only for the requests of clients (`client-requests.ts`).
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
@@ -38,7 +37,9 @@ const BROKER_WIDE_DELAYS: ReadonlySet<DelayName> = new Set([
   'loading',
 ]);
 
-/** The delays of the work for which `lab/settling.ts` waits. */
+/**
+ * The delays of background work that test functions wait for before they read the broker's state.
+ */
 const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set([
   'topics',
   'configs',
@@ -50,7 +51,7 @@ const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set([
 const METADATA_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'leader']);
 
 export class WorstCase {
-  /** The selected delays, as the flag, the variable and the option take them. */
+  /** The selection as a value of `--worst-case`, such as `2,-leader`. */
   readonly option: string;
   readonly delayedSteps: DelayedSteps;
   /** Records the client requests that ran into a delay. */
@@ -158,7 +159,10 @@ export class WorstCase {
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));
   }
 
-  /** The dispatch for the listeners. */
+  /**
+   * Creates the dispatch for the listeners. Requests of clients get the delays; those of other
+   * brokers are not failed by them, but may have to wait.
+   */
   createClientDispatch(
     services: BrokerServices,
     buildDispatch: (services: BrokerServices) => Dispatch,
@@ -192,8 +196,8 @@ export class WorstCase {
   }
 
   /**
-   * The broker's own requests wait for the delays that they meet, and their changes take effect at
-   * once.
+   * Wraps `dispatch` for the broker's own requests. They wait for running delays to end instead of
+   * failing, and their metadata changes begin no new delay.
    */
   createInternalDispatch(services: BrokerServices, dispatch: Dispatch): Dispatch {
     return async (header, connection, isDuringShutdown) => {
