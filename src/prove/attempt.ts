@@ -18,7 +18,10 @@ export interface Attempt {
   readonly plan: StrikePlan;
   readonly run: RunResult;
   readonly judgement: Judgement;
-  /** The strike that the report shows in place of the last one. */
+  /**
+   * The strike that most likely caused the failure. If set, the report shows it instead of the last
+   * one.
+   */
   readonly suspectHit?: StrikeHit | undefined;
 }
 

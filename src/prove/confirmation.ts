@@ -1,4 +1,7 @@
-/** Repeats a failed run, to show that its event is the cause. */
+/**
+ * Checks that an event (an injected failure) caused a failed run: repeats the run without the
+ * event, and if necessary again with it. A strike is one injection of the event.
+ */
 import {
   appendNote,
   type Attempt,
@@ -82,9 +85,9 @@ export async function confirmFailure(
 }
 
 /**
- * Whether a failure has to appear again to count. A lost or duplicated record may need a rare
- * moment, so it counts at once. Other failures may come from a time limit, or from state that the
- * previous run has left.
+ * Whether a failure has to appear again to count. A service's lost record, or a duplicate under
+ * exactly-once, may need a rare moment, so it counts at once. Other failures, and those of test
+ * suites, may come from a time limit, or from state that the previous run has left.
  */
 function needsRepetition({ lost, doubled }: Judgement, { expected, stats }: Baseline): boolean {
   // A duplicate counts only with exactly-once. At-least-once allows it, so it cannot confirm a
@@ -99,7 +102,10 @@ interface Confirmation {
   readonly untriedHits: readonly StrikeHit[];
 }
 
-/** Returns undefined if the failure does not come again. */
+/**
+ * Tries to reproduce the failure, first with single strikes and then with the whole plan. Returns
+ * undefined if it does not come again.
+ */
 async function repeatFailure(
   setup: ProofSetup,
   failure: Attempt,

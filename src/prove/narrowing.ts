@@ -1,4 +1,7 @@
-/** Narrows a confirmed failure down to one strike, and to the few faults of it that are enough. */
+/**
+ * Narrows a confirmed failure down to one strike (one injection of faults), and to the few faults
+ * of that strike that are enough to cause it.
+ */
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { type Attempt, hasFailed, runAndJudge, withNote } from './attempt.ts';
 import type { Baseline } from './comparing/baseline.ts';

@@ -1,10 +1,11 @@
 /**
- * Runs the application with one event, and reports what this event has cost. The event is not
- * judged unless a rule applies:
+ * Runs the application with one event (a kind of injected failure), and reports the damage. A
+ * strike is one injection of the event. The verdict is `not-judged` unless a rule applies:
  *
- * - It is survived if its evidence shows that it took place, and if it explains each difference in
- *   the results.
- * - It has failed if it took place, and if a control run without the event is clean.
+ * - The event is survived if the run shows that it took place, and if it explains each difference
+ *   in the results.
+ * - It has failed if it took place and caused a defect, and if a control run without the event is
+ *   clean.
  */
 import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatDuration } from '../basics/duration.ts';
@@ -49,20 +50,23 @@ import {
 } from './events/strike.ts';
 import { type Judgement, FAULT_NOT_INJECTED_JUDGEMENT, type Verdict } from './judging/verdict.ts';
 
-/** `formatOutcomeJson` prints most of these fields under the same names. */
+/**
+ * The result of all runs of one event. `formatOutcomeJson` prints most of these fields under the
+ * same names.
+ */
 export interface EventOutcome extends Judgement {
   readonly event: string;
   /** The description of the event. */
   readonly about: string;
-  /** The request that the shown strike has hit. */
+  /** The request that was hit by the strike which the report describes. */
   readonly struck: FaultHit | undefined;
   /**
-   * The number of strikes that hit a write. Writes are the only work of the application that a
-   * broker can see.
+   * The number of strikes that hit a write, or a call to a service of `--dependency`. Only these
+   * are known to have interrupted work.
    */
   readonly writesHit?: number;
   readonly strikes: { readonly tried: number; readonly hit: number };
-  /** The strikes of the plan, including those that were left out to save time. */
+  /** The number of planned strikes, including those that were left out to save time. */
   readonly plannedStrikeCount?: number;
   /**
    * Whether the verdict is `not-judged` only because the runs that should confirm a failure did not
@@ -211,8 +215,8 @@ async function runStrikePlans(
     await runAttempt(buildTopicStrikePlan(topic, event, { isRepetition }));
   }
 
-  // Gives each topic an outage of its own. An outage refuses only the topics of one write, in which
-  // later records may hide the loss.
+  // Gives each topic an outage of its own. An outage refuses only the topics of the write that it
+  // first hits, so it would not test the application's other topics.
   const lacksOutage = (topic: string): boolean =>
     event.outage?.failsWrites === true &&
     outageStrikes.length > 0 &&
@@ -292,7 +296,8 @@ async function runStrikePlans(
   if (mistimingReason !== undefined) return leaveUnjudged(mistimingReason);
 
   const caveats = new Set(attempts.flatMap(({ run }) => run.observations.caveats));
-  // A topic that was never struck is only a caveat, because it may be written only at the start.
+  // A topic that was never struck gets only a note, because the application may write to it only at
+  // its start.
   const missedTopics = topics.filter((topic) => !wasTopicHit(topic, attempts));
   if (missedTopics.length > 0) caveats.add(`it never struck a write to ${missedTopics.join(', ')}`);
 
@@ -310,7 +315,8 @@ const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
   listTopicHits(topic, attempts).length > 0;
 
 function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
-  // Among equal verdicts, prefers an attempt with `replay`, which tells the user more.
+  // Among equal verdicts, prefers an attempt in which committed input was processed again
+  // (`replay`), which tells the user more.
   const getRank = ({ judgement }: Attempt): number =>
     VERDICTS_BY_SEVERITY.indexOf(judgement.verdict) - (judgement.replay === undefined ? 0 : 0.5);
   return attempts.reduce((worstAttempt, attempt) =>

@@ -1,6 +1,7 @@
 /**
- * What a proof runs: the application, its input, and the access to this machine that only the
- * command line has.
+ * The setup of `blumfeld prove`: the application, its input, and the functions for processes and
+ * files that the command line supplies. An event is a kind of injected failure, and a strike is one
+ * injection of it.
  */
 import type { NewRecord } from '../client/writer/produce-request.ts';
 import type { describeRecordedRisks } from '../lab/needs-and-risks/recorded-risks.ts';
@@ -44,7 +45,7 @@ export interface InputSchemas {
   readonly notes: ReadonlySet<string>;
 }
 
-/** All records, the last value of each key, or nothing. */
+/** Which records of a topic are compared: all, the last value of each key, or none. */
 export const COMPARISON_MODES = ['all', 'last', 'none'] as const;
 export type ComparisonMode = (typeof COMPARISON_MODES)[number];
 
@@ -69,15 +70,18 @@ export interface CheckCommandOutput {
 
 /** The running application. */
 export interface LaunchedProcess {
-  /** The exit code as in a shell. */
+  /** Resolves with the exit code, as a shell would report it. */
   readonly exitCodePromise: Promise<number>;
-  /** Returns the signal that the process has really got, if any. */
+  /**
+   * Sends a signal to the process. Returns the signal that it has really got, which may be another
+   * one, or undefined if it got none.
+   */
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }
 
 /**
- * Each instance has its own port, directory and output. A process that replaces another one is the
- * same instance.
+ * The numbers of the application's processes that can run side by side. Each instance has its own
+ * port, directory and output. A process that replaces another one is the same instance.
  */
 export const INSTANCE_NUMBERS = [1, 2] as const;
 export type InstanceNumber = (typeof INSTANCE_NUMBERS)[number];
@@ -106,11 +110,14 @@ export interface ProofSetup {
   readonly ignoredFields: FieldPathsByTopic;
   /** The topics of `--ignore-order`, in which the order of records is not compared. */
   readonly unorderedTopics: ReadonlySet<string>;
-  /** The topics of `--compare`. */
+  /** The comparison mode for each topic that `--compare` names. */
   readonly comparisonModeByTopic: ReadonlyMap<string, ComparisonMode>;
-  /** The events of `--without`, whose faults `rough-weather` leaves out, too. */
+  /**
+   * The events that `--without` excludes. The event `rough-weather`, which mixes many faults,
+   * leaves out theirs, too.
+   */
   readonly excludedEventNames: readonly string[];
-  /** Determines the plan of strikes. */
+  /** The seed for the random choice of where and when strikes come. */
   readonly seed: number;
   /**
    * The number of strikes (injected faults) for each event that can be repeated. If undefined, each
@@ -119,16 +126,19 @@ export interface ProofSetup {
   readonly strikeCount: number | undefined;
   /** The value of `--at`: where a single strike comes, as a share of the work. */
   readonly strikeAtFraction: number | undefined;
-  /** The length of an outage. With 0, all strikes are short. */
+  /**
+   * How long the long form of an event lasts, such as a broker that is away. With 0, all strikes
+   * are short.
+   */
   readonly outageMs: number;
   /** A service without writes and commits for this time is done, if it has read everything. */
   readonly settleTimeMs: number;
   /**
-   * An application that has input left and commits nothing for this time is stuck. The other limits
-   * are multiples of it.
+   * An application that has input left and commits nothing for this time is stuck. Several other
+   * timeouts are multiples of it.
    */
   readonly stuckTimeoutMs: number;
-  /** Whether the command line says that it runs tests, which are never killed. */
+  /** Whether the command looks like a test runner. A test suite is not killed as an event. */
   readonly isTestCommand: boolean;
   readonly clock: Clock;
   /** Tells the user what the run is waiting for. */
@@ -137,8 +147,8 @@ export interface ProofSetup {
   reportFailure?(eventName: string, damageText: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
   /**
-   * Finds risks in recorded requests. It belongs to the test functions in `lab`, so the command
-   * line passes it in, as it does the broker.
+   * Finds client behaviour in recorded requests that is risky in production. The command line
+   * passes it in, so that `prove` need not import `lab` at run time.
    */
   readonly describeRecordedRisks: typeof describeRecordedRisks;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
@@ -152,7 +162,7 @@ export interface ProofSetup {
   readonly runCheckCommand?:
     | ((broker: Broker, folder: string) => Promise<readonly string[] | Error>)
     | undefined;
-  /** Absent without `--caller`. */
+  /** Prepares the command of `--caller` for one run. Absent without that flag. */
   readonly prepareCaller?: ((broker: Broker, folder: string) => CallerSetup) | undefined;
   listDependencyRoutes?(folder: string): readonly DependencyRoute[];
   /** The last lines that the application printed in this folder. */

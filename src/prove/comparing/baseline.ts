@@ -48,7 +48,10 @@ export interface Baseline {
    * an event.
    */
   readonly notes: readonly string[];
-  /** The first of the notes, if the application has crashed without an event. */
+  /**
+   * Describes the application's crashes in these two runs, if there were any. It is also the first
+   * of `notes`.
+   */
   readonly crashNote?: string | undefined;
   /** Why the runs leave nothing to compare. If it is set, no event is run. */
   readonly inconclusiveReason: string | undefined;
@@ -76,7 +79,10 @@ function selectRunner({ prepareCaller, input }: ProofSetup): typeof runService {
   return input.length > 0 ? runService : runTests;
 }
 
-/** Throws an Error if the application fails without an event. */
+/**
+ * Runs the application twice without an event, and derives the expected results. Throws an Error if
+ * it fails in one of these runs.
+ */
 export async function recordBaseline(
   setup: ProofSetup,
   isExactlyOnce: boolean | undefined,

@@ -1,11 +1,15 @@
-/** What two runs without an event show about a service that `--caller` calls. */
+/**
+ * Derives the expected results of a service that the command of `--caller` calls, from two runs
+ * without an event (an injected failure).
+ */
 import { explainUnmatchedIds, learnCallResultKinds } from './call-results.ts';
 import { collectCallsAndResults, type ExpectedResults, toTopicLabel } from './expected.ts';
 import type { RunResult } from '../running/run.ts';
 
 /**
- * Makes the results be compared by the ids of the accepted calls. Varying fields and ignored
- * differences are cleared, because only the ids count.
+ * Changes `expected` so that a run is checked only for whether each accepted call has its results,
+ * found by the call's id. The varying fields and ignored differences are cleared, because they no
+ * longer matter.
  */
 export const withExpectedCalls = (
   expected: ExpectedResults,

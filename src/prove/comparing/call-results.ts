@@ -24,15 +24,18 @@ export interface CallsAndResults {
   readonly records: readonly OutputRecord[];
 }
 
-/** A kind of record or row that each accepted call has. */
+/**
+ * A kind of result that each accepted call has to produce: records in a topic, or rows that
+ * `--check` prints.
+ */
 export interface CallResultKind {
   /**
    * The topic of these results, or several topics if each call has its result in only some of them.
    */
   readonly topics: readonly string[];
   /**
-   * The candidates for where the id is, each as a list of `TOPIC PATH`. There may be several,
-   * because without an event a serial number may equal the id.
+   * The alternatives for which fields hold the call's id, each as a list of `TOPIC PATH`. There may
+   * be several, because in a run without injected failures a serial number may equal the id.
    */
   readonly idFieldChoices: readonly (readonly string[])[];
   readonly minCountPerCall: number;
@@ -134,7 +137,10 @@ function collectRecordsById(
   return recordsById;
 }
 
-/** Learns from the runs without an event where the ids are. Empty if some call has no result. */
+/**
+ * Learns from the runs without injected failures which results each call has, and which fields hold
+ * its id. Empty if some call has no result.
+ */
 export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResultKind[] {
   const matchesPerRun = runs.map(findIdMatches);
   const listResultsPerCall = (idFields: readonly string[]): OutputRecord[][] =>

@@ -1,7 +1,7 @@
 /**
- * Compares the records that an application wrote with those of a run without an event. Records are
- * compared by topic, key and value, as a multiset. Partitions and offsets do not count. Order
- * counts within a key, over the first appearance of each value.
+ * Compares the records that an application wrote with those of a run without an event (an injected
+ * failure). Records are compared by topic, key and value, as a multiset. Partitions and offsets do
+ * not count. Order counts only within a key, and only for the first appearance of each value.
  */
 import { findFloorIndex } from '../../basics/binary-search.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -30,7 +30,7 @@ export interface RecordDifference {
   readonly wrong: readonly ChangedRecord[];
   /** The fewest records to move so that each key has the expected order. */
   readonly misplaced: readonly OutputRecord[];
-  /** New records that replace none. */
+  /** Records with an unexpected value that are not paired with a lost record in `wrong`. */
   readonly added: readonly OutputRecord[];
 }
 
@@ -86,8 +86,8 @@ export function compareRecords(
 const toGroupKey = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
 
 /**
- * The records of `records` that are left after each record of `recordsToRemove` has removed one
- * with its value. Keeps the first copies.
+ * Returns `records` without one copy for each record in `recordsToRemove`, matched by value. The
+ * earliest copies are removed.
  */
 export function subtractRecords(
   records: readonly OutputRecord[],
@@ -105,7 +105,10 @@ export function subtractRecords(
   });
 }
 
-/** Returns the values outside of the longest sequence that has the expected order. */
+/**
+ * Returns the records of `actual` that are not part of its longest subsequence in the expected
+ * order.
+ */
 function findOutOfOrderRecords(
   expected: readonly OutputRecord[],
   actual: readonly OutputRecord[],

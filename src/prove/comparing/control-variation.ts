@@ -1,7 +1,7 @@
 /**
- * Finds differences that appear in a control run, which repeats a failed run without its faults. It
- * gets its input in other portions than the baseline runs, so it can show variation that they did
- * not.
+ * Finds differences that appear in a control run, which repeats a failed run without its injected
+ * faults. The control run gets its input in other portions than the two baseline runs, which gave
+ * the expected results. So it can show harmless variation that they did not.
  */
 import type { Judgement } from '../judging/verdict.ts';
 import type { Baseline } from './baseline.ts';
@@ -21,8 +21,8 @@ const listTopics = (records: readonly OutputRecord[]): string[] => [
 ];
 
 /**
- * Returns undefined unless the control run differs in a way that the baseline would have ignored if
- * its own two runs had shown it.
+ * Returns a baseline that tolerates what the control run has shown: another order of records, or
+ * other intermediate values of a key. Undefined if it has shown neither.
  */
 export function findControlVariation(
   baseline: Baseline,

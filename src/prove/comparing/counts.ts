@@ -1,6 +1,6 @@
 /**
- * Recognizes a count that has grown by the records that an event added. An application that never
- * decodes values is right to count an undecodable record.
+ * Recognizes a counter in the results that has grown only by the undecodable records that `prove`
+ * has added to the input. An application that never decodes values is right to count them.
  */
 import type { ChangedRecord } from './comparison.ts';
 import { BASE64_PREFIX } from './outputs.ts';

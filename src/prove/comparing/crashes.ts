@@ -1,4 +1,7 @@
-/** Finds the crashes in the runs without an event, and the loss that they may hide as variation. */
+/**
+ * Finds the application's crashes in the two runs without an event (an injected failure). Records
+ * that were lost in such a crash could be mistaken for normal variation between the runs.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { extractFailureLines } from '../reporting/test-output.ts';
 import type { RunResult } from '../running/run.ts';
@@ -13,11 +16,17 @@ import {
 
 type BaselineRuns = readonly [RunResult, RunResult];
 
-/** Exit code 0 is no crash, because a service may exit whenever it has nothing to do. */
+/**
+ * Lists the exits with a code other than 0. A service may exit with 0 whenever it has nothing to
+ * do.
+ */
 const listCrashes = (runs: BaselineRuns): ProcessExit[] =>
   runs.flatMap(({ exitDetails }) => exitDetails.filter(({ exitCode }) => exitCode !== 0));
 
-/** Returns undefined if there was no crash. */
+/**
+ * Returns a note for the report with the number of crashes, their exit codes and the output of the
+ * first. Undefined if there was no crash.
+ */
 export function describeCrashes(runs: BaselineRuns): string | undefined {
   const crashes = listCrashes(runs);
   const [firstCrash] = crashes;

@@ -1,4 +1,8 @@
-/** What two runs without an event have in common, and how another run differs from it. */
+/**
+ * Derives the expected results from two runs without an event (an injected failure), and compares
+ * other runs with them. The rows that `--check` prints count as records of
+ * `CHECK_OUTPUT_PSEUDO_TOPIC`.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -47,7 +51,10 @@ export interface ExpectedResults {
   readonly inputs: readonly OutputRecord[];
   /** The number of input records by topic. */
   readonly inputCountByTopic: ReadonlyMap<string, number>;
-  /** The number of records by topic, also of those that are not compared. */
+  /**
+   * The number of records that the first run wrote to each topic, including topics that are not
+   * compared.
+   */
   readonly outputCountByTopic: ReadonlyMap<string, number>;
   readonly varyingFields: FieldPathsByTopic;
   readonly normalizeTopicName: TopicNameNormalizer;
@@ -61,7 +68,10 @@ export interface ExpectedResults {
    * are compared.
    */
   readonly countOnlyTopics: ReadonlySet<string>;
-  /** The topics of `--ignore-order`, or all topics if a share group reads the input. */
+  /**
+   * The topics whose order is not compared: those of `--ignore-order`, or all if a share group
+   * reads the input.
+   */
   readonly unorderedTopics: ReadonlySet<string>;
   readonly intermediateTopics: IntermediateTopics;
   /** How each topic is compared. */
@@ -171,13 +181,16 @@ function findFieldsToMask(
 
 export interface ComparisonResult {
   readonly difference: RecordDifference;
-  /** The fields that are ignored only in this run. */
+  /**
+   * Fields such as serial ids and offsets, which were ignored only for this run because they
+   * explain a harmless difference.
+   */
   readonly incidentalFields: FieldPathsByTopic;
 }
 
 /**
- * `retryTopics` are the topics that this run has used for retries. Those that the baseline does not
- * know are not compared.
+ * Compares a run's results with the expected ones. `retryTopics` are the topics that this run has
+ * used for retries; those that `expected` does not know are left out.
  */
 export function compareWithExpected(
   expected: ExpectedResults,
@@ -313,7 +326,10 @@ export const listTopicsUncheckedForLoss = ({
     kinds.has('lost') ? [topic] : [],
   );
 
-/** The topics in which a lost record shows. */
+/**
+ * Lists the topics in which a lost record would be detected, with their numbers of expected
+ * records.
+ */
 export function listTopicsCheckedForLoss(
   expected: ExpectedResults,
 ): [topic: string, count: number][] {

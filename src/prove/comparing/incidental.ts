@@ -1,7 +1,7 @@
 /**
- * Finds fields that are equal in two runs without an event, but that an event changes even in a
- * correct application: serial ids, dates, offsets and numbers of attempts. They are ignored only
- * where this explains a difference.
+ * Finds fields that are equal in two normal runs, but that an event (an injected failure) changes
+ * even in a correct application: serial ids, dates, offsets and numbers of attempts. They are
+ * ignored only where this explains a difference.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
@@ -16,8 +16,8 @@ import {
 export const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
 const ID_FIELD_PATTERN = /\.(?:_?id|rowid|seq)$/i;
 /**
- * Times with seconds need no pattern here, because they already differ between the two runs without
- * an event.
+ * Matches a date, or a time without seconds. Times with seconds need no pattern, because they
+ * already differ between the two normal runs, and are ignored as varying fields.
  */
 const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)$/;
 /**
@@ -48,7 +48,7 @@ function findPathsExplainingDifference(
     maskVaryingFields(records, new Map([[topic, new Set(paths)]]));
   const scoreDifference = (paths: readonly string[]): number => {
     const difference = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
-    // A wrong record stands for a lost one and an added one.
+    // Counts a wrong record twice, because it stands for a lost one and an added one.
     return difference.lost.length + 2 * difference.wrong.length + difference.added.length;
   };
 

@@ -1,5 +1,6 @@
 /**
- * Says why the runs without an event leave nothing to compare. Then no verdict may be "survived".
+ * Says why the two runs without an event (an injected failure) leave nothing to compare, for
+ * example because the application wrote no records. No event can be judged as survived then.
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { listTopicsCheckedForLoss, type ExpectedResults, toTopicLabel } from './expected.ts';
@@ -11,7 +12,10 @@ import { explainUncomparedCalls } from './call-baseline.ts';
 const CHECK_FLAG_ADVICE =
   'If it writes to a database or another service, pass --check COMMAND, which prints that state';
 
-/** Returns undefined if the runs have results that can be compared. */
+/**
+ * Returns the reason with advice for the user, or undefined if the runs have results that can be
+ * compared.
+ */
 export function explainNothingToCompare(
   runs: readonly [RunResult, RunResult],
   expected: ExpectedResults,
@@ -104,8 +108,9 @@ const listResultTopics = (expected: ExpectedResults): string[] =>
     .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected));
 
 /**
- * Returns undefined if values are compared. Otherwise, an event can still show a loss, but not that
- * the results are right.
+ * Returns a message if only keys and numbers of records are compared, because the values are
+ * ignored; otherwise undefined. A run can then still show a loss, but not that the results are
+ * right.
  */
 export function explainUncomparedValues(expected: ExpectedResults): string | undefined {
   const { countOnlyTopics, printsTestResults } = expected;

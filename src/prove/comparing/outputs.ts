@@ -6,7 +6,10 @@ import type { OutputRecord } from './comparison.ts';
 
 export const BASE64_PREFIX = 'base64:';
 
-/** Keys and values with a schema become JSON. */
+/**
+ * Converts a message's key and value to text: JSON if they have a schema, otherwise UTF-8 or
+ * Base64.
+ */
 export const toOutputRecord = (
   topic: string,
   { keyBytes, valueBytes, decoded }: Message,

@@ -8,7 +8,7 @@ import { listRecordLeafFields, MASKED_VALUE } from './varying.ts';
 
 const WORD_PATTERN = /\p{L}+|\p{N}+/gu;
 const SMALL_NUMBER_PATTERN = /^\d{1,2}$/;
-/** Only the first words of a field are searched for ids. */
+/** The number of words at the start of a field that are searched for ids. */
 const MAX_WORDS_PER_FIELD = 16;
 
 type RecordsByValue = ReadonlyMap<string, readonly OutputRecord[]>;

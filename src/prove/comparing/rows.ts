@@ -6,10 +6,13 @@ import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { type OutputRecord, subtractRecords } from './comparison.ts';
 import type { CheckCommandOutput } from '../setup.ts';
 
-/** Stands for the topic of rows. No topic can have this name. */
+/** The topic name of the records that are made from rows. No real topic can have this name. */
 export const CHECK_OUTPUT_PSEUDO_TOPIC = '(check)';
 
-/** Empty lines, and the rules and the count with which `psql` frames a table. */
+/**
+ * Matches the lines that are no rows: empty ones, and the borders and the row count that `psql`
+ * prints around a table.
+ */
 const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
 /**
  * A column is named `INDEX/COLUMN_COUNT`, such as `2/5`, because rows with another number of

@@ -58,7 +58,7 @@ function getCommonPrefixLength(a: string, b: string): number {
 }
 
 /**
- * Random parts can begin with the same characters, so the prefix ends at a separator if there is
- * one.
+ * Cuts a common prefix after its last separator, if it has one, because the random parts of two
+ * names may begin with the same characters.
  */
 const trimToLastSeparator = (prefix: string): string => /^.*[-._]/.exec(prefix)?.[0] ?? prefix;

@@ -1,4 +1,7 @@
-/** Chooses how each topic is compared, from what the broker and two runs without an event show. */
+/**
+ * Chooses which records of each topic are compared, from the topic's config and from two runs
+ * without an event (an injected failure).
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { ComparisonMode } from '../setup.ts';

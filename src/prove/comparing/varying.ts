@@ -1,6 +1,6 @@
 /**
  * Finds the parts of records that vary from run to run, such as times and random ids, by comparing
- * two runs without an event. Only the other parts are compared later.
+ * two runs without injected failures. Only the other parts are compared later.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
@@ -15,8 +15,8 @@ export type FieldPathsByTopic = ReadonlyMap<string, ReadonlySet<string>>;
 
 export const MASKED_VALUE = '*';
 /**
- * Detection is repeated, because masking a field pairs further records by key, which can reveal
- * further varying fields.
+ * How often the detection is repeated at most. Masking a field changes which records match, which
+ * can reveal further varying fields.
  */
 const MAX_DETECTION_ROUNDS = 4;
 
@@ -26,7 +26,10 @@ export interface VaryingFieldsResult {
   readonly remainingDifference: RecordDifference;
 }
 
-/** `ignoredFields` contains the paths that the user excludes. */
+/**
+ * Returns the fields that differ between two runs, together with `ignoredFields`, which the user
+ * excludes.
+ */
 export function detectVaryingFields(
   firstRecords: readonly OutputRecord[],
   secondRecords: readonly OutputRecord[],

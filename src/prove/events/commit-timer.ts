@@ -18,8 +18,8 @@ import type { InputRecord } from '../setup.ts';
 import type { ApplicationTrialRun } from '../running/trial.ts';
 
 /**
- * The shortest time by which records arrive before a commit. Once to twice this time is enough to
- * fetch them, but not to finish their work.
+ * The shortest lead time: how long before a commit the records are produced. Once to twice this
+ * time is enough to fetch them, but not to finish their work.
  */
 const MIN_LEAD_TIME_MS = 40;
 /**
@@ -30,8 +30,8 @@ const MIN_LEAD_TIME_MS = 40;
  */
 const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 /**
- * How long the process is suspended. A round batch interval divides this time, so the batch timer
- * expires during the suspension, and again this long after its end.
+ * How long the process is suspended. It is a multiple of the usual batch intervals, so the client's
+ * batch timer expires during the suspension, and again this long after its end.
  */
 const SUSPENSION_MS = 1000;
 const POLL_INTERVAL_MS = 50;
@@ -40,7 +40,10 @@ const POLL_INTERVAL_MS = 50;
  * records.
  */
 const MAX_REPEATS = 3;
-/** A kill that comes this long after its commit says nothing about the work at that commit. */
+/**
+ * If this process has stalled for longer than this, the kill may have come too long after the
+ * commit, and the strike counts as mistimed.
+ */
 const MAX_KILL_DELAY_MS = 250;
 export const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --only';
 const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
@@ -56,10 +59,13 @@ export class CommitTimer {
   #intervalMs: number;
   /** Whether a second measurement of the commit interval has had the same result. */
   #isIntervalConfirmed = false;
-  /** The commit that the latest records of the present strike were meant to precede. */
+  /**
+   * When the commit that the latest records are timed for is due, and by how much it may deviate.
+   */
   #aim: { readonly commitDueMs: number; readonly toleranceMs: number } | undefined;
   /**
-   * The index of the lead time with which the next strike begins: the last one that was too short.
+   * The index of the lead time with which the next strike begins. It is one before the latest that
+   * was tried, so that shorter ones, which have failed, are skipped.
    */
   #firstLeadTimeIndex = 0;
   /**
@@ -96,9 +102,9 @@ export class CommitTimer {
   }
 
   /**
-   * Says why the commit that a strike hit proves nothing, if it came so late that the work may have
-   * been done. Lateness is accepted once the interval is confirmed: such a client commits only
-   * between its batches.
+   * Returns a reason why the strike is mistimed, if the commit that it hit came so late that the
+   * work may have been done. Lateness is accepted once the interval is confirmed: such a client
+   * commits only between its batches.
    */
   explainLateCommit(commitMs: number): string | undefined {
     if (this.#aim === undefined || this.#isIntervalConfirmed) return undefined;

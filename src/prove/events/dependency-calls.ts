@@ -6,8 +6,8 @@
 import type { DependencyCall, DependencyUsage, StrikePoint } from './strike.ts';
 
 /**
- * At most this many of a record's last calls get a strike, which is enough for a login and a
- * transaction.
+ * How many of the last calls for a record get a strike, besides the first. This is enough for a
+ * login and a transaction.
  */
 const MAX_STRUCK_CALLS = 12;
 

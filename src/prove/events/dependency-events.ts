@@ -1,4 +1,7 @@
-/** The events that happen only with `--dependency`. */
+/**
+ * The failures that `prove` injects into the application's calls to a service of `--dependency`,
+ * such as a database.
+ */
 import { createDependencyPoint } from './dependency-calls.ts';
 import type { ProofEvent, StrikeContext } from './events.ts';
 

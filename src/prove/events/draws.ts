@@ -1,4 +1,4 @@
-/** Makes the random choices of a plan, which are the same for the same seed. */
+/** Makes the random choices for injecting faults, so that the same seed gives the same choices. */
 import { xxh3 } from '../../basics/xxh3.ts';
 
 /** Returns a number from 0 to below 1, which is the same for the same arguments. */

@@ -1,5 +1,7 @@
 /**
- * The catalogue of events (kinds of failure), and the places at which each one injects its fault.
+ * The catalogue of events: the kinds of failure that `prove` injects, such as a killed process. A
+ * strike is one injection of an event, and a strike point is the place where it can happen, such as
+ * during a write.
  */
 import { type FollowUpStep, waitForService } from './follow-up.ts';
 import { addInputPartitions, waitUntilNewPartitionsAreRead } from './more-partitions.ts';
@@ -26,15 +28,21 @@ const EARLY_COMMIT_WAIT_MS = 700;
  * this time, even if it first leaves its group.
  */
 const SIGTERM_WRITE_HOLD_MS = 3000;
-/** The default of `auto.commit.interval.ms`. */
+/** Kafka's default of `auto.commit.interval.ms`. */
 const AUTO_COMMIT_MS = 5000;
 const SLOW_WRITE_DELAY_MS = 1000;
-/** Longer than a usual `poll` waits, and far below the request timeouts of clients. */
+/**
+ * How long an OffsetFetch is delayed in `session-ends`: longer than a usual `poll` waits, and far
+ * below the request timeouts of clients.
+ */
 const SLOW_COORDINATOR_DELAY_MS = 1500;
 const BROKER_DOWNTIME_MS = 500;
 const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
 const ABORTED_RECORD_COUNT = 3;
-/** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
+/**
+ * The value of the record that `bad-record` adds. It is not valid as text, JSON or Protobuf, and
+ * has no schema id.
+ */
 const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
 export interface StrikeContext {
@@ -43,7 +51,7 @@ export interface StrikeContext {
   /** What the application did in the runs without any event. */
   readonly baselineStats: BaselineStats;
   readonly strikePoint: StrikePoint;
-  /** The records that a service got before the strike. */
+  /** The chunk of input that a service got just before the strike. */
   readonly recordsBefore: readonly InputRecord[];
   /** The records that the service gets after the strike. */
   readonly recordsAfter: readonly InputRecord[];
@@ -74,20 +82,24 @@ interface EventOutage {
 /** A kind of failure that a proof injects, such as a crash. A strike injects it once. */
 export interface ProofEvent {
   readonly name: string;
-  /** What happens, for people. */
+  /** A description of the event for the report. */
   readonly description: string;
   /** The default number of strikes. 1 for an event that cannot be repeated. */
   readonly defaultStrikeCount: number;
-  /** Empty for an event that lasts for the whole run. */
+  /**
+   * The places where the event can be injected. Empty for an event that lasts for the whole run.
+   */
   readonly strikePoints: readonly StrikePoint[];
   /**
-   * Returns true if the run shows that the event took place, or else what is missing. Without it, a
-   * run has no verdict.
+   * Returns true if the run shows that the event took place. Otherwise returns what is missing, and
+   * the run gets no verdict.
    */
   verifyEventOccurred(run: RunResult): true | string;
-  /** Whether the event only happens to services. */
+  /** Set if the event applies only to services that read the records of `--input`. */
   readonly needsInput?: true;
-  /** The signal with which the event ends the process. Such events do not happen to tests. */
+  /**
+   * The signal with which the event ends the process. Such events are not applied to test suites.
+   */
   readonly stopSignal?: NodeJS.Signals;
   /**
    * Whether each written topic has to be struck, because each may have its own producer and its own
@@ -102,7 +114,10 @@ export interface ProofEvent {
     baselineStats: BaselineStats,
     input: readonly InputRecord[],
   ): Promise<unknown>;
-  /** Runs at each strike. */
+  /**
+   * Runs when a strike's fault has hit, and does the rest of the event, such as killing the
+   * process.
+   */
   onStrike?(context: StrikeContext): Promise<unknown>;
   readonly outage?: EventOutage;
   /**
@@ -111,11 +126,17 @@ export interface ProofEvent {
    * `--at`.
    */
   readonly overlapDescription?: string;
-  /** Runs after a strike, when the application has caught up. Returns the records that follow. */
+  /**
+   * Runs after a strike, when the application has processed its input so far. Returns the remaining
+   * input, possibly changed.
+   */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
   /** The steps that follow the last strike. Each input partition gets a record after each step. */
   readonly followUpSteps?: readonly FollowUpStep[];
-  /** Whether the application has to report the event, so that tests may fail. */
+  /**
+   * Set if the event causes an error that the application cannot overcome and has to report. Tests
+   * may then fail, and records may become dead letters.
+   */
   readonly requiresAppToReportError?: true;
   /** Whether each strike adds an input record, which may have results of its own. */
   readonly addsInputRecord?: true;
@@ -212,8 +233,8 @@ const AFTER_FETCH_POINT: StrikePoint = {
 };
 
 /**
- * A sink writes to an external system, so the broker cannot hold its writes. The `fallback` points
- * move its strikes to moments at which it is most likely at work.
+ * A strike while the broker holds a write. A sink writes to an external system instead, so it gets
+ * the `fallback`: a moment at which it is most likely at work.
  */
 const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
 
@@ -252,7 +273,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     onStrike: (context) => restartProcess(context, 'SIGKILL'),
     outage: {
       describe: () => 'the process ended, and was started again before its session had expired',
-      // A transaction is open at these points, so the new process meets it.
+      // Prefers the points at which a transaction is open, so that the new process finds that
+      // transaction unfinished.
       preferredPoints: [AFTER_COMMIT_POINT, AFTER_WRITE_POINT],
       async run(context) {
         await stopProcess(context, 'SIGKILL');
@@ -555,9 +577,9 @@ async function restartProcess(context: StrikeContext, signal: NodeJS.Signals): P
 }
 
 /**
- * Waits for a commit that the client sends on a timer. Explicit commits hide such a timer from the
- * measured interval, so the first strike at a point waits for Kafka's default interval. Later
- * strikes, and runs without input, wait only for the measured one.
+ * Waits long enough for a client that commits on a timer to send its next commit. Explicit commits
+ * hide such a timer from the measured interval, so the first strike at a point waits for Kafka's
+ * default interval. Later strikes, and runs without input, wait only for the measured one.
  */
 async function waitForCommitTimer(
   trial: ApplicationTrialRun,

@@ -1,6 +1,6 @@
 /**
- * Reserves input records of each partition for the time after an event, because only such records
- * test the recovery.
+ * Reserves input records of each partition for the time after an event (an injected failure),
+ * because only such records test the recovery.
  */
 import { buildInputBatches } from '../running/input.ts';
 import type { BaselineStats } from '../running/run.ts';
@@ -9,8 +9,8 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
 import { waitUntilCaughtUp } from '../running/waiting.ts';
 
 /**
- * A part of an event that comes after its strikes. It ends when it has taken effect, and returns
- * false if the service has stalled before.
+ * A step of an event that comes after its faults were injected. It resolves when it has taken
+ * effect, with false if the service has stalled before that.
  */
 export type FollowUpStep = (
   trial: ApplicationTrialRun,
@@ -20,7 +20,10 @@ export type FollowUpStep = (
 export const waitForService: FollowUpStep = (trial, baselineStats) =>
   waitUntilCaughtUp(trial, trial.setup, baselineStats);
 
-/** The largest share of the input that is reserved. The strikes need the rest. */
+/**
+ * The largest share of the input that is reserved. The rest is needed while the faults are
+ * injected.
+ */
 const MAX_RESERVED_FRACTION = 0.5;
 
 /**

@@ -14,12 +14,12 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
 import { formatWholeSeconds, waitUntilCaughtUp, waitUntilRebalanced } from '../running/waiting.ts';
 
 const METADATA_REFRESH_TIMEOUT_MS = 60_000;
-/** In multiples of `stuckTimeoutMs`: the time in which a client may rebalance by itself. */
+/** How long a client gets to rebalance by itself, as a multiple of `stuckTimeoutMs`. */
 const OWN_REBALANCE_TIME_FACTOR = 1 / 8;
 const POLL_INTERVAL_MS = 200;
 /**
- * The fewest records that move to the new partition: one for the time before the rebalance, and one
- * for the time after it.
+ * How many of the last movable records go to the new partition in any case: one for the time before
+ * the rebalance, and one for the time after it.
  */
 const MIN_MOVED_RECORDS = 2;
 
@@ -70,9 +70,9 @@ async function listGroupsNotReading(
 }
 
 /**
- * Forces a rebalance of the groups that do not read the new partition in time. That is only a
- * caveat and no failure, because a client that looks every few minutes cannot be told from one that
- * never does.
+ * Forces a rebalance of the groups that do not read the new partition in time. The report gets a
+ * note instead of a failure, because a client that looks for new partitions every few minutes
+ * cannot be told from one that never does.
  */
 async function forceRebalanceIfUnread(
   trial: ApplicationTrialRun,

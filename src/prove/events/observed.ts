@@ -1,11 +1,11 @@
 /**
- * What a run has observed of its event. Each event checks these observations, or the recorded
- * requests, to verify that it took place.
+ * What a run has observed of its event (the kind of failure that it injects). Each event checks
+ * these observations, or the recorded requests, to verify that it took place.
  */
 import type { RatedRace } from '../../lab/worst-case/races.ts';
 import type { Strike } from './strike.ts';
 
-/** The process that `second-instance` starts. */
+/** The state of the second process of the application, which the event `second-instance` starts. */
 export interface SecondInstanceState {
   step: 'started' | 'joined' | 'sharing';
   /** The ids of the group members from before the second process started. */
@@ -17,7 +17,7 @@ export interface SecondInstanceState {
 }
 
 export interface RunObservations {
-  /** The signals that processes have really got from strikes. */
+  /** The signals that were really sent to the application's processes before the end of the run. */
   readonly signals: NodeJS.Signals[];
   expelledMembers: number;
   brokerRestarts: number;
@@ -26,7 +26,10 @@ export interface RunObservations {
   abortedRecords: number;
   recordsInNewPartitions: number;
   readonly newPartitionNames: string[];
-  /** The time for which strikes have waited for a commit timer that no run had shown. */
+  /**
+   * The extra time spent before kills in waiting for an automatic commit, beyond the measured
+   * commit interval.
+   */
   hiddenTimerWaitMs: number;
   /**
    * Notes on what has made the event milder than planned. They are added to a verdict that is no

@@ -1,6 +1,6 @@
 /**
- * The time in which something that the application needs is away. The application may wait for it,
- * or exit and be started again any number of times.
+ * Tracks an outage: a time in which `prove` keeps something away that the application needs, such
+ * as the broker. The application may wait for it, or exit and be started again any number of times.
  */
 import { sleep } from '../../basics/sleep.ts';
 import type { ProofSetup } from '../setup.ts';
@@ -23,12 +23,15 @@ export class Outage {
     this.#setup = setup;
   }
 
-  /** Whether missing results may only be waiting for the application's next try. */
+  /**
+   * Whether the application's time to recover from the last outage is still running, so that
+   * missing results may only be late.
+   */
   get isRecovering(): boolean {
     return this.#setup.clock.monotonic() < this.#recoveryDeadlineMs;
   }
 
-  /** The outage lasts until `disrupt` has ended. */
+  /** Marks the outage as active while `disrupt` runs, and then starts the time for recovery. */
   async during(disrupt: () => Promise<unknown>): Promise<void> {
     const { clock, outageMs, reportProgress } = this.#setup;
     const startedMs = clock.monotonic();
@@ -44,7 +47,10 @@ export class Outage {
     }
   }
 
-  /** Throws if the proof is interrupted. */
+  /**
+   * Sleeps for `durationMs`, or until `shouldStop` returns true. Throws if the proof is
+   * interrupted.
+   */
   async wait(
     durationMs = this.#setup.outageMs,
     shouldStop = (): boolean | Promise<boolean> => false,

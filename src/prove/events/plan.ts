@@ -11,14 +11,14 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 
 /**
- * For a plan with fixed positions: the share of the work that precedes the strike if `--at` is 1,
- * and the share of the work within which the strike comes.
+ * For plans with a fixed position, such as with `--at`: the share of the work that precedes the
+ * strike if `--at` is 1, and the share of the work within which the strike then comes.
  */
 const MAX_START_FRACTION = 0.7;
 const STRIKE_WINDOW_FRACTION = 0.2;
 /**
- * The input is split into one chunk for each strike. A chunk needs several records, so that a
- * strike can hit the middle of a batch.
+ * The fewest input records for each strike. The input is split into one chunk for each, which needs
+ * several records so that the strike can hit the middle of a batch.
  */
 const MIN_RECORDS_PER_STRIKE = 4;
 /**
@@ -30,27 +30,27 @@ const MIN_CALLS_PER_STRIKE = 6;
 const CHUNKS_WITHOUT_STRIKE = 2;
 const WEATHER_STRIKE_COUNT = 8;
 /**
- * For a strike of `rough-weather`: some records are under way during its faults, and the others
- * test the recovery.
+ * The fewest input records for each strike of `rough-weather`, the event with overlapping faults.
+ * Some are under way during the faults, and the others test the recovery.
  */
 const MIN_RECORDS_PER_WEATHER_STRIKE = 5;
 /** The share of the input that a service gets before the first overlapping faults. */
 const WARM_UP_FRACTION = 0.05;
 /**
- * A placeholder for the strikes of `rough-weather`, whose overlapping faults each name their own
- * API.
+ * The strike point for `rough-weather`. It is only a placeholder, because each of the overlapping
+ * faults names its own API.
  */
 const WEATHER_POINT: StrikePoint = { apis: [], configureFault: (point) => point.hold() };
 
-/** What happens in one run. */
+/** The event and the strikes for one run of the application. */
 export interface StrikePlan {
   readonly event: ProofEvent;
   readonly strikes: readonly Strike[];
 }
 
 /**
- * Returns a plan for each run of an event. One strike is made the event's long outage, except in
- * tests, which have time limits.
+ * Returns a plan for each run of an event. If the event has a long form (`outage`), one strike gets
+ * it, or one for each dependency. Test suites get none, because they have time limits.
  */
 export function buildStrikePlans(
   event: ProofEvent,
@@ -113,7 +113,7 @@ function buildWeatherPlans(
   });
 }
 
-/** Returns as few runs as possible, with about the same number of strikes. */
+/** Divides the strikes into as few runs as possible, with about the same number in each. */
 function divideAmongRuns<T>(strikes: readonly T[], maxStrikesPerRun: number): T[][] {
   const runCount = Math.max(1, Math.ceil(strikes.length / maxStrikesPerRun));
   const getStartIndex = (runIndex: number): number =>
@@ -200,7 +200,7 @@ function buildPlan(
   return { event, strikes };
 }
 
-/** Strikes the first write to a topic, however late it comes. */
+/** Plans one strike at the first write to `topic`, however late in the run it comes. */
 export const buildTopicStrikePlan = (
   topic: string,
   event: ProofEvent,

@@ -1,4 +1,7 @@
-/** Starts a second process of a service, lets it share the work, and ends one of the two. */
+/**
+ * Carries out the event `second-instance`: starts a second process of a service, lets it share the
+ * work, and then lets the newer and the older process each leave once.
+ */
 import type { GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { FollowUpStep } from './follow-up.ts';
 import type { SecondInstanceState } from './observed.ts';
@@ -22,7 +25,7 @@ const LIVENESS_WAIT_MS = 1500;
 /** The time that the second process gets to join, in multiples of `stuckTimeoutMs`. */
 const JOIN_TIMEOUT_FACTOR = 2;
 /**
- * The second process gets another start, because even a correct one may exit because of the
+ * How often the second process is started at most. Even a correct one may exit once because of the
  * rebalance.
  */
 const MAX_STARTS = 2;
@@ -104,7 +107,6 @@ async function waitForSecondInstance(
   initialMembers: readonly GroupMemberDescription[],
   releaseHeldRequest: () => void,
 ): Promise<void> {
-  // A service that has input left and commits nothing for `stuckTimeoutMs` counts as stuck.
   const { clock, reportProgress, stuckTimeoutMs } = trial.setup;
   const initialFetcherCount = countFetchingConnections(trial);
   const startedMs = clock.monotonic();

@@ -1,7 +1,7 @@
 /**
- * The outages in which a new process starts while the broker still has the group members and the
- * open transactions of an old one. These stale sessions are ended one by one, because moving the
- * clock would also end those of the new process.
+ * Carries out the long failures (outages) in which a new process of the application starts while
+ * the broker still has the group members and the open transactions of an old one. These stale
+ * sessions are ended one by one, because moving the clock would also end those of the new process.
  */
 import { describeGroups } from '../../admin/group-kinds.ts';
 import { listGroups } from '../../admin/groups.ts';
@@ -20,7 +20,10 @@ const STALE_SESSION_OUTAGE_FRACTION = 1 / 3;
 /** A group member or an open transaction. */
 interface Session {
   readonly kind: 'member' | 'transaction';
-  /** Changes when another process takes over the instance id or the transactional id. */
+  /**
+   * Identifies the session. It changes when another process takes over the instance id or the
+   * transactional id.
+   */
   readonly id: string;
   end(): Promise<unknown>;
 }

@@ -1,4 +1,7 @@
-/** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
+/**
+ * The types for strikes. A strike is one injection of an event, a kind of failure such as a killed
+ * process. It has a place (`StrikePoint`), a plan (`Strike`) and a result (`StrikeHit`).
+ */
 import type { FaultFrequency, FaultHit, FaultPoint } from '../../lab/faults/fault.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { WeatherFault } from './weather-faults.ts';
@@ -18,7 +21,10 @@ export interface DependencyCall {
    * is held.
    */
   readonly holdsResponse: boolean;
-  /** Set by `expandDependencyPoint`. The number counts from 1 among the calls for one record. */
+  /**
+   * The dependency and the call to hit, set by `expandDependencyPoint`. `callNumber` counts from 1
+   * among the calls for one record.
+   */
   readonly target?: { readonly usage: DependencyUsage; readonly callNumber: number };
 }
 
@@ -31,7 +37,7 @@ export interface StrikePoint {
   readonly apis: readonly string[];
   /** Whether the broker stores the request first. */
   readonly isAfterBrokerStoresRequest?: true;
-  /** Whether the moment between requests comes early in the batch that a fetch has delivered. */
+  /** Set if a strike between requests should come soon after a fetch has delivered records. */
   readonly followsFetch?: true;
   /** Set if the place is a call to a service of `--dependency`, and no request to the broker. */
   readonly dependencyCall?: DependencyCall;
@@ -57,13 +63,15 @@ export interface Strike {
    * From 0 to 1. Selects the request or the time between `startWorkFraction` and `endWorkFraction`.
    */
   readonly randomFraction: number;
-  /** Whether the strike is the long `outage` of its event. */
+  /** Whether the strike is the long form of its event, which lasts for the time of `--outage`. */
   readonly isOutage?: boolean;
   /** Whether an earlier run has already had a strike at the same point. */
   readonly isRepetition?: boolean;
   /** Whether the strike has missed its planned moment in an earlier run. */
   readonly wasMistimed?: boolean;
-  /** Faults that overlap. They take the place of the fault of `strikePoint`. */
+  /**
+   * The overlapping faults of a `rough-weather` strike. They replace the fault of `strikePoint`.
+   */
   readonly weatherFaults?: readonly WeatherFault[] | undefined;
 }
 
@@ -76,7 +84,10 @@ export interface StrikeFault {
   readonly remove: () => void;
 }
 
-/** One of the overlapping faults of a strike, when it began to act. */
+/**
+ * One of the overlapping faults of a `rough-weather` strike, with the time at which it began to
+ * act.
+ */
 export interface WeatherHit {
   readonly fault: WeatherFault;
   readonly timeMs: number;
@@ -90,7 +101,7 @@ export interface WeatherHit {
 export interface StrikeHit {
   readonly strike: Strike;
   readonly timeMs: number;
-  /** Undefined between requests. */
+  /** The request that the fault has hit. Undefined if the strike hit no request to the broker. */
   readonly hit: FaultHit | undefined;
   /** The index of the last input record that the service had been given at that time. */
   readonly lastInputIndex?: number;
@@ -118,7 +129,10 @@ export function listMistimedHits(strikeHits: readonly StrikeHit[]): StrikeHit[] 
   );
 }
 
-/** Says why these strikes cannot show that an event is survived. */
+/**
+ * Returns a reason for giving no verdict if all strikes at some place have missed their moment;
+ * otherwise undefined.
+ */
 export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
   const [mistimedHit] = listMistimedHits(strikeHits);
   if (mistimedHit === undefined) return undefined;

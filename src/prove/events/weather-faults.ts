@@ -1,7 +1,7 @@
 /**
  * The faults of the event `rough-weather` for a service, and the choice of those that overlap in
- * one strike. A cluster causes each of them when a leader or a coordinator moves, or when its
- * network is bad.
+ * one strike (one burst of injected faults). A real cluster causes each of them when a leader or a
+ * coordinator moves, or when its network is bad.
  */
 import type { FaultFrequency, FaultPoint, FaultScope } from '../../lab/faults/fault.ts';
 import { COMMIT_APIS } from '../running/requests.ts';
@@ -25,12 +25,12 @@ const SINGLE_REQUEST_FRACTION = 0.5;
 /** The share of faults that begin after a delay. The others begin with their strike. */
 const LATE_START_FRACTION = 0.2;
 /**
- * The share of the APIs that get a fault in one strike. Many faults at once make some applications
- * exit, and a restart would hide a client that is stuck.
+ * The choices for the share of APIs that get a fault in one strike. It stays well below 1, because
+ * many faults at once make some applications exit, and a restart would hide a client that is stuck.
  */
 const API_FRACTIONS = [0.3, 0.5, 0.7];
 
-/** What the runs without an event have shown. */
+/** What the service did in the runs without injected faults. */
 interface ServiceTraits {
   readonly requestCountByApi: ReadonlyMap<string, number>;
   readonly hasMembers: boolean;
@@ -107,7 +107,10 @@ const LATE_REQUEST: Effect = {
 
 const NETWORK_EFFECTS = [LOST_REQUEST, LOST_RESPONSE, LATE_RESPONSE];
 
-/** Fails only partition 0, which every topic has. The other partitions of the request succeed. */
+/**
+ * Fails only partition 0, which every topic has, as if its leader had moved. The other partitions
+ * of the request succeed.
+ */
 const ONE_MOVED_LEADER: Effect = {
   ...refuseWith('NOT_LEADER_OR_FOLLOWER'),
   text: 'got NOT_LEADER_OR_FOLLOWER for partition 0',
@@ -121,8 +124,8 @@ const COORDINATOR_EFFECTS = [...NETWORK_EFFECTS, ...COORDINATOR_ERRORS, LOADING_
 const TRANSACTION_EFFECTS = [...COORDINATOR_EFFECTS, refuseWith('CONCURRENT_TRANSACTIONS')];
 
 /**
- * These faults hit only once, because each broken connection uses up one of a record's five
- * deliveries, after which Kafka drops the record.
+ * The network faults for share groups. They hit only once, because each broken connection uses up
+ * one of a record's five deliveries, after which Kafka drops the record.
  */
 const SHARE_EFFECTS = NETWORK_EFFECTS.map((effect): Effect => ({ ...effect, isSingle: true }));
 
@@ -176,8 +179,8 @@ const EFFECTS_BY_API: Readonly<Record<string, readonly Effect[]>> = {
 };
 
 /**
- * This API gets faults although no run without an event shows it, because clients send it only
- * after a leader has changed.
+ * This API gets faults in strikes that restart the broker, although the service never sent it in
+ * normal runs: clients send it only after a leader has changed.
  */
 const API_AFTER_RESTART = 'OffsetForLeaderEpoch';
 
@@ -217,9 +220,9 @@ const losesRequest = ({ breaksConnection, hidesSuccess }: Effect): boolean =>
 const SHARED_FAULTS_BY_EVENT: Readonly<Record<string, SharedFaults>> = {
   'session-ends': { change: 'expiry' },
   'second-instance': { change: 'rebalance' },
-  // Includes broken connections at any API, because they also lose the responses to pending writes.
-  // Commits keep their faults, because `rough-weather` loses their responses even without
-  // overlapping faults.
+  // Leaves out broken connections at any API, because they also lose the responses to pending
+  // writes. Commits keep their faults, because even the simple form of `rough-weather`, without
+  // overlapping faults, loses their responses.
   'lost-answer': {
     change: 'restart',
     includesEffect: (api, { breaksConnection, hidesSuccess }) =>
@@ -245,7 +248,7 @@ export const listWeatherApis = ({ requestCountByApi }: ServiceTraits): string[] 
     (api) => requestCountByApi.has(api) || api === API_AFTER_RESTART,
   );
 
-/** Returns the faults of each strike. Produce always gets one. */
+/** Chooses the faults of each strike from `seed`. Produce gets at least one in each strike. */
 export function drawWeatherFaults(
   traits: ServiceTraits,
   strikeCount: number,

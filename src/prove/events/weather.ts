@@ -1,7 +1,7 @@
 /**
- * Feeds a service record by record during the event `rough-weather`, in which each strike has
- * several overlapping faults. The service has to recover from each strike before the next one,
- * whose rebalance might revive it and hide a stall.
+ * Feeds a service record by record during the event `rough-weather`, in which each strike is a
+ * burst of several overlapping faults. The service has to recover from each strike before the next
+ * one, whose rebalance might revive it and hide a stall.
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -27,7 +27,10 @@ import {
 const POLL_INTERVAL_MS = 50;
 const HEARTBEAT_POLL_INTERVAL_MS = 10;
 const MEMBER_POLL_INTERVAL_MS = 500;
-/** A service that takes longer than this for each strike gets fewer of them. */
+/**
+ * The time budget for each strike. Without `--strikes`, the remaining strikes are left out once the
+ * budget for all of them is used up.
+ */
 const TIME_PER_STRIKE_MS = 6500;
 /**
  * The longest time for which a strike's faults stay installed. It exceeds the 3 seconds for which
@@ -46,7 +49,8 @@ const QUIET_MS = 600;
 const MAX_HEARTBEAT_WAIT_MS = 5500;
 const BROKER_DOWNTIME_MS = 200;
 /**
- * The first records of a strike come in a burst, more quickly than the responses to their writes.
+ * A strike's first records are produced in a burst: this many, `BURST_GAP_MS` apart, which is
+ * quicker than the responses to their writes.
  */
 const BURST_RECORD_COUNT = 3;
 const BURST_GAP_MS = 15;
@@ -174,7 +178,7 @@ class WeatherStrike {
   readonly #installedFaults: Fault[] = [];
   readonly #hits: WeatherHit[] = [];
   #heldHeartbeat: Fault | undefined;
-  /** When the last fault or rebalance has ended, or will end. */
+  /** When the strike's last fault or rebalance has ended, or will end. */
   #busyUntilMs = 0;
 
   constructor(trial: ApplicationTrialRun, baselineStats: BaselineStats, strike: Strike) {
@@ -184,7 +188,10 @@ class WeatherStrike {
     this.#faults = strike.weatherFaults ?? [];
   }
 
-  /** Returns false if the service has stalled. */
+  /**
+   * Injects the faults while it produces `records`, and then tests the recovery. Returns false if
+   * the service has stalled.
+   */
   async run(records: readonly InputRecord[], lastInputIndex: number): Promise<boolean> {
     const trial = this.#trial;
     const { earlyRecords, lastRecords } = await divideRecords(trial, records);

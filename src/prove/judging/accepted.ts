@@ -1,14 +1,20 @@
-/** Recognizes failures that are known from an earlier `blumfeld prove --json`. */
+/**
+ * Recognizes failures that the user accepts as known, because they are in the saved output of an
+ * earlier `blumfeld prove --json`.
+ */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import type { EventOutcome } from '../proof.ts';
 
 /** Output records that are missing, have another value, are out of order, or are duplicates. */
 const FAILURE_KINDS = ['lost', 'wrong', 'order', 'doubled'] as const;
 
-/** The kinds of failures that are known, by event. */
+/** The known kinds of failures, by the name of the event (the injected fault) that caused them. */
 export type AcceptedFailures = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Throws an Error whose message completes a sentence that begins with the name of the file. */
+/**
+ * Parses the lines of `blumfeld prove --json`. For an invalid line, throws an Error whose message
+ * is meant to follow the file's name.
+ */
 export function parseAcceptedFailures(text: string): AcceptedFailures {
   const acceptedFailures = new Map<string, Set<string>>();
   const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/);
@@ -43,7 +49,10 @@ function parseOutcomeLine(line: string): SerializedOutcome | undefined {
   return isOutcome ? (outcome as SerializedOutcome) : undefined;
 }
 
-/** `ended` stands for tests that fail without any difference in the records. */
+/**
+ * Lists the kinds of failures in an outcome. `ended` stands for a failure without any difference in
+ * the records, such as a failed test.
+ */
 function listFailureKinds(outcome: SerializedOutcome): string[] {
   const kinds: string[] = FAILURE_KINDS.filter((kind) => outcome[kind].length > 0);
   if (outcome.stuck !== undefined && outcome.stuck !== null) kinds.push('stuck');

@@ -1,6 +1,7 @@
 /**
- * Matches missing results with dead letters. Their numbers prove nothing: a write that timed out may
- * be stored and also become a dead letter, which would then hide the loss of another record.
+ * Matches missing results with the dead letters that the application has written. Comparing their
+ * numbers would not do: a write that timed out may be stored and also become a dead letter, which
+ * would then hide the loss of another record.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';

@@ -1,6 +1,6 @@
 /**
- * Describes the recorded requests around an event: the write that was hit, and the writes and
- * commits near it.
+ * Describes, for the report, the recorded requests around a strike (an injected fault): the request
+ * that was hit, and the writes and commits near it.
  */
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../../lab/faults/fault.ts';
@@ -23,7 +23,10 @@ const REQUESTS_AFTER_STRIKE = 6;
 const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
 const MAX_REPORTED_RACES = 3;
-/** A race's `suspicion` says how likely it is to have caused the failure. */
+/**
+ * Scores for sorting races, the requests that ran into a delay of `--worst-case`. `suspicion` says
+ * how likely one is to have caused the failure.
+ */
 const SCORE_BY_SUSPICION = { likely: 4, possible: 2, unlikely: 0 };
 
 /**

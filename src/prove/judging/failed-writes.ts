@@ -1,6 +1,6 @@
 /**
- * Decides whether the overlapping faults of `rough-weather` may have failed a write, which would
- * justify a service's dead letters.
+ * Decides whether the overlapping faults that the event `rough-weather` has injected may have
+ * failed a write, which would justify a service's dead letters.
  */
 import type { ExpectedResults } from '../comparing/expected.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
@@ -8,7 +8,10 @@ import type { WeatherFault } from '../events/weather-faults.ts';
 import { getProduceFields } from '../running/requests.ts';
 import type { RunResult } from '../running/run.ts';
 
-/** A write can also fail in the client, at one of the requests that prepare it. */
+/**
+ * The APIs at which a fault can fail a write: Produce, and the requests with which a client
+ * prepares it.
+ */
 const APIS_OF_WRITE = ['Produce', 'ApiVersions', 'Metadata', 'InitProducerId'];
 
 export function mayWeatherHaveFailedWrite(
@@ -18,8 +21,8 @@ export function mayWeatherHaveFailedWrite(
   const faults = strikeHits.flatMap(({ weatherHits = [] }) =>
     weatherHits.map(({ fault }) => fault),
   );
-  // An application that has only rows of `--check` writes to a database, which no fault of the
-  // broker reaches.
+  // An application whose only results are the rows that `--check` prints writes to a database,
+  // which no fault of the broker reaches.
   const writesRecords = [...outputCountByTopic.keys()].some(
     (topic) => topic !== CHECK_OUTPUT_PSEUDO_TOPIC,
   );

@@ -1,4 +1,4 @@
-/** Searches for the few faults of a strike that are enough for its failure. */
+/** Reduces a set of injected faults to a small subset that still makes the application fail. */
 
 /**
  * Leaves out halves, then quarters, and at last single faults, for as long as the rest still

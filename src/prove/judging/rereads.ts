@@ -124,8 +124,8 @@ function countUncommittedRecords(
 const getPartitionName = (entry: { readonly partitionName: string }): string => entry.partitionName;
 
 /**
- * OffsetFetch also counts as an assignment, because a consumer that assigns partitions by hand
- * sends nothing else.
+ * Whether a request shows that a consumer got partitions. OffsetFetch counts, too, because it is
+ * the only sign from a consumer that assigns partitions by hand.
  */
 const showsAssignment = (request: RecordedRequest): boolean =>
   request.api === 'OffsetFetch' || showsGroupAssignment(request);

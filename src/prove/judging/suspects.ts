@@ -1,4 +1,7 @@
-/** Estimates which strike has lost a record. This orders a search, and decides no verdict. */
+/**
+ * Estimates which strike (injected fault) has caused the loss of a record. The estimate only orders
+ * the search for the cause, and decides no verdict.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { OutputRecord } from '../comparing/comparison.ts';
 import type { InputRecord } from '../setup.ts';
@@ -12,8 +15,8 @@ const listWords = (...parts: readonly unknown[]): string[] => [
 ];
 
 /**
- * The strikes nearest to the input of the first missing record come first. Returns undefined if
- * nothing shows this input.
+ * Sorts the strikes by how close they came to the input of the earliest lost record. Returns
+ * undefined if that input cannot be identified.
  */
 export function sortByDistanceToLoss(
   strikeHits: readonly StrikeHit[],

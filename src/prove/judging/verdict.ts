@@ -1,6 +1,6 @@
 /**
- * Decides what an event has cost, from the records that the application wrote and the rows of
- * `--check`.
+ * Judges one run with an event (an injected failure), from the records that the application wrote
+ * and the rows that `--check` printed. A strike is one injection of the event.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -46,7 +46,8 @@ export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 
 export interface WrongRecord {
   /**
-   * The record that was expected instead. Undefined if `found` replaces none, such as one more sum.
+   * The record that was expected instead. Undefined if `found` is an additional record that
+   * replaces none.
    */
   readonly expected: OutputRecord | undefined;
   /** The record that the application has written. */
@@ -66,7 +67,10 @@ export interface Judgement extends Defects {
   readonly verdict: Verdict;
   /** A remark for the report, such as the reason for `not-judged`. */
   readonly note: string | undefined;
-  /** Names the offsets if results were written again for input that was committed. */
+  /**
+   * A sentence with the offsets, if the service has processed committed input again and so
+   * duplicated results.
+   */
   readonly replay?: string | undefined;
   /** Names the data that was compared for the verdict. */
   readonly compared?: string;
@@ -76,7 +80,7 @@ export interface Judgement extends Defects {
   readonly halt?: 'stuck' | 'exits at a bad record' | 'exits again and again' | undefined;
 }
 
-/** The event never struck. */
+/** The judgement for a run in which no strike has hit. */
 export const FAULT_NOT_INJECTED_JUDGEMENT: Judgement = {
   verdict: 'missed',
   note: undefined,
@@ -170,8 +174,9 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
 }
 
 /**
- * Says that committed input was processed again, if there are more duplicates than the uncommitted
- * input explains. A service that reads again only to restore its state has no more than those.
+ * Returns a sentence if committed input was processed again: the service has reread it, and there
+ * are more duplicates than the uncommitted input explains. A service that rereads only to restore
+ * its state causes no such duplicates.
  */
 function describeReplay(
   { reread }: RunResult,
@@ -205,7 +210,10 @@ function decideVerdict(defects: Defects, { isExactlyOnce }: ExpectedResults): Ve
   return isExactlyOnce ? 'failed' : 'twice';
 }
 
-/** Leaves out the differences that also occur without an event. */
+/**
+ * Leaves out the kinds of differences that also occur without an event, and misplaced records where
+ * order is not checked.
+ */
 function filterCheckedDifferences(
   {
     lost: lostRecords,
@@ -234,7 +242,10 @@ function filterCheckedDifferences(
   };
 }
 
-/** Leaves out what follows from the event in a correct application, and adds a note for it. */
+/**
+ * Turns the differences into defects. Leaves out those that the event also causes in a correct
+ * application, and adds notes on them to `notes`.
+ */
 function findDefects(
   difference: RecordDifference,
   event: ProofEvent,
@@ -259,7 +270,8 @@ function findDefects(
     notes.push(`${formatCountWithNoun(count, 'more record')} in ${topic} than without the event`);
   }
 
-  // Rows have no key, so that any new row may replace a missing one.
+  // The rows of `--check` have no key, so a new row is paired with any missing one as a wrong
+  // record.
   const newRows = unexplainedRecords.filter(isRow);
   const replacedRows = difference.lost.filter(isRow).slice(0, newRows.length);
   const lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
@@ -471,8 +483,8 @@ function judgeTestExit(
 
   const isHanging = exitCode === undefined && !hasTestResults(outputTail);
   const problem = isHanging ? 'the command did not end' : describeCommandFailure(outputTail);
-  // A producer fails even if it had to report the error, because it was started again, and should
-  // have finished its work then.
+  // A producer's failure counts even if the event causes an error that it must report, because it
+  // was started again, and should have finished its work then.
   if (event.requiresAppToReportError !== true || isProducer === true) {
     return { verdict: 'failed', note: problem };
   }

@@ -1,4 +1,7 @@
-/** Writes the result of a proof as a JUnit report, with one test for each event. */
+/**
+ * Writes the result of `blumfeld prove` as a JUnit report, with one test for each event (kind of
+ * injected failure).
+ */
 import type { EventOutcome } from '../proof.ts';
 import {
   describeFewStrikes,

@@ -1,6 +1,6 @@
 /**
- * The report's notes on what the comparison leaves out, and on the events that the given input
- * makes less effective.
+ * The notes in the report of `prove` on what the comparison of results leaves out, and on the
+ * events (injected failures) that the given input makes less effective.
  */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { BASE64_PREFIX } from '../comparing/outputs.ts';

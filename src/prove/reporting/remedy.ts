@@ -1,6 +1,6 @@
 /**
- * Suggests a remedy for a failure. The kind of defect selects the advice; the event and the
- * requests only choose among the possible causes of that defect.
+ * Suggests a remedy for an application that has failed under an event (an injected failure). The
+ * advice depends on the kind of defect, the event and the recorded requests.
  */
 import type { OutputRecord } from '../comparing/comparison.ts';
 import type { ProofEvent } from '../events/events.ts';

@@ -1,4 +1,7 @@
-/** Writes the result of a proof for people, and as one JSON value for each event. */
+/**
+ * Writes the result of `blumfeld prove` for people, and as one JSON value for each event. An event
+ * is a kind of injected failure, and a strike is one injection of it.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList, truncateText, appendOmittedCount } from '../../basics/shortened.ts';
@@ -235,7 +238,7 @@ function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: Expect
   ].join(', ');
 }
 
-/** One line while the proof runs. */
+/** The line that is printed for each finished event while the proof runs. */
 export function formatProgressLine(outcome: EventOutcome): string {
   const seconds = (outcome.durationMs / MS_PER_SECOND).toFixed(1);
   const hitRatio = `${outcome.strikes.hit}/${outcome.strikes.tried}`;
@@ -254,7 +257,7 @@ export const formatConfirmedFailure = (outcome: EventOutcome): string =>
 
 export const padEventName = (name: string): string => `${name}  `.padEnd(EVENT_NAME_WIDTH);
 
-/** The event and what it has cost. */
+/** The event's name and its result, such as `3 lost`. */
 const summarizeOutcome = (outcome: EventOutcome): string =>
   `${padEventName(outcome.event)}${describeOutcomeImpact(outcome)}`;
 
@@ -355,8 +358,8 @@ const MAX_LINE_LENGTH = 200;
 const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGTH, '...');
 
 /**
- * `notes` are the baseline's notes. Each event's JSON repeats them, so that it is complete by
- * itself.
+ * Formats one event's outcome as a line of JSON. `notes` apply to the whole proof; each line
+ * repeats them, so that it is complete by itself.
  */
 export function formatOutcomeJson(outcome: EventOutcome, notes: readonly string[]): string {
   const {

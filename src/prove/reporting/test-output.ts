@@ -43,7 +43,7 @@ const NAMED_MESSAGE_PATTERN = /^[\w.$]+(?: \[\w+\])?: /;
 const SOURCE_MARKER_PATTERN = /^[\s~]*\^[\^~]*\s*$/;
 const PYTHON_FRAME_PATTERN = /^ {2}File ".*", line \d+/;
 
-/** TOPIC_AUTHORIZATION_FAILED by its name, its exception or its message. */
+/** Matches TOPIC_AUTHORIZATION_FAILED by its name, its exception or its message. */
 const REFUSED_WRITE_PATTERN =
   /topic[ _]?authorization[ _]?(?:failed|exception|error)|not authorized to access (?:this )?topic/i;
 
@@ -63,7 +63,10 @@ export const reportsRefusedWrite = (output: string): boolean =>
     .split('\n')
     .some((line) => REFUSED_WRITE_PATTERN.test(line) && !LOG_ENTRY_PATTERN.test(line));
 
-/** Returns the output from the first failed test on. */
+/**
+ * Returns the name of a failed test, and the output from that test on. The first pattern that
+ * matches decides.
+ */
 function findFirstFailedTest(
   output: string,
 ): { readonly test: string; readonly text: string } | undefined {

@@ -81,7 +81,10 @@ export async function measureBacklog(
   };
 }
 
-/** Leaves out share groups, which commit no offsets. */
+/**
+ * Lists each pair of a group and a topic that is assigned to its members. Leaves out share groups,
+ * which commit no offsets.
+ */
 function listAssignedSubscriptions(groups: readonly GroupDescription[]): GroupSubscription[] {
   return groups
     .filter(({ type }) => type !== 'share')

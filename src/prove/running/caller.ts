@@ -51,8 +51,8 @@ export class Caller {
   }
 
   /**
-   * The number of exchanges that are not held any more. An exchange is a call as the forwarder sees
-   * it, so a TLS handshake counts, too.
+   * The number of exchanges so far, without those that are being held. An exchange is a call as the
+   * forwarder sees it, so a TLS handshake counts, too.
    */
   get spentExchangeCount(): number {
     return this.#exchangeCount - this.#heldCalls.length;
@@ -69,7 +69,10 @@ export class Caller {
     return this.#clock.monotonic() - this.#lastActivityMs;
   }
 
-  /** Whether the admitted calls are over, and the next one waits. */
+  /**
+   * Whether the caller has ended, or the admitted calls are answered and its next call is being
+   * held.
+   */
   get isPortionDone(): boolean {
     return this.hasEnded || (this.#heldCalls.length > 0 && this.#unansweredCalls.length === 0);
   }

@@ -1,13 +1,16 @@
 /**
- * The control run of a failed run: the same chunks of input at the same moments, without the
- * injected faults. If it fails, too, the event was not the cause.
+ * Plans the control run for a failed run: the same chunks of input at the same moments, without the
+ * injected faults. If it fails, too, these faults were not the cause.
  */
 import { waitForService } from '../events/follow-up.ts';
 import type { StrikePlan } from '../events/plan.ts';
 import type { RunResult } from './run.ts';
 import type { StrikePoint } from '../events/strike.ts';
 
-/** A 1 ms delay in place of each strike keeps the input's timing. */
+/**
+ * Replaces the fault of a strike point with a delay of 1 ms. The run still waits for the fault to
+ * hit, so the input keeps its timing.
+ */
 const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   ...strikePoint,
   configureFault: (point) => point.delay(1),

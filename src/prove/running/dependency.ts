@@ -44,7 +44,9 @@ export class Dependency {
     return this.#route.name;
   }
 
-  /** Throws an Error if the service cannot be reached. */
+  /**
+   * Starts to forward the application's calls. Throws an Error if the service cannot be reached.
+   */
   async open(signal: AbortSignal): Promise<void> {
     const { network, serviceAddress } = this.#route;
     if (!(await isListening(network, serviceAddress, signal))) {
@@ -65,7 +67,10 @@ export class Dependency {
     await this.#forwarder.open();
   }
 
-  /** Holds a call or its response. The next call has the number 1. */
+  /**
+   * Installs a fault that holds a later call, or its response. `callNumber` counts from the next
+   * call, which is 1.
+   */
   installFault(callNumber: number, holdsResponse: boolean): StrikeFault {
     const fault: CallFault = { callNumber: this.callCount + callNumber, holdsResponse };
     this.#faults.add(fault);

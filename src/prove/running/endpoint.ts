@@ -24,13 +24,16 @@ import { computeNoProgressTimeoutMs, formatWholeSeconds } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 20;
 /**
- * In multiples of `stuckTimeoutMs`: the time for a response or a late record, the time for a start,
- * and the time for all calls.
+ * Timeouts as multiples of `stuckTimeoutMs`: for a response or a late record, for the service's
+ * start, and for all calls together.
  */
 const IDLE_TIMEOUT_FACTOR = 1 / 4;
 const STARTUP_TIMEOUT_FACTOR = 1.5;
 const CALLER_TIMEOUT_FACTOR = 3;
-/** A portion has two calls, because the first may fail only because it was held too long. */
+/**
+ * The fewest calls in a portion. One is not enough, because it may fail only because it was held
+ * too long.
+ */
 const MIN_CALLS_PER_PORTION = 2;
 /**
  * The share of the calls among which the strikes come. The rest is kept to see whether the service
@@ -38,11 +41,14 @@ const MIN_CALLS_PER_PORTION = 2;
  */
 const STRUCK_CALLS_FRACTION = 0.8;
 const FIRST_RECOVERY_PAUSE_MS = 500;
-/** With few calls left, the pauses between them grow by this factor. */
+/**
+ * The factor by which the pauses between recovery tries grow, so that the few calls that are left
+ * last until the timeout.
+ */
 const MAX_PAUSE_GROWTH = 4;
 /**
- * The last try has many calls, because each broken connection in the service's pool may fail one
- * call.
+ * The number of calls in the last try for a recovery. It is high, because each broken connection in
+ * the service's pool may fail one call.
  */
 const LAST_RECOVERY_CALL_COUNT = 30;
 const WARM_UP_EXCHANGE_COUNT = 4;
@@ -97,8 +103,8 @@ class EndpointRun {
   }
 
   /**
-   * The number of calls that the caller has left, estimated from the baseline. It falls below 0 if
-   * the caller repeats its calls.
+   * The number of calls that the caller has left, estimated from the runs without faults. It falls
+   * below 0 if the caller repeats its calls.
    */
   get #remainingCallCount(): number {
     return (this.#usualExchangeCount - this.#caller.spentExchangeCount) / this.#exchangesPerCall;
@@ -274,7 +280,10 @@ class EndpointRun {
     return isHit;
   }
 
-  /** Spreads the remaining calls over the time in which the service has to accept one. */
+  /**
+   * Waits until the service accepts a call again after a strike. Admits a few calls at a time, with
+   * growing pauses, so that the remaining calls last until the timeout.
+   */
   async #waitForRecovery(): Promise<CallerResult['recovery']> {
     const { outageMs, reportProgress } = this.#setup;
     const trial = this.#trial;

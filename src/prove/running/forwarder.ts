@@ -25,7 +25,10 @@ export interface ForwardedRoute {
 interface ForwarderOptions {
   readonly network: Network;
   readonly listenAddress: NetworkAddress;
-  /** Whether to connect before the first call. Some servers greet their clients. */
+  /**
+   * Whether to connect to the server before the client's first call, which is needed for servers
+   * that send a greeting first.
+   */
   readonly shouldConnectAtOnce: boolean;
   connectToServer(connection: ForwardedConnection): Promise<Connection>;
   /** `onCall` and `onResponse` run before the first bytes are passed on, so they can hold them. */
@@ -209,7 +212,7 @@ export async function isListening(
   { host, port }: NetworkAddress,
   signal: AbortSignal,
 ): Promise<boolean> {
-  // `connectTo` never removes its listener, so each attempt needs a signal of its own.
+  // Gives each attempt a signal of its own, because `connectTo` never removes its abort listener.
   const connection = await network
     .connectTo(host, port, undefined, AbortSignal.any([signal]))
     .catch(() => undefined);

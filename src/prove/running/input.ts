@@ -50,8 +50,8 @@ export async function buildInputBatches(
 }
 
 /**
- * A record keeps its own `partition` if the topic has that partition. Otherwise its key decides, or
- * without a key the remainder of that number.
+ * Chooses a record's partition. The record keeps its own `partition` if the topic has it. Otherwise
+ * the key's hash decides, or without a key, `partition` modulo the number of partitions.
  */
 export function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
   if (key === null) return (partition ?? 0) % partitionCount;
@@ -79,7 +79,10 @@ export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Pr
   );
 }
 
-/** `withRetries` repeats a step while the broker refuses it. */
+/**
+ * Writes `batches` in a transaction, and aborts it. `withRetries` repeats a step while the broker
+ * refuses it.
+ */
 export async function produceAbortedTransaction(
   batches: readonly InputBatch[],
   kafka: Kafka,

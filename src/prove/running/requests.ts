@@ -6,14 +6,17 @@ import { READ_COMMITTED } from '../../wire/special-values.ts';
 
 export const OFFSET_COMMIT_APIS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit'];
 
-/** Members of share groups commit with acknowledgements, which they may also add to a fetch. */
+/**
+ * The APIs that can commit progress. Members of share groups commit with acknowledgements, which
+ * they may also add to a fetch.
+ */
 export const COMMIT_APIS: readonly string[] = [
   ...OFFSET_COMMIT_APIS,
   'ShareAcknowledge',
   'ShareFetch',
 ];
 
-/** In the newer protocols, a member also joins with its heartbeat. */
+/** The heartbeats of the newer group protocols, with which a member also joins its group. */
 const JOINING_HEARTBEAT_APIS = [
   'ConsumerGroupHeartbeat',
   'ShareGroupHeartbeat',
@@ -53,7 +56,7 @@ interface CommitRequest {
 
 interface Commit {
   readonly groupId: string;
-  /** By `topic-partition`. */
+  /** The committed offsets by `topic-partition`. */
   readonly offsets: ReadonlyMap<string, number>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Follows the records and rows of a run, to see whether they are complete and whether they still
- * change.
+ * Polls the records that the application writes and the rows that `--check` prints, to see whether
+ * they are complete and whether they still change.
  */
 import type { BaselineStats } from './run.ts';
 import type { ProofSetup } from '../setup.ts';

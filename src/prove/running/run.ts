@@ -1,4 +1,7 @@
-/** The result of one run of the application. */
+/**
+ * Collects the result of one run of the application, and derives statistics from the baseline runs,
+ * those without an event (an injected failure). A strike is one injection of an event.
+ */
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { OutputRecord } from '../comparing/comparison.ts';
 import type { GroupSubscription } from './lag.ts';
@@ -22,8 +25,8 @@ export const NOT_CONNECTED_MESSAGE =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
 
 /**
- * A service whose commits are further apart than this, although input has come, probably commits on
- * a timer.
+ * If a service's commits are further apart than this although it has input, it is taken to commit
+ * on a timer.
  */
 const TIMED_COMMIT_THRESHOLD_MS = 800;
 const MS_PER_SECOND = 1000;
@@ -37,17 +40,24 @@ export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay' | 'endpoint'
 export interface CallerResult {
   readonly acceptedIds: readonly string[];
   /**
-   * The number of requests with a response that the forwarder has seen. One call may need several.
+   * The number of request-response exchanges that passed the forwarder. One call may need several,
+   * for example for a TLS handshake.
    */
   readonly exchangeCount: number;
-  /** Whether the service has accepted a call after each strike. */
+  /**
+   * Whether the service accepted a call again after each strike. `no-call-left`: the caller ended
+   * before that could be seen.
+   */
   readonly recovery: 'recovered' | 'stuck' | 'no-call-left';
 }
 
 /** What the runs without an event have shown. */
 export interface BaselineStats {
   readonly kind: ApplicationKind;
-  /** The number of requests by API. Commits only count if they advance. */
+  /**
+   * The number of requests by API, from the baseline run with the fewest. Commits count only if
+   * they raise an offset.
+   */
   readonly requestCountByApi: ReadonlyMap<string, number>;
   readonly usesAcksAll: boolean;
   readonly hasMembers: boolean;
@@ -56,7 +66,10 @@ export interface BaselineStats {
   readonly compactedInputs: readonly string[];
   /** Whether `--check` prints rows before the application has worked. */
   readonly checkPrintsRowsBeforeInput: boolean;
-  /** The number of records and rows at the end. */
+  /**
+   * The number of written records plus rows of `--check` at the end of a baseline run, whichever
+   * run has more.
+   */
   readonly resultCount: number;
   /** The interval of the service's commit timer. 0 if it commits promptly, or has no input. */
   readonly commitIntervalMs: number;
@@ -84,7 +97,7 @@ export interface RunResult {
   readonly outputs: readonly OutputRecord[];
   /** The number of outputs that the application wrote before it got any input. */
   readonly outputCountBeforeInput: number;
-  /** Undefined without `--check`. */
+  /** The rows that `--check` printed before and after the run. Undefined without that flag. */
   readonly checkCommandRows?: CheckCommandOutput | undefined;
   /** For each input topic, the number of partitions that got records. */
   readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
@@ -118,7 +131,7 @@ export interface RunResult {
   readonly isTest: boolean;
   /** Whether the command writes without input, and is no test. */
   readonly isProducer?: boolean;
-  /** Absent without `--caller`. */
+  /** What came of the calls of `--caller`. Absent without that flag. */
   readonly calls?: CallerResult;
   readonly dependencies?: readonly Pick<Dependency, 'name' | 'callCount' | 'callCountPerRecord'>[];
 }
@@ -203,8 +216,8 @@ export function computeBaselineStats(
 }
 
 /**
- * Pass the last baseline run. It ends as soon as the work is done, so it has the fewest calls with
- * which the application only polls.
+ * Counts the calls to each service of `--dependency`, in total and for each record. Pass the last
+ * baseline run: it ends as soon as the work is done, so it has the fewest idle polling calls.
  */
 function measureDependencyUsage(run: RunResult | undefined): DependencyUsage[] {
   if (run === undefined) return [];
@@ -313,7 +326,9 @@ function measureTimerIntervalMs(
   return fitsTimer ? lastIntervalMs : progressIntervalMs;
 }
 
-/** Returns 0 if two commits with this gap are too close for a timer. */
+/**
+ * Rounds the gap between two commits to `precisionMs`. Returns 0 if they are too close for a timer.
+ */
 export const roundTimerInterval = (gapMs: number, precisionMs: number): number =>
   gapMs > TIMED_COMMIT_THRESHOLD_MS ? Math.round(gapMs / precisionMs) * precisionMs : 0;
 

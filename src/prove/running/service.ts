@@ -28,18 +28,16 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 const POLL_INTERVAL_MS = 50;
 const DELIVERY_POLL_INTERVAL_MS = 5;
 /**
- * The longest delay of a strike after a fetch. A client hands its records to the application in
- * this time. `timePerRecordMs` alone would be far too long for a service that commits rarely.
+ * The longest time between a fetch and a strike that is meant to follow it. A client hands its
+ * records to the application within this time. `timePerRecordMs` alone would be far too long for a
+ * service that commits rarely.
  */
 const MAX_DELAY_AFTER_FETCH_MS = 60;
-/**
- * The time for a service to do something towards its start, such as joining its group, and the time
- * for the whole start.
- */
+/** While a service starts: how long it may be idle, and how long the whole start may take. */
 const STARTUP_IDLE_TIMEOUT_MS = 90_000;
 const MAX_STARTUP_MS = 300_000;
 /**
- * The idle timeout of the start for an application that already reads some partitions of the input.
+ * The shorter idle timeout for a starting service that already reads some partitions of the input.
  */
 const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
 /**
@@ -52,12 +50,18 @@ const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
  * timestamps the chunk ends inside a time window, and not at its edge.
  */
 const FIRST_CHUNK_FRACTION = 0.53;
-/** The records whose calls to dependencies are counted one by one. */
+/**
+ * How many records are produced one by one, to count the calls that each causes to the services of
+ * `--dependency`.
+ */
 const COUNTED_RECORD_COUNT = 3;
 /** Measuring the commit timer takes two records: one for the commit at each end of the interval. */
 const TIMER_MEASUREMENT_RECORD_COUNT = 2;
 
-/** Baseline runs have no `plan`, and so no strikes. */
+/**
+ * Runs the service once, and feeds it the input. Without `plan`, no fault is injected: such
+ * baseline runs give the expected results and `baselineStats`.
+ */
 export async function runService(
   setup: ProofSetup,
   runName: string,
@@ -246,8 +250,8 @@ async function produceInputWithStrikes(
     };
     const recordsBefore = takeUpTo(strike.endWorkFraction, computeChunkSize());
 
-    // Only a kill gets further chunks. Each takes a commit interval, and only a kill is sure to end
-    // the work at once.
+    // Only a SIGKILL strike may take further chunks, to try other timings before a commit. Each try
+    // takes a commit interval, and only a kill is sure to end the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
     const takeNextChunk = (): readonly InputRecord[] => {
       const canTakeMore = isKill && remainingInput.length - reservedCount >= remainingStrikeCount;
@@ -419,7 +423,10 @@ async function produceUntilHit(
   return { isHit: isHit(), fault, mistimingReason };
 }
 
-/** Waits until the service has probably begun its first batch, but not its last record. */
+/**
+ * Produces `chunk`, and waits until the service has probably begun its first batch, but not its
+ * last record.
+ */
 async function produceAndAwaitProcessing(
   trial: ApplicationTrialRun,
   { clock, stuckTimeoutMs }: ProofSetup,
@@ -451,7 +458,10 @@ async function produceAndAwaitProcessing(
   return { isHit: true, mistimingReason: isLate ? MACHINE_BUSY_REASON : undefined };
 }
 
-/** Waits until the application reads all partitions, because it may start at their end. */
+/**
+ * Waits until the application fetches from all partitions of the input. It may start at their end,
+ * and would then miss records that are written earlier.
+ */
 async function waitUntilReadingInput(
   trial: ApplicationTrialRun,
   { clock, input, reportProgress }: ProofSetup,

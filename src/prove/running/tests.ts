@@ -1,6 +1,7 @@
 /**
- * Runs a command without input while an event strikes: tests, or a producer, which may run for
- * ever.
+ * Runs a command that gets no input, and injects the faults of a plan (strikes). The command is a
+ * test suite or a producer. A producer that ends by itself is a `job`, and one that runs for ever
+ * is a `relay`.
  */
 import { carryOutStrike } from '../events/events.ts';
 import { installStrikeFault, type StrikePlan } from '../events/plan.ts';
@@ -14,7 +15,10 @@ import { UnfinishedRunError } from './unfinished-run.ts';
 import { formatWholeSeconds, computeNoProgressTimeoutMs } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
-/** A command that takes this many times longer than without an event is late. */
+/**
+ * A command is not checked for being stuck until it has run this many times as long as without
+ * faults.
+ */
 const OVERDUE_DURATION_FACTOR = 2;
 /**
  * The short idle timeout after a test has failed, which already decides the run. It does not apply
@@ -22,15 +26,15 @@ const OVERDUE_DURATION_FACTOR = 2;
  */
 const IDLE_TIMEOUT_AFTER_FAILURE_MS = 3000;
 /**
- * In multiples of `stuckTimeoutMs`: the time without writes after which a producer is done, the
- * time after which a run ends, and the time for a command that has not read anything, because it
- * may compile something first.
+ * Timeouts as multiples of `stuckTimeoutMs`: the time without writes after which a producer is
+ * done, the base for the time limits of a run, and the time for which a command that has not read
+ * anything may be silent, because it may compile something first.
  */
 const PRODUCER_IDLE_FACTOR = 1 / 4;
 const RUN_TIMEOUT_FACTOR = 2;
 const SILENT_STARTUP_TIMEOUT_FACTOR = 10;
 
-/** `done`: a producer has written everything, but stays. */
+/** Why a run has ended. `done`: a producer has stopped writing, but its process stays. */
 type EndReason = 'exited' | 'done' | 'stuck';
 
 export async function runTests(
@@ -184,8 +188,8 @@ function mayBeProducer(
 }
 
 /**
- * A command that fetches is no job: if it reads what it wrote and then ends, it is checking
- * something, like a test.
+ * Whether the command is a producer that ends by itself. A command that fetches does not count: if
+ * it reads what it wrote and then ends, it is checking something, like a test.
  */
 function isJob(trial: ApplicationTrialRun, setup: ProofSetup): boolean {
   trial.traffic.processNewRequests();

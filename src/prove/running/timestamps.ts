@@ -17,7 +17,7 @@ const TIMESTAMP_LIMIT_CONFIGS = [
   'message.timestamp.after.max.ms',
 ];
 
-/** Kafka writes -1 for a record without a timestamp. */
+/** Returns the record's timestamp, or undefined if it has none. Kafka writes -1 for none. */
 const getExplicitTimestamp = ({ timestamp = -1 }: InputRecord): number | undefined =>
   timestamp < 0 ? undefined : timestamp;
 
@@ -43,8 +43,8 @@ export function withTimestamps(input: readonly InputRecord[], nowMs: number): In
 }
 
 /**
- * Lets the input keep its timestamps. All topics accept any timestamp, because results often have
- * that of their input.
+ * Changes the configs so that the input keeps its timestamps. The other topics accept any
+ * timestamp, too, because results often have that of their input.
  */
 export async function allowAnyTimestamps(
   isInput: (topic: string) => boolean,

@@ -91,7 +91,7 @@ export class TrafficMonitor {
   /** The time between the first write and the last one. */
   firstToLastWriteMs = 0;
   #firstWriteMs: number | undefined;
-  /** Whether the application has sent anything since it started. */
+  /** Whether the application has sent any request since it last started. */
   isConnected = false;
   #isAdvancingCommit = createAdvancingCommitFilter();
   /** The last fetch offset for each connection and partition. */
@@ -129,13 +129,17 @@ export class TrafficMonitor {
     this.markActivity();
   }
 
-  /** Returns the time since the last work. */
+  /**
+   * Returns the time since the application's last request that shows work, or since `markActivity`.
+   */
   getIdleMs(): number {
     this.processNewRequests();
     return this.#clock.monotonic() - this.#lastActivityMs;
   }
 
-  /** Returns this commit, which has just arrived, if it has a higher offset than those before. */
+  /**
+   * Returns the unanswered commit with these ids, if it commits a higher offset than those before.
+   */
   getCommitIfOffsetAdvances({
     clientId,
     correlationId,

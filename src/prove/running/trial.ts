@@ -1,6 +1,6 @@
 /**
  * One run of the application, with a broker of its own. A service that exits is started again, as
- * Kubernetes does.
+ * Kubernetes does. A strike is one injected fault, and an outage is a long one.
  */
 import { describeConfigs } from '../../admin/configs.ts';
 import { alterGroupOffsets } from '../../admin/group-changes.ts';
@@ -41,7 +41,10 @@ import { Dependency } from './dependency.ts';
 
 const MAX_RESTARTS = 3;
 const RESTART_DELAY_MS = 300;
-/** A start that takes this many times longer than the first one is late. */
+/**
+ * A process that was started during an outage may take this many times as long as the first one
+ * until it reads its input.
+ */
 const OVERDUE_STARTUP_FACTOR = 2;
 /**
  * The time between SIGTERM and SIGKILL at the end of a run. A container needs the SIGTERM to stop.
@@ -84,19 +87,19 @@ export class ApplicationTrialRun {
   readonly dependencies: readonly Dependency[];
   readonly callerSetup: CallerSetup | undefined;
   readonly outage: Outage;
-  /** The faults that hit each request until the outage ends. */
+  /** The faults that keep hitting requests during an outage. They are removed when it ends. */
   readonly repeatingFaults: Fault[] = [];
   /** The time that a service took until it first read its input. */
   startupMs = 0;
   /** When the present process was started, if that was during an outage. */
   #startedInOutageAtMs: number | undefined;
   #replacedSessionExpiry: (() => void | Promise<void>) | undefined;
-  /** The times that the application ended by itself. */
+  /** The exits of the application that `kill` did not cause. */
   readonly exits: ProcessExit[] = [];
   readonly #inputRecordIds = new Set<string>();
   /** When a service got input, and how many records. */
   readonly inputChunks: { readonly timeMs: number; readonly count: number }[] = [];
-  /** The end offset after each batch of input. */
+  /** The end offset of the partition after each batch of input. */
   readonly inputEnds: OffsetAtRequest[] = [];
   /** The strikes that have taken place. */
   readonly strikeHits: StrikeHit[] = [];
@@ -112,7 +115,10 @@ export class ApplicationTrialRun {
   /** Whether the application is expected to end. Otherwise, it is started again when it does. */
   isExpectedToExit: boolean;
   #stopPromise: Promise<void> = Promise.resolve();
-  /** The last change to the broker or the process. Such changes run one after the other. */
+  /**
+   * The promise of the latest restart or handover of the broker or the process. The next one waits
+   * for it.
+   */
   #lastChange: Promise<void> = Promise.resolve();
   /** Why the application could not be started again. */
   #restartFailure: { readonly cause: unknown } | undefined;
@@ -272,7 +278,10 @@ export class ApplicationTrialRun {
     }
   }
 
-  /** The first request for a coordinator creates the topic for offsets, which takes a moment. */
+  /**
+   * Waits until the group's coordinator answers. The first request for a coordinator creates the
+   * topic for offsets, which takes a moment.
+   */
   async #waitForCoordinator(groupId: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
       await this.kafka.sendToAnyBroker('findCoordinator', {
@@ -324,8 +333,8 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * Stores the races of `--worst-case` so far. Only the first call counts, because the requests of
-   * the next process would look like retries.
+   * Stores which requests have run into delays of `--worst-case` so far. Only the first call
+   * counts, because the requests of the next process would look like retries.
    */
   captureRaceConditions(): void {
     this.observations.races ??= this.broker.timed.worstCase?.races.listRated();
@@ -467,8 +476,8 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * `shouldProduce` selects partitions. Returns the batches in the order in which they were
-   * written.
+   * Writes `records` to their topics, in one batch for each partition that `shouldProduce` selects.
+   * Returns the batches in the order in which they were written.
    */
   async produceInput(
     records: readonly InputRecord[],
@@ -604,8 +613,8 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * Remembers what is there before the application works. Throws an Error if there are rows, but
-   * `--check` keeps failing.
+   * Remembers the records and the rows of `--check` that exist before the application gets work.
+   * With `expectsCheckRows`, throws an Error if `--check` keeps failing.
    */
   async captureInitialState(expectsCheckRows = false): Promise<void> {
     this.outputCountBeforeInput = (await this.readOutputs()).length;
@@ -658,7 +667,10 @@ export class ApplicationTrialRun {
     return Math.min(this.traffic.getIdleMs(), now - this.#lastOutputChange.atMs);
   }
 
-  /** Throws if the proof is interrupted, or if the application could not be started again. */
+  /**
+   * Sleeps, and then throws if the proof was interrupted, or if the application could not be
+   * started again.
+   */
   async sleep(ms: number): Promise<void> {
     await sleep(this.setup.clock, ms);
     this.setup.signal.throwIfAborted();

@@ -1,6 +1,8 @@
 /**
- * Decides when a service is done, and when it is stuck. The broker's view decides: commits,
- * fetches, rebalances and open transactions. Time only counts while the service could work.
+ * Decides when a service is done, and when it is stuck, from what the broker sees: commits,
+ * fetches, rebalances and open transactions. Time does not count while the service starts or its
+ * group rebalances. `baselineStats` describe the runs without injected faults, and are undefined in
+ * the first of them.
  */
 import { type Backlog, includesSubscription } from './backlog.ts';
 import { sumLag } from './lag.ts';
@@ -17,11 +19,15 @@ const POLL_INTERVAL_MS = 50;
 const MAX_COUNTED_POLL_MS = 200;
 /** A service that has committed its input so far counts as caught up after this idle time. */
 const CAUGHT_UP_IDLE_MS = 300;
-/** In multiples of `settleTimeMs`: the time for results that are written after their commit. */
+/**
+ * How long to wait for results that are written after their commit, as a multiple of
+ * `settleTimeMs`.
+ */
 const LATE_RESULTS_WAIT_FACTOR = 5;
 /**
- * In multiples of `stuckTimeoutMs`: the time for a service that shows nothing but its writes, and
- * the time after which a run ends.
+ * Timeouts as multiples of `stuckTimeoutMs`: the idle time after which a service that does not
+ * commit counts as done, and the limit for a service that keeps starting, rebalancing or writing
+ * without a commit.
  */
 const IDLE_TIMEOUT_FACTOR = 1 / 4;
 const RUN_TIMEOUT_FACTOR = 3;
@@ -30,8 +36,8 @@ const MS_PER_SECOND = 1000;
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
 /**
- * The time without progress after which the application counts as stuck. It grows with the time
- * that a run without an event takes.
+ * The time without progress after which the application counts as stuck. It grows with the duration
+ * of a run without injected faults.
  */
 export const computeNoProgressTimeoutMs = (
   { stuckTimeoutMs }: ProofSetup,
@@ -118,7 +124,7 @@ function assessBacklog(
   trial: ApplicationTrialRun,
   baselineStats: BaselineStats | undefined,
 ): Pick<ServiceStatus, 'isDrained' | 'isOnlyCommitPending'> {
-  // A commit that never came without an event is not waited for.
+  // Does not wait for a group's first commit in a topic if the runs without faults had none there.
   const pendingSubscriptions = backlog.uncommittedSubscriptions.filter(
     (subscription) =>
       baselineStats === undefined ||
@@ -155,8 +161,8 @@ export async function waitUntilRebalanced(
 }
 
 /**
- * A `shouldStop` that makes `waitUntilCaughtUp` wait for a commit. It never stops the wait, but
- * with any `shouldStop`, writes alone do not end it.
+ * Pass this as `shouldStop` to make `waitUntilCaughtUp` wait for a commit. It never stops the wait
+ * itself, but if any `shouldStop` is given, writes alone do not count as having caught up.
  */
 export const UNTIL_COMMITTED = (): boolean => false;
 
@@ -170,7 +176,6 @@ export async function waitUntilCaughtUp(
   baselineStats: BaselineStats | undefined,
   shouldStop?: () => boolean,
 ): Promise<boolean> {
-  // A service that has read everything is done after `settleTimeMs` without writes and commits.
   const { settleTimeMs, stuckTimeoutMs } = setup;
   const maxStallMs =
     baselineStats === undefined
