@@ -14,7 +14,7 @@ export interface ProduceOptions {
   readonly key?: RecordContent | undefined;
   /** A list of values writes the header once for each value. */
   readonly headers?: Readonly<Record<string, RecordContent | readonly RecordContent[]>> | undefined;
-  /** Default: the key selects the partition as in the Java client. Without a key, partition 0. */
+  /** Default: the key selects it as in Java's client. Without a key, partition 0. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. Default: now, by the broker's clock. */
   readonly timestamp?: number | undefined;

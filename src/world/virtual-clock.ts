@@ -17,8 +17,8 @@ export interface Advanced {
 
 export interface AdvanceOptions {
   /**
-   * If true, members of consumer groups stay in them, as if they had been active all the time,
-   * unless their clients have disconnected. By default, their sessions expire.
+   * If true, members of consumer groups stay in them, as if they had been active all the time. By
+   * default, their sessions expire, as do always those of members whose clients have disconnected.
    */
   readonly keepMembers?: boolean | undefined;
 }

@@ -6,8 +6,8 @@ export interface OwnRegistryConfig {
   /** 0 selects a free port. */
   readonly port: number;
   /**
-   * The address to listen on. Default: that of the broker's first listener. Empty: all addresses,
-   * as in a container.
+   * Where the registry listens. Default: the address of the broker's first listener. Empty: all
+   * addresses, as in a container.
    */
   readonly host?: string;
   /** The files of schemas to register when the broker starts, by subject. */
