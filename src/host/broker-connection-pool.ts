@@ -8,7 +8,10 @@ import type { Peer } from '../client/connections/peer.ts';
 
 export interface BrokerConnectionPoolOptions extends PeerPoolOptions {
   readonly image: MetadataImage;
-  /** In upper case, like the names of registered listeners. */
+  /**
+   * The name of the inter-broker listener. It is in upper case, like the names of registered
+   * listeners.
+   */
   readonly listenerName: string;
 }
 

@@ -64,8 +64,8 @@ export interface RemoteBrokerClient {
     request: ApiTypes['listOffsets']['requestDraft'],
   ): Promise<ApiTypes['listOffsets']['response'] | undefined>;
   /**
-   * Writes records of this broker, such as dead letters. Resolves with undefined if the broker does
-   * not respond.
+   * Sends a Produce request with records that this broker has created itself, such as dead letters.
+   * Resolves with undefined if the other broker does not respond.
    */
   produce(
     brokerId: number,

@@ -46,8 +46,8 @@ export interface HostOptions<Input, Record, Reply, CommitAction, Effect = never>
   writeRecord(record: Record): { readonly key: Buffer; readonly value: Buffer | null };
   readonly codec: CompressionCodec;
   /**
-   * If the records of a reply are not committed in time, the request fails, but the records stay in
-   * the log.
+   * How long a reply waits for its records to be committed. After that, the request fails with
+   * REQUEST_TIMED_OUT, but the records stay in the log.
    */
   readonly writeTimeoutMs: number;
   runEffect?(effect: Effect): void;
@@ -72,7 +72,10 @@ export type HostResult<Reply> =
 export interface TransactionalWrite {
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** Undefined if the transaction is already open in the partition. */
+  /**
+   * Shows the partition that the coordinator has confirmed it as part of the transaction. Undefined
+   * if the transaction is already open in the partition.
+   */
   readonly guard: VerificationGuard | undefined;
 }
 
@@ -125,8 +128,9 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   /**
-   * Fails with COORDINATOR_LOAD_IN_PROGRESS until the replay is complete, and with NOT_COORDINATOR
-   * after the host is closed.
+   * Passes `input` to the machine, and resolves with its reply once the records before it are
+   * committed. Fails with COORDINATOR_LOAD_IN_PROGRESS until the replay is complete, and with
+   * NOT_COORDINATOR after the host is closed.
    */
   submit(input: Input, transaction?: TransactionalWrite): Promise<HostResult<Reply>> {
     const error = this.#getAvailabilityError();
@@ -232,8 +236,9 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   /**
-   * Yields to other requests, even within a large batch. Ends early if the host was closed or loads
-   * again. The activation can fail too, since a machine applies some records only in `onLoaded`.
+   * Replays the log into the machine, and then activates the host. Yields to other requests, even
+   * within a large batch. Ends early if the host was closed or loads again. Damaged records can
+   * make the activation fail too, since a machine applies some records only in `onLoaded`.
    */
   async #replayAndActivate(incarnation: number, log: Log): Promise<void> {
     const slicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
@@ -453,8 +458,9 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   /**
-   * The request gets the error, and the machine rolls back the changes that depended on the
-   * records.
+   * Handles a step whose records could not be appended. If the step replies to the request that
+   * caused it, that request gets `error` instead. `onNotStored` lets the machine roll back the
+   * changes that depended on the records.
    */
   #handleAppendFailure(
     step: MachineStep<Record, Reply, CommitAction, Effect>,

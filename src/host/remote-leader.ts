@@ -24,7 +24,10 @@ export interface RemoteLeaderOptions {
 
 export class RemoteLeader implements LeaderEndPoint {
   readonly #options: RemoteLeaderOptions;
-  /** Replaced after each interruption. */
+  /**
+   * Aborts the current requests and their backoff. `interrupt` replaces it, so that later requests
+   * can run.
+   */
   #interruption = new AbortController();
 
   constructor(options: RemoteLeaderOptions) {
@@ -39,7 +42,8 @@ export class RemoteLeader implements LeaderEndPoint {
   }
 
   interrupt(): void {
-    // The signal also ends a request that still waits for its connection.
+    // Abort in addition to disconnecting, because a request may still be waiting for its
+    // connection.
     this.#interruption.abort();
     this.#interruption = new AbortController();
     this.#options.peer.disconnect();

@@ -70,10 +70,12 @@ export interface GroupCoordinatorOptions {
   readonly settings: Pick<ConfigReader, 'int' | 'long'>;
   /** The current values, including dynamic configs. */
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
-  /** Set if the broker imitates an older release. */
+  /**
+   * How an older Kafka release behaves differently. Set only if the broker imitates such a release.
+   */
   readonly olderReleaseBehaviour?: Behaviour | undefined;
   readonly image: MetadataImage;
-  /** Needed for the offsets of share groups. */
+  /** This broker's partitions. Share groups look up the latest offsets in them. */
   readonly partitions?: Pick<Partitions, 'nodeId' | 'find'> | undefined;
   readonly remoteBrokers?: Pick<LatestOffsetDependencies, 'listOffsets'> | undefined;
   /** The client of the share coordinators. Share groups need it. */
@@ -95,7 +97,10 @@ export interface GroupCoordinatorOptions {
   onLoadFailure?(partition: Partition, failure: unknown): void;
   /** Called for each request of a disabled group protocol. */
   onDisabledGroupProtocol?(protocol: RefusedProtocol): void;
-  /** Called if the write of an assignment from the worker thread fails. */
+  /**
+   * Called if an assignment that the worker thread has computed cannot be written to
+   * `__consumer_offsets`.
+   */
   onAssignmentNotStored?(assignment: UnstoredAssignment): void;
 }
 
@@ -103,7 +108,9 @@ export interface UnstoredAssignment {
   readonly groupId: string;
   readonly memberCount: number;
   readonly partition: Partition;
-  /** The error of the partition, which is more specific than the one that clients get. */
+  /**
+   * The error of the write to `partition`, which is more specific than the one that clients get.
+   */
   readonly error: ErrorCode;
 }
 
@@ -131,7 +138,10 @@ export class GroupCoordinator {
   readonly #lazyProtocols: LazyGroupProtocols;
   /** `__consumer_offsets`, keyed by group id. */
   readonly topic: CoordinatedTopic<GroupHost>;
-  /** The latest members that missed a deadline, of all groups. Lost when the broker stops. */
+  /**
+   * The members that were most recently removed for missing a deadline, of all groups, oldest
+   * first. Kept only in memory.
+   */
   readonly evicted: MemberEvictedEffect[] = [];
 
   readonly #submitter: Pick<GroupServices, 'submit' | 'submitPerPartition'> = {
@@ -416,7 +426,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Returns NONE while the group is loading, as Kafka does, so that members stay in their group.
+   * Handles the heartbeat of a classic group. Returns NONE while the group is loading, as Kafka
+   * does, so that members stay in their group.
    */
   async heartbeat(request: Request<'heartbeat'>): Promise<Response<'heartbeat'>> {
     if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID };
@@ -451,7 +462,7 @@ export class GroupCoordinator {
     return { errorCode: ErrorCode.NONE, members };
   }
 
-  /** The request handler has already validated the request. */
+  /** Handles ConsumerGroupHeartbeat. The caller must have validated the request. */
   async consumerHeartbeat(
     request: Request<'consumerGroupHeartbeat'>,
     client: GroupClient,
@@ -531,7 +542,7 @@ export class GroupCoordinator {
   }
 
   /**
-   * The request contains both the name and the id of each topic. An empty group id is accepted,
+   * The caller must fill in both the name and the id of each topic. An empty group id is accepted,
    * because old clients send one.
    */
   async commitOffsets(
@@ -549,7 +560,7 @@ export class GroupCoordinator {
 
   /**
    * `verify` checks that the group's partition of `__consumer_offsets` is part of the transaction.
-   * The request contains the name and the id of each topic.
+   * The caller must fill in both the name and the id of each topic.
    */
   async commitInTransaction(
     request: Request<'txnOffsetCommit'>,

@@ -9,7 +9,10 @@ import { getGroupRecordValueVersion } from '../../machine/group/record.ts';
 /** Key versions 0 and 1 are offset commits, whose values contain only numbers and strings. */
 const MAX_OFFSET_COMMIT_KEY_VERSION = 1;
 
-/** Copies values that contain byte fields, so that they do not keep the whole batch in memory. */
+/**
+ * Copies the values of all records except offset commits. Their decoded byte fields would otherwise
+ * keep the whole batch in memory.
+ */
 export function decodeOffsetsTopicRecord(
   key: Buffer,
   value: Buffer | null,

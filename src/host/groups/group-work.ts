@@ -12,8 +12,8 @@ export type GroupWorkerTask =
   | { readonly kind: 'assign'; readonly job: AssignmentJob }
   | { readonly kind: 'check'; readonly expression: string }
   /**
-   * `topics` contains one name per line, because one long string is copied to the thread faster
-   * than many short ones.
+   * Finds the topics whose names match `expression`. `topics` and the result contain one name per
+   * line, because one long string is copied between threads faster than many short ones.
    */
   | { readonly kind: 'match'; readonly expression: string; readonly topics: string };
 

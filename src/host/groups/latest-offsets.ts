@@ -18,8 +18,8 @@ export interface LatestOffsetDependencies {
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'nodeId' | 'find'>;
   /**
-   * Undefined if there are no other brokers. Resolves with undefined if the broker does not
-   * respond.
+   * Sends ListOffsets to another broker, and resolves with undefined if it does not respond. Not
+   * set if there are no other brokers.
    */
   readonly listOffsets?:
     | ((

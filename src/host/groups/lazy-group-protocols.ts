@@ -13,11 +13,17 @@ type LazyProtocolEffect = Extract<GroupEffect, { readonly kind: LazyLoadedGroupT
 
 export class LazyGroupProtocols {
   readonly #services: GroupServices;
-  /** Shared by the machines of all partitions. */
+  /**
+   * The protocols that are loaded so far. The group machines of all partitions share this object,
+   * and so see later additions.
+   */
   readonly protocols: GroupProtocols = {};
   #sharePromise: Promise<ShareGroups> | undefined;
   #streamsPromise: Promise<StreamsGroups> | undefined;
-  /** Set before any state machine can request an effect of share groups. */
+  /**
+   * Undefined until the code of share groups is loaded. Only that code requests effects, so the
+   * field is set before `runEffect` is called.
+   */
   #shareGroups: ShareGroups | undefined;
 
   constructor(services: GroupServices) {

@@ -34,7 +34,7 @@ export class StreamsGroups {
     this.protocol = createStreamsProtocol(readStreamsGroupConfig(services.configs, services.image));
   }
 
-  /** The request handler has already validated the request. */
+  /** The caller must have validated the request. */
   async heartbeat(
     request: ApiTypes['streamsGroupHeartbeat']['request'],
     client: GroupClient,
@@ -91,8 +91,8 @@ class TopicCreationTracker {
   }
 
   /**
-   * `message`: why the creation failed; undefined if it succeeded. Members receive the message
-   * until `untilMs`.
+   * Ends a creation that `begin` has started. `message` says why it failed, and is undefined if it
+   * succeeded. `getRecentFailures` returns the message until `untilMs`.
    */
   complete(topic: string, message?: string, untilMs = 0): void {
     this.#inFlightTopics.delete(topic);

@@ -88,7 +88,8 @@ export class ActiveController {
   }
 
   /**
-   * `initialDecisions` are the first decisions of the epoch. The node stops if one of them throws.
+   * Starts this controller's work. `initialDecisions` run before all other operations. If one of
+   * them throws, the quorum driver of this node fails.
    */
   begin(initialDecisions: readonly ControllerWriteOperation<unknown>[]): void {
     const { quorum } = this.#options;
@@ -109,7 +110,10 @@ export class ActiveController {
     });
   }
 
-  /** All operations that are not committed fail with `reason`. */
+  /**
+   * Ends this controller's epoch. Operations that are not committed yet fail with `reason`, and so
+   * do later ones.
+   */
   end(reason: Error): void {
     this.#endReason = reason;
     this.#idleTimer?.cancel();

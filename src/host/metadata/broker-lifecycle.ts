@@ -16,16 +16,25 @@ import type { ControllerChannel } from './controller-channel.ts';
 export interface BrokerLifecycleOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Used only for registration and heartbeats, so that slow requests do not delay them. */
+  /**
+   * The channel to the controller. It is used only for registration and heartbeats, so that slow
+   * requests do not delay them.
+   */
   readonly channel: ControllerChannel;
   readonly clusterId: string;
   readonly brokerId: number;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
-  /** Ids of the online log directories, and of those that have failed since startup. */
+  /**
+   * Ids of the online log directories. `getOfflineLogDirIds` returns those that have failed since
+   * startup.
+   */
   getLogDirIds(): readonly string[];
   getOfflineLogDirIds(): readonly string[];
-  /** Null if the cluster's metadata.version does not support cordoned directories. */
+  /**
+   * Ids of the log directories that must get no new replicas (`cordoned.log.dirs`). Null if the
+   * cluster's metadata.version does not support that.
+   */
   getCordonedLogDirIds(): readonly string[] | null;
   readonly previousBrokerEpoch: number;
   /** The last offset of the metadata log that this broker has applied. */
@@ -34,12 +43,13 @@ export interface BrokerLifecycleOptions {
   waitUntilUnfencedInMetadata(brokerEpoch: number): Promise<unknown>;
   /** Whether a sync or a read of this node's metadata log hangs. */
   isStalled?(): boolean;
-  /** Further sentences for the message that the controllers have another cluster id. */
+  /** Returns advice to append to the error message for INCONSISTENT_CLUSTER_ID. */
   getClusterIdMismatchHint?(): string;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
   /**
-   * How long the controllers may need to replace their leader. Default: 0, for a single controller.
+   * How long the controllers may need to replace their leader. Unanswered heartbeats cause no
+   * warning during this time. Default: 0, for a single controller.
    */
   readonly maxElectionMs?: number;
   log(message: string): void;
@@ -53,7 +63,7 @@ type Phase = 'starting' | 'caughtUp' | 'serving' | 'leaving' | 'gone';
  */
 const TRANSITION_HEARTBEAT_MS = 10;
 
-/** This many heartbeats may fail without a warning. */
+/** Unanswered heartbeats cause no warning for this many heartbeat intervals. */
 const TOLERATED_FAILED_HEARTBEATS = 2;
 
 const NO_CONTROLLER_MESSAGE =
@@ -75,7 +85,10 @@ export class BrokerLifecycle {
   #isHeartbeatInFlight = false;
   /** Whether the last heartbeat has not reached the active controller. */
   #isLastHeartbeatUnanswered = false;
-  /** Heartbeats since the last change of the phase. */
+  /**
+   * The number of quick heartbeats since the last change of the phase. The delay between them grows
+   * with it.
+   */
   #heartbeatCount = 0;
   #phaseWaiters: (() => void)[] = [];
   /** Time of the first failed heartbeat, and the message that was logged for it. */
@@ -93,8 +106,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Resolves once the controller considers this process caught up. Rejects with a message for the
-   * operator.
+   * Registers this broker, and starts its heartbeats. Resolves once the controller considers the
+   * broker's metadata caught up. Rejects with a message for the operator.
    */
   async join(): Promise<void> {
     const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#options;
@@ -128,7 +141,10 @@ export class BrokerLifecycle {
     await this.#waitUntil(() => this.#phase !== 'starting');
   }
 
-  /** Resolves once the broker is unfenced, and lists itself in its responses to Metadata. */
+  /**
+   * Asks the controller to unfence this broker. Resolves once the broker's own metadata shows it as
+   * unfenced, so that its Metadata responses list it.
+   */
   async serve(): Promise<void> {
     if (this.#phase !== 'caughtUp') {
       throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
@@ -198,7 +214,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Finds out which feature levels are unsupported, because the controller does not return them.
+   * Fetches the cluster's feature levels, and describes those that this broker does not support.
+   * The controller's UNSUPPORTED_VERSION error does not name them.
    */
   async #fetchUnsupportedFeaturesMessage(): Promise<string | undefined> {
     const client = { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' };

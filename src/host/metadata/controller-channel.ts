@@ -52,7 +52,11 @@ export class ControllerChannel {
     }
   }
 
-  /** Resolves with undefined, usually after a delay, if there is no response. */
+  /**
+   * Calls `send` with a connection to the leader, or to the next bootstrap controller if the leader
+   * is unknown. If the connection fails, resolves with undefined; after a backoff, unless a new
+   * leader is known by then.
+   */
   async requestFromLeader<T>(send: (peer: Peer) => Promise<T>): Promise<T | undefined> {
     if (this.isStopped) return undefined;
 

@@ -19,7 +19,7 @@ import type { QuorumProgress } from '../quorum/quorum-service.ts';
 /** The origin of an operation. Default: the broker itself, without a quota. */
 export interface RequestOrigin {
   readonly requester?: Requester | undefined;
-  /** The requester's quota (KIP-599). */
+  /** Checks the requester's quota for creating and deleting partitions (KIP-599). */
   readonly mayChangePartitions?: MutationQuotaCheck | undefined;
   /** Whether the request arrived at the controller's listener, perhaps from another broker. */
   readonly isControllerListener?: boolean | undefined;
@@ -55,7 +55,8 @@ export interface InternalCaller {
 
 export interface Controller {
   /**
-   * Resolves once the decision is applied here; with `--worst-case`, possibly before. Rejects with
+   * Lets the controller carry out an operation. Resolves once this node's image has the result, or
+   * possibly earlier with the flag `--worst-case`, which delays metadata changes. Rejects with
    * ControllerUnavailable, or if the controller's disk fails.
    */
   submit<K extends ControllerOperation>(
@@ -74,16 +75,19 @@ export interface Controller {
     shouldFailFast: () => boolean,
   ): Promise<Buffer>;
   /**
-   * Set only if the controller is another node, which may still carry out a request that this node
-   * has given up. Resolves when it has handled or dropped all of these. Rejects with
-   * ControllerUnavailable.
+   * Set only if the controller is another node, which may still carry out a request after this node
+   * has stopped waiting for the response. Resolves when the controller has handled or dropped all
+   * such requests. Rejects with ControllerUnavailable.
    */
   waitForAbandonedRequests?(): Promise<void>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;
 
-/** `upcomingImage` is an image that contains the changes, and possibly later ones. */
+/**
+ * Prepares for `changes` before they reach `Metadata.image`. `upcomingImage` already contains them,
+ * and possibly later ones.
+ */
 export type BeforeChangeHook = (
   changes: readonly MetadataChange[],
   upcomingImage: MetadataImage,
@@ -112,7 +116,10 @@ export interface Metadata {
    * ordinary election.
    */
   readonly outageReason?: string | undefined;
-  /** Undefined unless this node leads the quorum. */
+  /**
+   * How far the voters and observers have replicated the metadata log. Undefined unless this node
+   * leads the quorum.
+   */
   getQuorumProgress(): QuorumProgress | undefined;
   /**
    * Set only if the controller is another node: resolves when the image has every change that was
@@ -121,8 +128,8 @@ export interface Metadata {
    */
   upToDate?(): Promise<void>;
   /**
-   * Set only if `upToDate` is not: resolves when the image has the committed changes that
-   * `--worst-case` delays.
+   * For a node without `upToDate`: resolves when the image has all committed changes. The image can
+   * lag behind them with the flag `--worst-case`, which delays metadata changes on purpose.
    */
   waitUntilPublished?(): Promise<unknown>;
   voters(): readonly VotersRecordVoterDraft[];

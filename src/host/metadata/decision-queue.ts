@@ -1,6 +1,6 @@
 /**
- * Runs the operations of a controller one after the other, in slices. If none is running, a small
- * one runs synchronously.
+ * Runs the operations of a controller one after the other, and yields to the event loop during long
+ * ones. If the queue is empty, a short operation is finished before `add` returns.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';

@@ -1,4 +1,7 @@
-/** The first records of a metadata log, from the directory's bootstrap checkpoint or by default. */
+/**
+ * Provides the bootstrap records, with which a new metadata log begins. They come from the
+ * directory's bootstrap checkpoint, or else from the initial feature levels.
+ */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';

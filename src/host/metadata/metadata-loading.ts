@@ -42,13 +42,16 @@ const METADATA_LOG_CONFIG: LogConfig = {
 export interface MetadataLoadOptions {
   readonly files: Files;
   /**
-   * An opened directory whose logs are not open yet: the first of `log.dirs`, or
-   * `metadata.log.dir`.
+   * The directory that holds the metadata log: `metadata.log.dir`, or the first of `log.dirs`. It
+   * must be open, and its logs must not be open yet.
    */
   readonly directory: LogDirectory;
   readonly nodeId: number;
   readonly brokerConfigs: BrokerConfigs;
-  /** False for a node that is only a broker, and so an observer. Default: true. */
+  /**
+   * False for a node that is only a broker. Such a node is an observer: it copies the metadata log,
+   * but does not vote. Default: true.
+   */
   readonly isController?: boolean;
   /**
    * Where other nodes reach the controller's listener. Apache Kafka needs it in the Voters record
@@ -66,8 +69,8 @@ export interface MetadataLoadOptions {
    */
   readonly configuredVoters?: readonly ConfiguredVoter[];
   /**
-   * True if the settings name other controllers. A node that is no voter then observes them, and
-   * founds no quorum of its own.
+   * True if the settings name other controllers. If this node is not a voter, it then follows them
+   * as an observer, and does not create a new quorum with itself as the only voter.
    */
   readonly joinsQuorum?: boolean;
   /** metadata.log.segment.bytes and .ms. Default: as in Apache Kafka. */
@@ -128,7 +131,10 @@ function findNewestSnapshot(
   }
 }
 
-/** Rejects with a message for the operator. */
+/**
+ * Opens and repairs the metadata log, and loads its newest snapshot. The only voter of a quorum
+ * also replays the records after it. Rejects with a message for the operator.
+ */
 export async function loadMetadata(options: MetadataLoadOptions): Promise<LoadedMetadata> {
   const { files, directory } = options;
   const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...options.segments });
@@ -155,8 +161,8 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
     checkMetadataVersion(state.committedImage.featureLevel(METADATA_VERSION), directory.path);
   }
 
-  // Truncated snapshots are removed only after everything is read. If they stayed, the log before
-  // them could be deleted.
+  // Remove truncated snapshots only after the load has succeeded. If they stayed, retention would
+  // take them for complete ones and could delete the log before them.
   for (const id of truncatedIds) files.remove(`${log.directory}/${formatSnapshotName(id)}`);
   return { log: replicatedLog, state, bytesSinceSnapshot, membership };
 }
@@ -211,7 +217,11 @@ async function truncateAtGap(
   }
 }
 
-/** Throws unless the log goes on where the snapshot ends, or can be fetched again. */
+/**
+ * Makes sure that the log continues where the snapshot ends. If it does not, empties the log if
+ * this node can safely fetch the records again. Otherwise throws if offsets are missing between the
+ * two.
+ */
 async function alignLogWithSnapshot(
   options: MetadataLoadOptions,
   log: Log,
@@ -314,8 +324,9 @@ function resolveMembership(
     otherVoters.length === 0 &&
     matchesReplica(firstVoter, createLocalVoter(directory.directoryId, []));
 
-  // A `self` without endpoints leaves this node's entry in the voter set unchanged. The sole voter
-  // does so, because the ports of a single broker often change and no other voter needs them.
+  // Give `self` no endpoints if this node's entry in the voter set is to stay unchanged. That holds
+  // for a guessed endpoint, and for the sole voter: the ports of a single broker often change, and
+  // no other voter needs them.
   const keepsEndpoints = isOnlyVoter || options.isEndpointGuessed === true;
   const self = createLocalVoter(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
   return { self, isController, listenerName, staticVoters, storedElection, isOnlyVoter };

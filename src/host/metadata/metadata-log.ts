@@ -74,8 +74,8 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   readonly clock: Clock;
   readonly random: Random;
   /**
-   * False for a dedicated controller. Otherwise the only voter registers its broker itself.
-   * Default: true.
+   * False for a dedicated controller. If true and this node is the only voter, this class also
+   * registers the node's broker. Default: true.
    */
   readonly isBroker?: boolean;
   getLogDirIds(): readonly string[];
@@ -90,15 +90,19 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
    * before anything is written to the log.
    */
   onLoaded?(image: MetadataImage): void;
-  /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */
+  /**
+   * The feature levels of a new cluster whose directory has no bootstrap checkpoint. Default: the
+   * highest.
+   */
   readonly initialFeatures?: ReadonlyMap<string, number> | undefined;
   /** How the file systems treat the names of partition directories. Default: no restrictions. */
   readonly fileSystemNameRules?: FileSystemNameRules;
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
   /**
-   * Called once, when this node can no longer follow the log. If it is the only voter, `open`
-   * rejects instead, and its directory reports a StorageFailure.
+   * Called once, when an error stops this node's metadata log. The only voter skips the call for
+   * errors that are reported in another way: `open` rejects with those during startup, and the log
+   * directory reports a StorageFailure.
    */
   onFailure?(error: Error): void;
 }
@@ -122,7 +126,10 @@ export class MetadataLog implements Controller, Metadata {
   #controller: ActiveController | undefined;
   #brokerEpoch = -1;
   #isOpen = false;
-  /** Set before the last stop of a temporary broker. */
+  /**
+   * Set by a temporary broker whose data is deleted after `stop`. If no other broker is registered,
+   * `stop` then skips fencing the broker.
+   */
   willBeDeletedAfterStop = false;
   #stopPromise: Promise<void> | undefined;
 
@@ -188,7 +195,9 @@ export class MetadataLog implements Controller, Metadata {
     return this.#state.committedImage;
   }
 
-  /** Constant while the node runs. */
+  /**
+   * Whether this node is the only voter of its quorum. This does not change while the node runs.
+   */
   get isOnlyVoter(): boolean {
     return this.quorum.isOnlyVoter;
   }
@@ -259,7 +268,10 @@ export class MetadataLog implements Controller, Metadata {
     );
   }
 
-  /** Like `submit`, for decisions that no client requests. */
+  /**
+   * Runs `decision` on the active controller, and resolves or rejects like `submit`. The broker
+   * calls it directly for changes that no client has requested.
+   */
   submitInternalChange<Reply>(decision: ControllerWriteOperation<Reply>): Promise<Reply> {
     if (this.#controller === undefined || this.isClosed) {
       return Promise.reject(this.#createInactiveError());
@@ -355,8 +367,9 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Afterwards, stop the directory and pass `brokerEpoch` to it. May be called repeatedly. Rejects
-   * with StorageFailure.
+   * Stops the quorum driver and closes the log. The only voter first fences its broker. Afterwards,
+   * the caller must stop the log directory and pass `brokerEpoch` to it. May be called repeatedly.
+   * Rejects with StorageFailure.
    */
   stop(): Promise<void> {
     this.#stopPromise ??= this.#stop();
@@ -389,8 +402,9 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup
-   * uses the higher of the two.
+   * Elects this node, and waits until the first records of its epoch and the file `quorum-state`
+   * are synced. The two are synced in parallel. That is safe, because the log contains the epoch
+   * too, and startup uses the higher one.
    */
   async #startAsSoleVoter(): Promise<void> {
     const { quorum } = this;

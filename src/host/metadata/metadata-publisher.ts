@@ -5,9 +5,9 @@
  *
  * Invariants:
  * - No record above the high watermark reaches `committedImage`, which stays the same object.
- * - `committedImage` changes only after partitions are prepared. Listeners are called in the same
- *   turn. They receive changes in log order, and the next ones only after they have processed the
- *   previous ones.
+ * - `committedImage` changes only after `beforeChangeHooks` have prepared the new partitions. The
+ *   first listener is called in the same turn. Listeners receive changes in log order, and the next
+ *   ones only after they have processed the previous ones.
  * - A snapshot is taken only between two changes and outside of a transaction, so that it matches
  *   one offset of the log.
  */
@@ -34,7 +34,10 @@ import {
 export type CommitResultCallback = (failure?: Error) => void;
 
 interface PendingEntry {
-  /** Undefined if an operation appended nothing and only waits for the earlier ones. */
+  /**
+   * The entry's records. Undefined if an operation appended nothing and only waits for the earlier
+   * ones.
+   */
   readonly chunk: DecodedLogChunk | undefined;
   readonly endOffset: number;
   /**
@@ -117,7 +120,8 @@ export class MetadataPublisher {
   }
 
   /**
-   * Applies the next records of the log to `latestImage`. `settle` is called after the listeners.
+   * Applies the next records of the log to `latestImage`. `settle` is called when they are
+   * committed, usually after the listeners have processed them, or when they are dropped.
    */
   *add(chunk: DecodedLogChunk, settle?: CommitResultCallback): StepwiseTask {
     const entry: PendingEntry = {
@@ -177,8 +181,9 @@ export class MetadataPublisher {
   }
 
   /**
-   * Call it when this node is no longer the leader. Records that the next leader commits are then
-   * read from the log.
+   * Removes the uncommitted records from `latestImage`, and fails their operations. Call it when
+   * this node is no longer the leader. If the next leader commits these records, they are read from
+   * the log again.
    */
   dropUncommitted(failure: Error): void {
     const { state } = this.#options;
@@ -211,7 +216,10 @@ export class MetadataPublisher {
     }
   }
 
-  /** Call it when the quorum's driver has stopped. */
+  /**
+   * Stops taking snapshots, and fails all pending operations with `failure`. Call it when the
+   * quorum's driver has stopped.
+   */
   stop(failure: Error): void {
     this.#snapshots.stop();
     for (const { settle } of this.#pendingEntries.splice(0)) settle?.(failure);
@@ -257,7 +265,8 @@ export class MetadataPublisher {
   }
 
   /**
-   * Returns the next batches, or the snapshot that has replaced them, for decoding in their order.
+   * Reads the next committed batches, and returns a task for each that decodes it. If a snapshot
+   * has replaced them, returns one task that computes the differences to that snapshot.
    */
   async #read(): Promise<readonly StepwiseTask<DecodedLogChunk>[]> {
     const { quorum, state } = this.#options;
@@ -294,7 +303,8 @@ export class MetadataPublisher {
       if (quorum.isOnlyVoter) {
         await this.#takeSnapshot();
       } else {
-        // Wait only for the write: a sync that hangs must not stop the controller of a cluster.
+        // Wait until the snapshot is written, but not for its sync. A sync that hangs must not stop
+        // metadata changes for a whole cluster.
         await new Promise<void>((resolve) =>
           quorum.trackBackgroundWork(this.#takeSnapshot(resolve).finally(resolve)),
         );
@@ -413,8 +423,8 @@ const addsPartitions = ({ kind }: MetadataChange): boolean =>
 /**
  * Whether the entry must not be published together with others. That applies to the deletion of a
  * topic: listeners have to see the topic before it, and a new topic of the same name can be
- * prepared only afterwards. It also applies to changes from other leaders, which have no `settle`,
- * because they may be far apart in time.
+ * prepared only afterwards. It also applies to changes that were read from the log, which have no
+ * `settle`. Their leader may have made them far apart in time.
  */
 function mustPublishAlone({ upcomingChanges = [], settle }: PendingEntry): boolean {
   return settle === undefined

@@ -30,10 +30,13 @@ const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 const PARTIAL_SNAPSHOT_SUFFIX = '.part';
 export const DELETED_SNAPSHOT_SUFFIX = '.deleted';
 
-/** Upper bound for the size of the first batch, with any number of voters. */
+/** Upper bound for the size of a snapshot's first batch, which holds the header and the voters. */
 const MAX_HEADER_BYTES = 64 * 1024;
 
-/** Complete snapshots in a directory, oldest first. */
+/**
+ * The ids of the finished snapshot files in a directory, oldest first. Their contents are not
+ * checked.
+ */
 export function listSnapshots(files: Files, directory: string): readonly SnapshotId[] {
   const ids: SnapshotId[] = [];
   for (const { name } of files.list(directory)) {
@@ -63,8 +66,8 @@ export class TruncatedSnapshot extends Error {
 }
 
 /**
- * Includes header and footer. Throws if the snapshot is damaged: TruncatedSnapshot if it is only
- * truncated.
+ * Returns all batches of a snapshot, including header and footer. Throws if the snapshot is
+ * damaged: TruncatedSnapshot if it is only truncated.
  */
 export function readSnapshot(
   files: Files,

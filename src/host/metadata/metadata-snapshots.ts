@@ -147,7 +147,7 @@ export class MetadataSnapshots {
     const { directory } = log;
     const snapshotIds = listSnapshots(files, directory);
     // The newest snapshot always stays. Delete nothing while a snapshot is being written: followers
-    // are offered it only after its sync, and need the log until then.
+    // can fetch the new snapshot only after its sync, and need the log until then.
     if (snapshotIds.length < 2 || this.#isWritingSnapshot) return;
 
     const sizes = new Map<SnapshotId, number>();
@@ -177,8 +177,8 @@ export class MetadataSnapshots {
     for (const [index, id] of ids.entries()) {
       const nextId = ids[index + 1];
       if (nextId === undefined) return;
-      // A snapshot above the high watermark is one that this follower has just fetched, and it is
-      // about to replace the log. Delete nothing before it until then.
+      // A snapshot that ends above the high watermark has just been fetched from the leader, and is
+      // about to replace this follower's log. Keep the older snapshots until it has done so.
       if (nextId.endOffset > this.#options.log.highWatermark) return;
       if (!mayDelete(id)) return;
 

@@ -36,7 +36,10 @@ export interface DecodedLogChunk {
   readonly epoch: number;
   readonly timestampMs: number;
   readonly sizeInBytes: number;
-  /** True for the differences to a snapshot. They end any open metadata transaction. */
+  /**
+   * True if `records` are the differences between the image and a snapshot. Applying them discards
+   * any open metadata transaction.
+   */
   readonly isSnapshot?: boolean;
 }
 
@@ -113,7 +116,9 @@ export class MetadataState {
   #latestReplay = new MetadataReplay(new MetadataImage());
   #committedReplay = new MetadataReplay(this.committedImage);
 
-  /** `rewindToCommittedImage` replaces this image with a new object. */
+  /**
+   * Do not keep a reference to this image: `rewindToCommittedImage` replaces it with a new object.
+   */
   get latestImage(): MetadataImage {
     return this.#latestReplay.image;
   }
@@ -133,7 +138,7 @@ export class MetadataState {
     this.commit(chunk, new MetadataChanges());
   }
 
-  /** Changes `latestImage`. */
+  /** Applies the chunk to `latestImage`, and returns the resulting changes. */
   *append({
     records,
     lastOffset,

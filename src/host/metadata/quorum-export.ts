@@ -1,6 +1,6 @@
 /**
- * Moves a stopped cluster's metadata to new voters, as one snapshot for the directories of all
- * nodes (KIP-630, KIP-853).
+ * Gives a stopped cluster new voters. Reads the cluster's metadata, and writes it as one snapshot
+ * that names these voters, into the directory of a node (KIP-630, KIP-853).
  */
 import { dirname } from 'node:path';
 import {

@@ -14,15 +14,15 @@ import { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
 
 /**
- * The pause before a controller repeats its registration, unless the registration appears in its
- * image.
+ * How long a controller waits before it repeats a registration that has not reached the active
+ * controller. It does not repeat it if the registration appears in its image meanwhile.
  */
 const REGISTRATION_RETRY_MS = 100;
 const REGISTRATION_TIMEOUT_MS = 5000;
 
 /**
- * Starts to fetch and to vote, until the log is stopped. Returns a channel to the leader, which may
- * be this node.
+ * Lets this node fetch from the quorum's leader and, as a voter, take part in elections, until the
+ * log is stopped. Returns a channel to the leader, which may be this node.
  */
 export function joinQuorum(
   { quorum }: MetadataLog,

@@ -59,8 +59,8 @@ export interface RemoteControllerOptions {
 }
 
 /**
- * Even during an outage a request waits for this time, since the missing controllers may have just
- * started.
+ * A forwarded request waits at least this long before it fails because there is no active
+ * controller. The missing controllers may have just started.
  */
 const MIN_WAIT_MS = 2000;
 const OUTAGE_POLL_INTERVAL_MS = 100;
@@ -89,7 +89,8 @@ export class RemoteController implements Controller, Metadata {
       createTopics: (request) => this.#createTopics(request),
       allocateProducerIds: () => this.#allocateProducerIds(),
       assignReplicasToDirs: ({ assignments }) => this.#assignReplicasToDirs(assignments),
-      // Nothing to send: the next heartbeat reports these directories.
+      // No request is needed, because the broker's next heartbeat reports its cordoned and offline
+      // directories.
       cordonDirectories: () => Promise.resolve(null),
       directoriesOffline: () => Promise.resolve(null),
     };
@@ -185,8 +186,9 @@ export class RemoteController implements Controller, Metadata {
   }
 
   /**
-   * Waits with one more request to the controller. That is enough, because the controller answers
-   * the requests of a connection in their order, and starts no request of a closed connection.
+   * Waits until the controller has handled or dropped the requests that this broker has stopped
+   * waiting for. One more request is enough for that, because the controller answers the requests
+   * of a connection in their order, and starts no request of a closed connection.
    */
   async waitForAbandonedRequests(): Promise<void> {
     if (!this.#hasAbandonedRequests) return;

@@ -26,9 +26,9 @@ export class ReplicaAssignments {
     { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }
   >();
   /**
-   * Assignments that are held back until the replica has caught up after the loss of its directory.
-   * Apache Kafka's controller would record them too early, when the replica could replace an intact
-   * one as the leader.
+   * Assignments that are not sent until the replica has caught up after the loss of its directory.
+   * Apache Kafka's controller would record them at once. The incomplete replica could then be
+   * elected leader instead of an intact one.
    */
   readonly #deferredByPartition = new Map<string, ReplicaAssignment>();
   #sendPromise: Promise<void> = Promise.resolve();
@@ -56,9 +56,10 @@ export class ReplicaAssignments {
   }
 
   /**
-   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If
-   * no controller responds in time, resolves with that error, and goes on sending the assignment
-   * until another one replaces it.
+   * Reports the directory of a replica to the controller. Resolves with the controller's error
+   * code, with REPLICA_NOT_AVAILABLE if the report is deferred, or with undefined if the metadata
+   * log is closed. If no controller responds in time, resolves with that error, and goes on sending
+   * the assignment until another one replaces it.
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
     const { topicId, partitionIndex, directoryId } = assignment;
@@ -82,7 +83,9 @@ export class ReplicaAssignments {
     });
   }
 
-  /** Resolves when all assignments so far are recorded or have failed. */
+  /**
+   * Resolves when all assignments so far, except the deferred ones, are recorded or have failed.
+   */
   waitUntilSent(): Promise<void> {
     return this.#sendPromise;
   }
@@ -121,7 +124,8 @@ export class ReplicaAssignments {
       );
       errors = sentEntries.map(() => error.error);
 
-      // An assignment that was queued in the meantime is newer, and must not be replaced.
+      // Queue the assignments again, unless a newer one for the same partition was queued
+      // meanwhile.
       for (const [key, { assignment }] of sentEntries) {
         getOrAdd(this.#queuedByPartition, key, () => ({ assignment, callbacks: [] }));
       }

@@ -6,7 +6,7 @@
  * The comparison needs a batch that is known to be committed, but the high watermark is not stored.
  * A controller appends metadata only when its LeaderChange record is committed, so a batch of
  * metadata proves that commit. Every leader of that epoch or a later one has the same LeaderChange
- * batch (Q4 in SPEC.md).
+ * batch, because Raft elects only leaders that have all committed records (Q4 in SPEC.md).
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
@@ -24,8 +24,8 @@ import type { QuorumRequestResult } from './quorum-requests.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
 /**
- * The leader's metadata log has other records than this node's committed ones. The node has taken
- * nothing from the leader that the message names.
+ * The leader's metadata log has other records than this node's committed ones. The message names
+ * that leader. This node has not accepted any of its records.
  */
 export class OtherHistory extends Error {}
 
@@ -74,9 +74,9 @@ export class LogHistoryCheck {
   }
 
   /**
-   * Asks the other voters for their leader, and compares its log with this node's. The driver fails
-   * if that leader has another history. A voter calls this before its first message, because the
-   * epoch in that message would depose such a leader.
+   * Asks the other voters for their leader, and compares that leader's log with this node's. The
+   * driver fails if the leader has another history. A voter calls this before it sends its first
+   * election message, because a higher epoch in that message would make such a leader resign.
    */
   async verifyBeforeVoting(): Promise<void> {
     const driver = this.#driver;
@@ -85,7 +85,7 @@ export class LogHistoryCheck {
       ({ endpoints }) => selectListenerAddress(state, endpoints) ?? [],
     );
 
-    // This node counts as the first voter without a leader.
+    // The number of voters that know no leader or do not respond. It starts at 1, for this node.
     let leaderlessCount = 1;
     let pendingCount = addresses.length;
     const isMajorityLeaderless = (): boolean => 2 * leaderlessCount > addresses.length + 1;
@@ -120,8 +120,9 @@ export class LogHistoryCheck {
   }
 
   /**
-   * Whether the machine may see this outcome of a Fetch or FetchSnapshot. Rejects with
-   * OtherHistory.
+   * Whether the result of a Fetch or FetchSnapshot may be passed to the quorum machine. A
+   * successful response may be passed only if its leader's log has recently matched this node's.
+   * Rejects with OtherHistory.
    */
   async shouldAcceptResult(
     peerAddress: Address,
@@ -236,7 +237,8 @@ export class LogHistoryCheck {
 }
 
 /**
- * Returns undefined if the response decides nothing, as when the leader only names its snapshot.
+ * Compares the sample with the leader's response to a Fetch at the same position. Returns undefined
+ * if the response decides nothing, as when the leader only names its snapshot.
  */
 function compareSample(
   { precedingEnd, batch, isCommitted }: LogSample,
@@ -327,8 +329,8 @@ function formatDivergenceMessage(driver: QuorumDriver, leader: string): string {
 }
 
 /**
- * Continues the message of a broker whose controllers have another cluster id. Empty if it has no
- * metadata to give them.
+ * Returns advice on restoring the controllers from this node's metadata, to be appended to the
+ * error about a different cluster id. Empty if this node is a voter or has no metadata.
  */
 export function formatClusterIdMismatchHint(driver: QuorumDriver, clusterId: string): string {
   if (driver.log.endOffset === 0 || isVoter(driver.state)) return '';
@@ -348,7 +350,9 @@ export function formatRestoreInstructions({ state, log }: QuorumDriver): string 
     return `${introduction}, move the data directories of the other controllers away${formatStep}, start this node, and then the others`;
   }
 
-  // In log.dirs, the former id would make empty replicas look intact.
+  // A restored controller needs its former directory id. On a node that is also a broker, that id
+  // must not be used in log.dirs: the broker's replicas would count as intact although they are
+  // empty.
   const directoryIdSteps = loggedVoters.map(
     ({ id, directoryId }) =>
       `, set directory.id=${directoryId} in meta.properties of node ${id} ` +

@@ -80,9 +80,15 @@ export class QuorumDriver {
    * other voters.
    */
   readonly isOnlyVoter: boolean;
-  /** For timeouts. Tests do not move this clock. */
+  /**
+   * The clock for timeouts. Unlike `options.clock`, it does not jump when a test advances the
+   * broker's time.
+   */
   readonly steadyClock: Clock;
-  /** Callers that wait for a condition. Their conditions are checked after every step. */
+  /**
+   * Callers that wait for a condition. Their conditions are checked after every step of the quorum
+   * machine.
+   */
   readonly conditionWaiters: ConditionWaiters;
   remote: QuorumRemote | undefined;
   /**
@@ -166,7 +172,10 @@ export class QuorumDriver {
     );
   }
 
-  /** Undefined unless this node is the leader. */
+  /**
+   * How far the voters and observers have replicated the log. Undefined unless this node is the
+   * leader.
+   */
   getProgress(): QuorumProgress | undefined {
     const { leaderId, epoch: leaderEpoch } = this.state;
     const description = describeQuorum(this.state, this.now);
@@ -182,14 +191,17 @@ export class QuorumDriver {
     };
   }
 
-  /** The only voter is the leader when the call returns. */
+  /**
+   * Starts the quorum machine. If this node is the only voter, it is the leader when the call
+   * returns.
+   */
   start(bootstrapServers: readonly Address[] = []): void {
     if (!this.isAwaitingStart) return;
 
     this.#bootstrapServers.push(...bootstrapServers);
     this.#phase = 'running';
     this.#handleInput({ kind: 'start' });
-    // A killed process may have left records that are not synced.
+    // Sync at once, because a killed process may have left records that are not on disk yet.
     this.#scheduleSync();
   }
 
@@ -212,7 +224,10 @@ export class QuorumDriver {
     if (voters !== undefined) this.#appendControlRecords(buildDynamicQuorumRecords(voters));
   }
 
-  /** Runs one step. `runRemoteEffect` starts the effects that involve other nodes. */
+  /**
+   * Runs one step of the quorum machine, and starts its effects. `runRemoteEffect` starts those
+   * that involve other nodes.
+   */
   runStep(
     step: () => readonly QuorumEffect[],
     runRemoteEffect?: (effect: QuorumEffect) => void,
@@ -242,7 +257,7 @@ export class QuorumDriver {
     this.#pendingTasks.add(trackedTask);
   }
 
-  /** Resolves when no write or read is in progress. */
+  /** Resolves when all tracked background work and all reads of the log have ended. */
   async waitUntilIdle(): Promise<void> {
     while (this.#pendingTasks.size > 0) await Promise.all(this.#pendingTasks);
     await this.log.waitForReads();
@@ -276,7 +291,10 @@ export class QuorumDriver {
     else this.remote.handleInput(input);
   }
 
-  /** Returns false for an effect that involves other nodes. */
+  /**
+   * Starts the effect and returns true. For an effect that involves other nodes, only returns
+   * false.
+   */
   #runLocalEffect(effect: QuorumEffect): boolean {
     if (effect.kind === 'fail') throw new Error(effect.message);
 
@@ -296,7 +314,7 @@ export class QuorumDriver {
   }
 
   async #storeElectionState(state: ElectionState): Promise<void> {
-    // As in Apache Kafka, the file of a leader does not name its vote.
+    // A leader does not store whom it voted for in `quorum-state`, as in Apache Kafka.
     const votedFor = state.leaderId === this.options.self.id ? undefined : state.votedFor;
     await writeQuorumState(
       this.log.files,
@@ -327,7 +345,10 @@ export class QuorumDriver {
     this.options.clock.endOfTurn(() => this.trackBackgroundWork(this.#sync()));
   }
 
-  /** Records that are appended during a sync wait for the next one. */
+  /**
+   * Syncs the log until no unsynced record is left. Records that are appended during one sync are
+   * covered by the next.
+   */
   async #sync(): Promise<void> {
     const { log } = this;
     while (!this.isStopped && log.syncedOffset < log.endOffset) {

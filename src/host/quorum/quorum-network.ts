@@ -33,8 +33,8 @@ export interface QuorumConnectionOptions extends PeerPoolOptions {
 
 const NO_BYTES = Buffer.alloc(0);
 /**
- * Replies wait for the sync of `quorum-state`. If that hangs, further requests are refused, so that
- * memory stays bounded.
+ * The most messages that may wait for the sync of the file `quorum-state`. If that sync hangs,
+ * further requests are refused, so that memory stays bounded.
  */
 const MAX_DEFERRED_REPLIES = 1000;
 
@@ -47,8 +47,9 @@ const REMEDY_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
 ]);
 
 /**
- * Fixed answers of a sole voter to election requests. It never gives up its leadership, since it
- * registers its broker only once. A Vote gets no error, but is not granted.
+ * Fixed answers of a sole voter to election requests. It never gives up its leadership, because it
+ * registers its broker only once, when it becomes the leader at startup. A Vote gets no error, but
+ * is not granted.
  */
 const SOLE_VOTER_ERROR_BY_REQUEST: Partial<Record<QuorumRequest['kind'], ErrorCode>> = {
   vote: ErrorCode.NONE,
@@ -62,13 +63,16 @@ const isFetchRequest = ({ kind }: QuorumRequest): boolean =>
 export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
   readonly #download: SnapshotDownload;
-  /** Detects a leader whose metadata log has another history than this node's. */
+  /**
+   * Detects a leader whose metadata log has other records than this node's at the same offsets, as
+   * after the controllers have lost their data.
+   */
   readonly #historyCheck: LogHistoryCheck;
   /** The requests of other nodes that have no reply yet. */
   readonly #resolverByRequestId = new Map<number, (response: QuorumResponse) => void>();
-  /** The last error with which each address has refused a whole request. */
+  /** The last error that was logged for each address, so that a repeated refusal is logged once. */
   readonly #lastErrorByAddress = new Map<string, number>();
-  /** Both are undefined until this node joins the quorum. */
+  /** `#peers` and `#requestTimeoutMs` are undefined until `join` is called. */
   #peers: PeerPool<string> | undefined;
   #requestTimeoutMs: number | undefined;
   #lastRequestId = 0;
@@ -97,7 +101,10 @@ export class QuorumNetwork implements QuorumRemote {
     return network;
   }
 
-  /** Starts to fetch, and to take part in elections. */
+  /**
+   * Starts the driver, so that this node fetches from the leader and, as a voter, takes part in
+   * elections. A voter with records first compares its log with the leader's.
+   */
   join({ bootstrap, ...connectionOptions }: QuorumConnectionOptions): void {
     const driver = this.#driver;
     const { configs, self } = driver.options;
@@ -111,8 +118,9 @@ export class QuorumNetwork implements QuorumRemote {
       backoffMs: 0,
     });
 
-    // The voter whose log an earlier release wrote as the only controller (`legacyLeaderId`) needs
-    // no check. If another node leads, the machine itself fails with a message for the operator.
+    // Skip the comparison of logs for `legacyLeaderId`: the node that wrote this log as the only
+    // controller, with an earlier Blumfeld version that held no elections. If another node leads,
+    // the machine itself fails with a message for the operator.
     const skipsHistoryCheck =
       !isVoter(driver.state) ||
       driver.log.endOffset === 0 ||
@@ -129,8 +137,9 @@ export class QuorumNetwork implements QuorumRemote {
   /** Answers the request of another node. */
   async handleRequest(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
-    // Answer an anonymous fetch at once. Voters that start together send these to ask each other
-    // for a leader, and must not wait for each other.
+    // Answer a fetch without a replica id at once, although this node has not started. Voters that
+    // start together send such fetches to ask each other for a leader, and must not wait for each
+    // other.
     if (driver.isAwaitingStart && request.kind === 'fetch' && request.replica.id < 0) {
       return this.#buildUnavailableResponse();
     }
@@ -157,7 +166,10 @@ export class QuorumNetwork implements QuorumRemote {
     });
   }
 
-  /** `bytes` are the records or the part of a snapshot in a response. */
+  /**
+   * Runs one step of the quorum machine. If `input` is a response, `bytes` are its records or its
+   * part of a snapshot.
+   */
   handleInput(input: QuorumInput, bytes: Buffer = NO_BYTES): void {
     const driver = this.#driver;
     driver.runStep(

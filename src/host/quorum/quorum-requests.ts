@@ -58,7 +58,10 @@ interface ElectionResponse {
 
 const MIN_VERSION_WITH_PRE_VOTE = 2;
 
-/** Rejects with ConnectionFailure. */
+/**
+ * Sends the request to `peer`, and converts the response for the quorum machine. Rejects with
+ * ConnectionFailure.
+ */
 export function sendRequest(
   peer: Peer,
   request: QuorumRequest,
@@ -306,7 +309,8 @@ async function sendUpdateRaftVoter(
     },
   });
 
-  // The leader in the response of another cluster is not a leader of this one.
+  // Treat a response from another cluster as a failure, so that the machine does not follow the
+  // leader that it names.
   if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID || currentLeader.leaderEpoch < 0) {
     return { kind: 'failure', errorCode };
   }

@@ -19,8 +19,8 @@ export interface QuorumRequestContext {
 }
 
 /**
- * Answers whole requests, including their validation. A response is ready once the state that it
- * depends on is synced.
+ * Answers the quorum's requests from other nodes, and validates them first. A response is ready
+ * once the state that it depends on is synced.
  */
 export type QuorumService = {
   readonly [N in QuorumApi]: (
@@ -36,7 +36,10 @@ export interface ConfiguredVoter {
   readonly port: number;
 }
 
-/** Times are those of the wall clock. Unknown offsets and times are -1. */
+/**
+ * How far one voter or observer has replicated the metadata log. Timestamps are wall-clock times.
+ * Unknown offsets and times are -1.
+ */
 export interface ReplicaProgress {
   readonly replicaId: number;
   readonly replicaDirectoryId: string;

@@ -65,8 +65,9 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   /**
-   * `snapshot` is the newest one, or the bootstrap checkpoint. `createCorruptionError` explains an
-   * error in a batch.
+   * Wraps an open log, and reads its control records to find the voters. `snapshot` is the newest
+   * one, or the bootstrap checkpoint. `createCorruptionError` builds the error to throw for a batch
+   * that cannot be read.
    */
   static async open(
     files: Files,
@@ -135,7 +136,8 @@ export class ReplicatedLog implements QuorumLog {
     const { logStartOffset } = log;
     if (epochEnd.endOffset > logStartOffset) return epochEnd;
 
-    // Only the snapshot knows the epoch of the record before the log.
+    // The epoch ends at or before the log's start. Take the epoch of the last record before the log
+    // from the snapshot that ends there.
     const precedingSnapshot = listSnapshots(this.files, log.directory).find(
       ({ endOffset }) => endOffset === logStartOffset,
     );
@@ -167,8 +169,8 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   /**
-   * Stops before a batch that is incomplete or damaged, or that a later leader than that of `epoch`
-   * has written.
+   * Appends the batches that the leader of `epoch` has sent. Stops before a batch that is
+   * incomplete or damaged, or that has a higher leader epoch.
    */
   appendAsFollower(records: Buffer, epoch: number): void {
     const { log } = this;
@@ -192,7 +194,10 @@ export class ReplicatedLog implements QuorumLog {
     }
   }
 
-  /** Writes the queued batches at once. Rejects with StorageFailure. */
+  /**
+   * Writes the queued batches without further delay, syncs the log, and advances `syncedOffset`.
+   * Rejects with StorageFailure.
+   */
   async sync(): Promise<void> {
     const { endOffset } = this;
     const truncationCount = this.#truncationCount;
@@ -217,8 +222,8 @@ export class ReplicatedLog implements QuorumLog {
       }
       return batches;
     } catch (error) {
-      // The records before a snapshot can be deleted during the read. The log itself reports a
-      // CorruptBatch.
+      // Return nothing if the records were deleted during the read because a snapshot covers them.
+      // Do the same for a CorruptBatch, which the log has already reported.
       if (error instanceof OffsetOutOfRange || error instanceof CorruptBatch) return NO_BATCHES;
       throw error;
     }
@@ -259,12 +264,16 @@ export class ReplicatedLog implements QuorumLog {
     });
   }
 
-  /** Call it when this node has taken a snapshot. */
+  /**
+   * Notes a snapshot that this node has taken, and forgets the Voters and LeaderChange records that
+   * are no longer needed.
+   */
   onSnapshotTaken(id: SnapshotId): void {
     if (id.endOffset <= (this.snapshot?.endOffset ?? 0)) return;
     this.snapshot = id;
 
-    // The last entry before the snapshot's end stays: a truncation can make it current again.
+    // Keep the last entry before the snapshot's end: a truncation can make it the current one
+    // again.
     const isNeeded = (
       _entry: unknown,
       index: number,

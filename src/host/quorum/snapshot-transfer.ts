@@ -13,7 +13,11 @@ import type { ReplicatedLog } from './replicated-log.ts';
 
 const MAX_CHUNK_BYTES = 8 * 1024 * 1024;
 
-/** Returns undefined if the snapshot does not exist. The bootstrap checkpoint is never served. */
+/**
+ * Reads a part of a snapshot file. `size` is that of the whole file. Returns undefined if the
+ * snapshot does not exist, and for the bootstrap checkpoint (end offset 0), which followers must
+ * not fetch.
+ */
 export function readSnapshotChunk(
   { files, log }: ReplicatedLog,
   id: SnapshotId,
@@ -44,8 +48,8 @@ export class SnapshotDownload {
   }
 
   /**
-   * After the last part, the snapshot replaces the log. Rejects with StorageFailure, or if the
-   * snapshot is damaged.
+   * Writes one downloaded part to a temporary file. After the last part, the snapshot replaces the
+   * log. Rejects with StorageFailure, or if the snapshot is damaged.
    */
   async write(
     { snapshot: id, position, isLast }: Extract<WriteEffect, { kind: 'writeSnapshot' }>,

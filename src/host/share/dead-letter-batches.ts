@@ -19,7 +19,7 @@ interface DeadLetterBatchOptions {
 
 interface DeadLetterBatch {
   readonly bytes: Buffer;
-  /** The number of changes whose records are all in this batch or in earlier ones. */
+  /** How many entries of `changes` have all their dead letters in this batch or in earlier ones. */
   readonly completedChangeCount: number;
 }
 

@@ -34,8 +34,8 @@ export interface DeadLetterWriterOptions {
   readonly controller: Pick<Controller, 'submit'> &
     Pick<Metadata, 'upToDate' | 'waitUntilPublished'>;
   /**
-   * Undefined if there are no other brokers. Resolves with undefined if the broker does not
-   * respond.
+   * Sends a Produce request to another broker, and resolves with undefined if it does not respond.
+   * Not set if there are no other brokers.
    */
   readonly produce?:
     | ((brokerId: number, request: ProduceRequestDraft) => Promise<ProduceResponse | undefined>)
@@ -163,7 +163,8 @@ export class DeadLetterWriter {
     const prefix = configs.string('errors.deadletterqueue.topic.name.prefix');
     const topicExists = image.topicsByName.has(name);
 
-    // The order of the checks is Apache Kafka's, because only the first failure is logged.
+    // Keep these checks in Apache Kafka's order. Only the first failure is logged, and it should be
+    // the same one as in Kafka.
     if (name === '') throw new Error('errors.deadletterqueue.topic.name of the group is not set');
     if (topicExists && !this.#isEnabledAsQueue(name)) {
       throw new Error(`topic ${name} needs ${DLQ_ENABLE_CONFIG}=true`);

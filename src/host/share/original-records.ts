@@ -12,7 +12,7 @@ export class OriginalRecordReader {
   readonly #partition: Partition;
   readonly #timeSlicer: TimeSlicer;
   #currentRecord: KafkaRecord | undefined;
-  /** The rest of the open batch. */
+  /** The records of the current batch that follow `#currentRecord`. */
   #laterRecords: Iterator<KafkaRecord, undefined> | undefined;
   #previousOffset = -1;
   #batchLastOffset = -1;

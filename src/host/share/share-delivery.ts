@@ -35,7 +35,8 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
   return {
     getGroupLimits: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
     // Waits for the latest metadata before it reads share.auto.offset.reset. The start offset of a
-    // group is determined only once, and the config may have just been set through another broker.
+    // share partition is determined only once, and the config may have just been set through
+    // another broker.
     loadOffsetReset: async (groupId) => {
       try {
         await controller.upToDate?.();
@@ -46,8 +47,8 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
 
       return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
-    // After a test has reset or restored the broker, `latest` means the end offset that the
-    // partition had at the reset or restore.
+    // After a test has cleared the broker's data or restored an earlier state, `latest` means the
+    // end offset that the partition had at that moment.
     latestOffsetOf: (groupId, partition) =>
       options.partitions.getEndOffsetAtReset?.(groupId, partition),
     isReadCommitted: (groupId) => {

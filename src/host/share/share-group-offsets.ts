@@ -19,7 +19,7 @@ type StateSummary =
 
 type DescribedPartition = DescribedOffsets['topics'][number]['partitions'][number];
 
-/** The response contains this value for an unknown offset or count. */
+/** Stands for an unknown start offset or `deliveryCompleteCount`. */
 const UNKNOWN_VALUE = -1;
 
 const buildUnknownOffsetResult = (partitionIndex: number) => ({

@@ -66,7 +66,7 @@ export class ShareGroups {
     return results;
   }
 
-  /** The request handler has already validated the request. */
+  /** The caller must have validated the request. */
   async heartbeat(
     request: ApiTypes['shareGroupHeartbeat']['request'],
     client: GroupClient,
@@ -185,8 +185,8 @@ export class ShareGroups {
     const deletedTopics = topicResults.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     const failedTopics = topicResults.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (deletedTopics.length > 0) {
-      // The group keeps the failed topics marked as deleting, so that their deletion can be
-      // repeated.
+      // Tell the group only about the topics whose state was deleted. It keeps the others marked as
+      // being deleted, so that their deletion can be repeated.
       const topicIds = deletedTopics.map(({ topicId }) => topicId);
       const storeResult = await this.#services.submit('shareOffsetsDeleted', groupId, {
         kind: 'share',
@@ -202,8 +202,8 @@ export class ShareGroups {
   }
 
   /**
-   * Must be called before the groups themselves are deleted. Returns the errors of groups that
-   * cannot be deleted.
+   * Deletes the state of these share groups at the share coordinators. Must be called before the
+   * groups themselves are deleted. Returns the errors of groups that cannot be deleted.
    */
   async deleteStates(groupIds: readonly string[]): Promise<ReadonlyMap<string, ErrorCode>> {
     const errors = new Map<string, ErrorCode>();

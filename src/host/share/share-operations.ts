@@ -46,7 +46,9 @@ export interface PartitionRequest {
 }
 
 export interface ShareStateOperation<P extends PartitionRequest, R extends PartitionResponse> {
-  /** Apache Kafka's name for the operation, as in the messages of its clients. */
+  /**
+   * Apache Kafka's name for the operation, for error messages such as `Error in read state RPC.`
+   */
   readonly rpcName: string;
   /** Completes the error message `Unable to …`. */
   readonly action: string;

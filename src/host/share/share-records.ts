@@ -58,7 +58,10 @@ const toShareUpdate = ({
   stateBatches: toStateBatches(stateBatches),
 });
 
-/** Converts the state batches of requests and records. */
+/**
+ * Converts the state batches of a request or a stored record to the machine's form, whose offsets
+ * are numbers.
+ */
 export const toStateBatches = (
   wireBatches: readonly ShareUpdateValueStateBatchDraft[],
 ): readonly StateBatch[] =>

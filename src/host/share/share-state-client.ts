@@ -82,7 +82,10 @@ export class ShareStateClient extends BaseSharePersister {
     return { results };
   }
 
-  /** Retries until all items have a final result. Returns the results in the order of the items. */
+  /**
+   * Retries until all items have a final result, TIMEOUT_MS has passed, or the broker stops.
+   * Returns the results in the order of the items.
+   */
   async #requestWithRetries<P extends PartitionRequest, R extends PartitionResponse>(
     operation: ShareStateOperation<P, R>,
     items: readonly KeyedRequest<P>[],
@@ -149,9 +152,9 @@ export class ShareStateClient extends BaseSharePersister {
       if (error !== ErrorCode.NONE) {
         responseByItem.set(item, buildErrorResponse(operation, item, error));
       } else if (stopSignal.aborted) {
-        // Send nothing once the broker is stopping. A share partition rolls back the writes that
-        // the stop has cancelled, which may archive records without a dead letter. A later write
-        // would store those records as archived.
+        // Send nothing once the broker is stopping. When the stop cancels a write, the share
+        // partition rolls it back, and may then mark records as archived although they have no dead
+        // letter. Another write would make that state permanent.
         const response = buildErrorResponse(operation, item, ErrorCode.COORDINATOR_NOT_AVAILABLE);
         responseByItem.set(item, response);
       } else if (leader === nodeId || getRemotePeer === undefined) {

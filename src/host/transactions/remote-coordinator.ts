@@ -16,7 +16,7 @@ export interface RemoteCoordinatorOptions {
   readonly brokers: BrokerConnectionPool;
 }
 
-/** Errors of partitions that did not cause the whole request to fail. */
+/** The results of partitions that are not themselves the reason why a request has failed. */
 const NON_ROOT_CAUSE_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.NONE,
   ErrorCode.OPERATION_NOT_ATTEMPTED,

@@ -73,8 +73,8 @@ export class RemoteMarkerWriter {
     const markers = this.#pendingMarkersByBroker.get(brokerId) ?? [];
     this.#pendingMarkersByBroker.delete(brokerId);
 
-    // The response identifies a marker by its producer id, and a producer has only one marker at a
-    // time.
+    // Group the markers by producer id, by which the response identifies them. A producer ends only
+    // one transaction at a time, so its markers differ only in their partition.
     const markersByProducer = groupBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
     const errorByMarkerKey = await this.#request(brokerId, [...markersByProducer.values()]);
 

@@ -53,11 +53,12 @@ export interface TransactionCoordinatorOptions {
    */
   onLoadFailure?(partition: Partition, failure: unknown): void;
   /**
-   * Called when a partition fences the marker. The transaction then stays prepared until its
-   * coordinator is loaded again.
+   * Called when a partition refuses the marker because it has seen a newer coordinator or producer
+   * epoch. The transaction then stays in PrepareCommit or PrepareAbort until its coordinator is
+   * loaded again.
    */
   onFenced?(transactionalId: string, topic: string, index: number, error: ErrorCode): void;
-  /** For tests that stop a broker in the middle of a transaction. */
+  /** Called at each step of a transaction, so that tests can stop a broker in the middle of one. */
   onStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
@@ -102,8 +103,9 @@ export class TransactionCoordinator {
   readonly #settings: TransactionSettings;
   readonly #completionListenersById = new Map<string, Set<() => void>>();
   /**
-   * Ids whose open transaction has lost records in a reset or a restore. The producer does not know
-   * this. It may still write, but its transaction can only end with an abort.
+   * Ids whose open transaction has lost records because a test has cleared the broker's data
+   * (reset) or returned it to an earlier state (restore). The producer does not know this. It may
+   * still write, but its transaction can only end with an abort.
    */
   readonly #interruptedIds = new Set<string>();
   /** `__transaction_state`, keyed by transactional id. */
@@ -195,7 +197,7 @@ export class TransactionCoordinator {
     const cancel = this.#options.markers.writeAll({
       marker,
       partitions,
-      // With `--worst-case`, the markers are written late on purpose.
+      // The flag `--worst-case` delays the markers on purpose, to expose races in clients.
       startAfter: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)
         ?.whenElapsed,
       onMarkersWritten: (markedPartitions) => {
@@ -317,8 +319,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Returns the identity for the next transaction. With transaction.version 2, every transaction
-   * bumps the epoch.
+   * Commits or aborts the transaction. Returns the producer id and epoch for the next one: with
+   * transaction.version 2, every transaction bumps the epoch.
    */
   async endTransaction(
     producer: TransactionalProducer,
@@ -411,15 +413,17 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Whether the producer is still in a transaction that has lost records in a reset or a restore.
+   * Whether the id's open transaction has lost records because a test has cleared or restored the
+   * broker's data.
    */
   isInterrupted(transactionalId: string): boolean {
     return this.#interruptedIds.has(transactionalId);
   }
 
   /**
-   * Lets a producer continue after a reset or a restore. `transaction` is the state that its id had
-   * before.
+   * Lets a producer continue after a test has cleared or restored the broker's data. `transaction`
+   * is the state that its id had before that. `isInterrupted` says whether its open transaction has
+   * lost records.
    */
   async resume(
     transactionalId: string,
@@ -498,5 +502,8 @@ function toProducerIdentityResult({
   return { error, producerId: reply?.producerId ?? -1, producerEpoch: reply?.producerEpoch ?? -1 };
 }
 
-/** A sentinel, which `#submitWithProducerId` recognizes by its identity. */
+/**
+ * The result when the machine asks for a new producer id. `#submitWithProducerId` recognizes it by
+ * its identity, so the error code does not matter.
+ */
 const NEEDS_PRODUCER_ID = toErrorResult(ErrorCode.UNKNOWN_SERVER_ERROR);

@@ -67,8 +67,8 @@ export class TransactionMarkers {
   }
 
   /**
-   * Resolves when the marker is committed, or with UNKNOWN_TOPIC_OR_PARTITION if the partition is
-   * not online here.
+   * Writes one marker to a partition that this broker leads. Resolves with NONE when it is
+   * committed, or with an error: UNKNOWN_TOPIC_OR_PARTITION if the partition is not online here.
    */
   async write(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { partitions, clock } = this.#options;
@@ -154,8 +154,8 @@ export class TransactionMarkers {
         cancel();
         onFenced(partition.topic, partition.index, error);
       } else if (failedPartitions.length > 0 && timer === undefined) {
-        // Retries while other markers are still being written, because a partition may be blocked
-        // until its replicas are back.
+        // Retry without waiting for the other pending markers, because one of them may be blocked
+        // until the replicas of its partition are back.
         const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, retries, MAX_BACKOFF_MS);
         retries++;
         timer = clock.after(backoffMs, () => {

@@ -6,9 +6,10 @@
 import type { TransactionMachine } from '../../machine/transaction/transaction-machine.ts';
 
 /**
- * State names such as 'Ongoing': a record with this state is appended. 'prepared': the decision to
- * commit or abort is committed. 'marked': some partitions have their marker. 'completed': the
- * completion is committed.
+ * The steps that `onStep` reports. A state name such as 'Ongoing': a record with this state is
+ * appended. 'prepared': the record with the decision to commit or abort is committed in the log.
+ * 'marked': some partitions have their marker. 'completed': the CompleteCommit or CompleteAbort
+ * record is committed in the log.
  */
 export const TRANSACTION_STEPS = [
   'Empty',

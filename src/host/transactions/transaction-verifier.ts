@@ -34,7 +34,10 @@ export interface BatchToVerify {
 }
 
 export interface VerificationResult {
-  /** The coordinator's error. If it is NONE, the batch may be appended with the guard. */
+  /**
+   * NONE if the batch may be appended. The append must then pass `guard`, which shows the partition
+   * that the batch was verified.
+   */
   readonly error: ErrorCode;
   readonly guard: VerificationGuard | undefined;
 }
@@ -120,8 +123,8 @@ export class TransactionVerifier {
     const retryUntilMs = clock.monotonic() + this.#retryMaxMs;
     for (;;) {
       const results = await this.#verifyOnce(producer, clientSupport, batches);
-      // The previous transaction may still wait for its markers. A retry here spares the client its
-      // own backoff.
+      // Retry on CONCURRENT_TRANSACTIONS, which means that the previous transaction still waits for
+      // its markers. A retry here spares the client its own backoff.
       const mayRetry =
         clientSupport === 'implicitAddPartitions' &&
         results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
