@@ -38,13 +38,16 @@ export interface TopicsChange {
 
 export interface MachineStep<Record, Reply, FollowUp, Effect = never> {
   readonly records: readonly Record[];
-  /** True: append all records in one batch. False: split them into batches by size. */
+  /**
+   * True: the host appends all records in one batch, so that all or none are stored. False: it may
+   * split them into batches by size.
+   */
   readonly isAtomic: boolean;
   /** The host releases replies once these records and all earlier ones are committed. */
   readonly replies: readonly { readonly requestId: number; readonly reply: Reply }[];
   /**
-   * Passed back to `onStored` once the records are committed, or to `onNotStored` when the append
-   * failed.
+   * Notes of the machine to itself. The host passes each back to `onStored` once the records are
+   * committed, or to `onNotStored` if the append fails.
    */
   readonly followUps: readonly FollowUp[];
   /** Work for the host, to start once these records and all earlier ones are committed. */
@@ -63,12 +66,12 @@ export interface StepContext<Record, Reply, FollowUp> {
 
 export interface Machine<Input, Record, Reply, FollowUp, Effect = never> {
   apply(record: Record, recordLocation: RecordLocation): void;
-  /** The transaction of this producer has ended. */
+  /** Applies the marker that commits or aborts this producer's transaction. */
   applyTransactionEnd(producerId: number, isCommitted: boolean): void;
   /** Called after the last `apply` of a replay and before the first step. */
   onLoaded(now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
   step(requestId: number, input: Input, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
-  /** A deadline has passed. */
+  /** Called when the `wakeAtMs` of the last step has passed. */
   onDeadline(now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
   onStored(followUp: FollowUp, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
   onNotStored(

@@ -128,8 +128,8 @@ export function handleDeleteGroups(
     if (group === undefined) return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
 
-    // Also delete the group's offsets in open transactions, or a later commit would bring them
-    // back.
+    // Delete the group's committed offsets, and also those in open transactions, which would
+    // otherwise reappear when the transaction commits.
     const offsetStores = [durable.offsets, ...durable.openTransactions.values()];
     for (const [topic, partitions] of collectPartitionsWithOffsets(offsetStores, groupId)) {
       for (const partition of partitions) {
@@ -145,8 +145,9 @@ export function handleDeleteGroups(
 }
 
 /**
- * Deletes the committed offsets of deleted topics. An offset committed with a topic id belongs to
- * that topic only. An offset committed without a topic id belongs to any topic with that name.
+ * Makes groups refresh their metadata of the changed topics, and deletes the offsets of deleted
+ * topics. An offset committed with a topic id belongs to that topic only. An offset committed
+ * without a topic id belongs to any topic with that name.
  */
 export function handleTopicsChanged(
   context: GroupStepContext,
@@ -177,8 +178,8 @@ function removeOffsetsOfChangedTopics(context: GroupStepContext, change: TopicsC
 }
 
 /**
- * Deletes the offsets of topics that were deleted while no coordinator had loaded them, or just
- * before a crash.
+ * Deletes the offsets of topics that do not exist, or that now have another id. Such offsets remain
+ * if a topic is deleted while no coordinator has loaded the group, or just before a crash.
  */
 export function removeOffsetsOfDeletedTopics({ durable, topics, records }: GroupStepContext): void {
   for (const offsets of [durable.offsets, ...durable.openTransactions.values()]) {
@@ -243,7 +244,10 @@ export function expireGroupsAndOffsets(
   }
 }
 
-/** True when the group has no offsets left. */
+/**
+ * Queues tombstones for the group's expired offsets. Returns true if the group then has no offsets
+ * left.
+ */
 function expireOffsets(context: GroupStepContext, groupId: string, group: Group): boolean {
   const pendingTransactionalPartitions = collectPartitionsWithOffsets(
     context.durable.openTransactions.values(),

@@ -19,7 +19,7 @@ function buildIndex({
   const changedTopics = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics];
   return {
     changedNames: new Set(changedTopics.map(({ name }) => name)),
-    // One change may delete several topics of the same name.
+    // A list for each name, because one change may delete several topics of the same name.
     deletionsByName: groupBy(deletedTopics.entries(), ([, { name }]) => name),
   };
 }

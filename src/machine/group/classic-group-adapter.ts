@@ -36,7 +36,7 @@ export class ClassicGroupAdapter implements Group {
     return this.classicGroup.phase.state === 'Empty';
   }
 
-  /** Only a Stable group shows its protocol and its members' metadata. */
+  /** The members' metadata and the protocol's name are included only if the group is Stable. */
   describe(): Response<'describeGroups'>['groups'][number] {
     const group = this.classicGroup;
     const isStable = group.phase.state === 'Stable';
@@ -92,7 +92,7 @@ export class ClassicGroupAdapter implements Group {
       : ErrorCode.NONE;
   }
 
-  /** Unlike OffsetCommit, TxnOffsetCommit is accepted while the group rebalances. */
+  /** Unlike OffsetCommit, TxnOffsetCommit is also accepted in CompletingRebalance. */
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>): ErrorCode {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;

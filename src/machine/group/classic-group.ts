@@ -16,7 +16,10 @@ import { GROUP_STATE_TRANSITIONS } from './transitions.ts';
 
 export interface StoredClassicGroup {
   readonly type: 'classic';
-  /** Null for a group that only has offsets: no member has ever joined. */
+  /**
+   * The group's last GroupMetadata record. Null for a group that only has offsets: no member has
+   * ever joined.
+   */
   readonly value: GroupMetadataValue | null;
 }
 
@@ -27,7 +30,8 @@ export type ClassicGroupPhase =
       readonly state: 'PreparingRebalance';
       /**
        * Set if the group was Empty before the rebalance. The join phase then lasts for `delayMs`.
-       * It is extended while members join, by at most `remainingMs`.
+       * If a member joins during that time (`wasMemberAdded`), it is extended, by at most
+       * `remainingMs` in total.
        */
       readonly initialDelay: {
         readonly delayMs: number;
@@ -339,8 +343,8 @@ export function updateSubscribedTopics(group: ClassicGroup): void {
 }
 
 /**
- * Null when unknown: the group has another protocol type, has no protocol yet, or has unreadable
- * member metadata.
+ * The topics to which any member subscribes. Null when they are unknown: the group has another
+ * protocol type, has no protocol yet, or has unreadable member metadata.
  */
 function collectSubscribedTopics({
   protocolType,

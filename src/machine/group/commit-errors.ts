@@ -7,8 +7,8 @@ export const OFFSET_COMMIT_KIP_848_MIN_VERSION = 9;
 export const TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION = 6;
 
 /**
- * A commit without a generation needs no group: it comes from a tool, or from a consumer that
- * assigns its partitions itself.
+ * Checks a commit for a group that does not exist. A commit without a generation is accepted: it
+ * comes from a tool, or from a consumer that assigns its partitions itself.
  */
 export function checkCommitWithoutGroup(
   generation: number,

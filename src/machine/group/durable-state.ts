@@ -33,7 +33,10 @@ interface DeferredGroup {
 
 export type StoredGroup = StoredClassicGroup | EpochGroup | DeferredGroup;
 
-/** Undefined while the code of this type of group is not loaded. */
+/**
+ * Finds the code that applies the records of this type of group. Returns undefined while that code
+ * is not loaded.
+ */
 export type RecordReplayerLookup = (type: EpochGroupType) => GroupRecordReplayer | undefined;
 
 export interface GroupRecordReplayer<TGroup extends EpochGroup = EpochGroup> {
@@ -147,7 +150,7 @@ function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
   if (record.value !== null) records.set(key, record);
 }
 
-/** Types of groups whose code is not loaded yet. */
+/** The types of the groups whose records wait in a `DeferredGroup` until their code is loaded. */
 export function listGroupTypesToLazyLoad({
   groups,
 }: GroupDurableState): ReadonlySet<LazyLoadedGroupType> {

@@ -17,7 +17,10 @@ export const MemberState = {
   UNREVOKED: 1,
   /** The member waits for partitions or tasks that other members still own. */
   UNRELEASED: 2,
-  /** A state that a later release has written. */
+  /**
+   * Stands for any state in a record that this code does not know, as a later Kafka release may
+   * write.
+   */
   UNKNOWN: 127,
 } as const;
 
@@ -99,8 +102,8 @@ export function newEpochMember(memberId: string): EpochMember {
 }
 
 /**
- * The member with these changes; the same object if nothing has changed. Equal values are not
- * replaced.
+ * The member with these changes; the same object if nothing has changed. A field whose new value is
+ * deeply equal keeps its old object, so that callers can compare fields by identity.
  */
 export function withMemberChanges<Member extends EpochMember>(
   member: Member,
@@ -140,7 +143,10 @@ export function computeEpochGroupState(
   return 'Stable';
 }
 
-/** The members, in Apache Kafka's order. */
+/**
+ * The members, in the iteration order of Apache Kafka's hash map, so that responses list them as
+ * Kafka does.
+ */
 export function listMembersInKafkaOrder<Member extends EpochMember>({
   members,
   peakMemberCount,

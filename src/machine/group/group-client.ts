@@ -13,8 +13,8 @@ export interface GroupClient {
     | ((topics: readonly string[]) => ReadonlySet<string>)
     | undefined;
   /**
-   * Set if the request's regular expression has already been checked, because the check takes long.
-   * `error` is null if it is valid.
+   * The result of checking the request's `subscribedTopicRegex` in advance, which is done for
+   * expressions that are slow to compile. `error` is null if the expression is valid.
    */
   readonly regexValidation?: { readonly error: string | null } | undefined;
 }

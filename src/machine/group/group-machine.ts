@@ -91,8 +91,8 @@ export type GroupStep = MachineStep<GroupRecord, GroupReply, GroupFollowUp, Grou
 export type LoadedGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
 /**
- * Limits the deadlines that one step handles. Other clients wait during a step, and thousands of
- * members may miss their deadlines together.
+ * The most deadlines of consumer, share and streams groups that one step handles. Other clients
+ * wait during a step, and thousands of members may miss their deadlines together.
  */
 const MAX_EPOCH_ALARMS_PER_STEP = 500;
 
@@ -202,8 +202,8 @@ export class GroupMachine
         for (const member of group.members.values()) {
           renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
         }
-        // group.max.size has been lowered since the group was stored. A rebalance turns away the
-        // members that do not fit.
+        // A group can be too large if group.max.size has been lowered since it was stored. A
+        // rebalance turns away the members that do not fit.
         if (group.members.size > this.config.groupMaxSize) prepareRebalance(context, group);
       }
     });
@@ -246,7 +246,8 @@ export class GroupMachine
   }
 
   /**
-   * Handles deadlines that have passed. If some are left, the host calls `onDeadline` again at once.
+   * Handles deadlines that have passed. If some are left for another step, the returned `wakeAtMs`
+   * is already due, so this method is called again at once.
    */
   onDeadline(now: Instant): GroupStep {
     const batching = { isAtomic: true };
@@ -282,8 +283,9 @@ export class GroupMachine
       }
     }
 
-    // Add this follow-up last. If the records cannot be stored, the earlier follow-ups give the
-    // members a whole new session, and this one makes their deadlines due again.
+    // If the records cannot be stored, the follow-ups run in order. The earlier ones give the
+    // members a whole new session, so `severalDeadlines` must come last: it makes their deadlines
+    // due again if the batch was too large.
     if (alarms.length > 1) context.followUps.push({ kind: 'severalDeadlines', alarms });
   }
 
@@ -326,7 +328,10 @@ export class GroupMachine
     }
   }
 
-  /** `run` may still change `batching`, which is read afterwards. */
+  /**
+   * Calls `run` with a new context, and returns the records, replies and effects that it has
+   * queued. `batching.isAtomic` is read only afterwards, so `run` may change it.
+   */
   #runStep(
     now: Instant,
     batching: Pick<GroupStep, 'isAtomic'>,
@@ -450,7 +455,7 @@ function scheduleExpiryCheck({ volatile, now, config }: GroupStepContext): void 
 
 /**
  * Handles the passed deadlines of classic groups, and the check for expired offsets. Returns the
- * passed deadlines of groups with epochs, up to the limit of a step.
+ * passed deadlines of consumer, share and streams groups, at most `maxEpochAlarmsPerStep` of them.
  */
 function handleClassicDeadlines(context: GroupStepContext): readonly EpochAlarm[] {
   const { durable, volatile, now } = context;
@@ -494,7 +499,8 @@ function retryWithFewerAlarms(
   alarms: readonly EpochAlarm[],
   error: ErrorCode,
 ): void {
-  // Only a batch that is too large gets this error.
+  // UNKNOWN_SERVER_ERROR is what a batch that is too large is reported as. Smaller steps do not
+  // help with other errors.
   if (error !== ErrorCode.UNKNOWN_SERVER_ERROR) return;
 
   context.volatile.maxEpochAlarmsPerStep = Math.ceil(alarms.length / 2);

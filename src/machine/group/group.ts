@@ -22,13 +22,16 @@ export type CommittingMember = Pick<
   'memberId' | 'generationIdOrMemberEpoch'
 >;
 
-/** The part of a step that tracks the members' deadlines. */
+/** The part of a step's context that is needed to set the members' deadlines. */
 export interface SessionContext {
   readonly now: Instant;
   /** State that is not stored in the log. */
   readonly volatile: {
     readonly alarms: Alarms<GroupAlarm>;
-    /** A deadline that is set before this time starts to count only at this time. */
+    /**
+     * A deadline that is set before this monotonic time starts to count only at this time. Tests
+     * raise it when they advance the clock, so that members do not time out.
+     */
     readonly deadlinesPausedUntilMs: number;
   };
 }
@@ -38,10 +41,13 @@ export interface Group {
   readonly protocolType: string;
   /** The state as ListGroups shows it. */
   readonly state: string;
-  /** Only an empty group can be deleted. */
+  /** Whether the group has no members. Only an empty group can be deleted. */
   readonly isEmpty: boolean;
   readonly classicGroup: ClassicGroup | undefined;
-  /** Missing if DescribeGroups does not support the group's type. */
+  /**
+   * Builds the group's entry of a DescribeGroups response. Missing if that API does not support the
+   * group's type.
+   */
   describe?(): Response<'describeGroups'>['groups'][number];
   isSubscribedTo(topic: string): boolean;
 
@@ -64,10 +70,16 @@ export interface Group {
    * (KIP-211).
    */
   readonly canExpire: boolean;
-  /** Null while none of the group's offsets can expire. */
+  /**
+   * Returns the function that tells when the retention of an offset starts. Null while none of the
+   * group's offsets can expire.
+   */
   getOffsetRetentionStartResolver(): RetentionStartResolver | null;
 
-  /** Whether a classic member may join and convert the group to a classic group. */
+  /**
+   * Whether the group accepts JoinGroup, the request of the classic protocol. An empty group of
+   * another type then becomes a classic group.
+   */
   readonly admitsClassicMembers: boolean;
   buildTombstones(): readonly GroupRecord[];
 }

@@ -35,7 +35,7 @@ export type GroupInput =
       readonly newMemberUuid: string;
     }
   | { readonly kind: 'describeConsumers'; readonly groupIds: readonly string[] }
-  /** The result of the effect `resolveExpressions`; empty if the effect has failed. */
+  /** The result of the effect `resolveExpressions`: the matching topics by regular expression. */
   | {
       readonly kind: 'expressionsResolved';
       readonly groupId: string;
@@ -60,13 +60,16 @@ export type GroupInput =
       readonly group: GroupToAssign;
       readonly outcome: AssignmentJobResult | undefined;
     }
-  /** Topics have both name and id. */
+  /** OffsetCommit. The caller has filled in both the name and the id of each topic. */
   | {
       readonly kind: 'commit';
       readonly request: Request<'offsetCommit'>;
       readonly client: GroupClient;
     }
-  /** Topics have both name and id. The records are part of the producer's transaction. */
+  /**
+   * TxnOffsetCommit, with both the name and the id of each topic. The records become part of the
+   * producer's transaction.
+   */
   | {
       readonly kind: 'commitInTransaction';
       readonly request: Request<'txnOffsetCommit'>;
@@ -85,7 +88,10 @@ export type GroupInput =
     }
   | { readonly kind: 'list'; readonly request: Request<'listGroups'> }
   | { readonly kind: 'deleteGroups'; readonly groupIds: readonly string[] }
-  /** Answered once the tombstones are committed. */
+  /**
+   * Topics were created, changed or deleted. The reply is sent once the tombstones for the offsets
+   * of deleted topics are committed.
+   */
   | { readonly kind: 'topicsChanged'; readonly change: TopicsChange }
   /** Deletes expired offsets, and empty groups without offsets, before the next regular check. */
   | { readonly kind: 'expire'; readonly groupId?: string | undefined }
@@ -101,8 +107,9 @@ export type GroupInput =
       readonly offsets: readonly PartitionOffset[];
     }
   /**
-   * Like `advanceOffsets`, for the partitions that each of these groups has read. Skips the
-   * remaining groups once `maxOffsetCount` offsets are committed.
+   * Advances the committed offsets of these groups to `endsByTopic`, for the partitions that each
+   * group has read. Skips the remaining groups once `maxOffsetCount` offsets are written. Tests use
+   * it.
    */
   | {
       readonly kind: 'advanceEmptyGroups';
@@ -189,8 +196,8 @@ export type GroupFollowUp =
   | { readonly kind: 'upgrade'; readonly group: ClassicGroup }
   | { readonly kind: 'downgrade'; readonly groupId: string }
   /**
-   * The records cancel deadlines of members. If the records cannot be stored, these deadlines are
-   * set again.
+   * The step has cancelled deadlines of members. If its records cannot be stored, these deadlines
+   * are set again.
    */
   | { readonly kind: 'deadlines'; readonly groupId: string }
   /**
@@ -198,11 +205,20 @@ export type GroupFollowUp =
    * repeated with fewer of them.
    */
   | { readonly kind: 'severalDeadlines'; readonly alarms: readonly EpochAlarm[] }
-  /** A consumer group that has requested `resolveExpressions`. */
+  /**
+   * The step has requested the effect `resolveExpressions`. If its records cannot be stored, the
+   * next heartbeat requests it again.
+   */
   | { readonly kind: 'expressions'; readonly groupId: string }
-  /** A consumer group that has requested `assign`. */
+  /**
+   * The step has requested the effect `assign`. If its records cannot be stored, the next heartbeat
+   * requests it again.
+   */
   | { readonly kind: 'assigning'; readonly groupId: string }
-  /** The assignment that `assign` has computed for this epoch. */
+  /**
+   * The step stores the assignment that `assign` has computed for this group epoch. If it is too
+   * large for a batch, the next attempt is delayed.
+   */
   | { readonly kind: 'assigned'; readonly groupId: string; readonly epoch: number };
 
 export type GroupEffect =
@@ -218,13 +234,14 @@ export interface MemberEvictedEffect {
   readonly clientId: string;
   readonly timeMs: number;
   /**
-   * The deadline: for heartbeats, for taking part in a rebalance, or for the next poll, which the
-   * client reports itself.
+   * The deadline that the member missed: for a heartbeat, for its part in a rebalance, or
+   * max.poll.interval.ms, which the client reports when it leaves.
    */
   readonly missedDeadline: 'session' | 'rebalance' | 'poll';
   /**
-   * The timeout that the member exceeded, as its client configured it. Undefined for the session
-   * timeout of the newer group protocols, which the broker configures.
+   * The timeout that the member exceeded, as its client configured it. Undefined for a missed
+   * session deadline in a consumer, share or streams group, where the broker usually sets that
+   * timeout.
    */
   readonly timeoutMs: number | undefined;
 }
@@ -232,7 +249,7 @@ export interface MemberEvictedEffect {
 /** The topics that an expression matched when it was resolved. */
 export interface ResolvedRegex {
   readonly topics: ReadonlySet<string>;
-  /** Version of the metadata at that time. */
+  /** The revision of the cluster's metadata at that time: an offset in the metadata log. */
   readonly version: number;
   readonly timestampMs: number;
 }
@@ -287,7 +304,7 @@ export type EpochAlarm = MemberAlarm | Extract<GroupAlarm, { readonly kind: 'fir
 export interface GroupConfig {
   readonly groupMaxSize: number;
   readonly groupInitialRebalanceDelayMs: number;
-  /** Not a config: set if the broker imitates an older release. */
+  /** Not a config: how an older Kafka release behaves differently, if the broker imitates one. */
   readonly olderReleaseBehaviour?: Behaviour | undefined;
   readonly offsetMetadataMaxBytes: number;
   readonly offsetsRetentionMs: number;
@@ -308,8 +325,9 @@ export interface ConsumerGroupConfig {
 
 export interface ConsumerGroupSettings extends EpochGroupSettings {
   /**
-   * Maximum sum of members, subscribed topics and partitions. The assignment of a larger group is
-   * computed in another thread.
+   * The size up to which a group's assignment is computed on the event loop, and not in another
+   * thread. The size is the sum of members and partitions, plus the subscriptions to topics if the
+   * members' subscriptions differ.
    */
   readonly maxInlineAssignmentSize: number;
 }

@@ -118,8 +118,8 @@ function joinClassicGroup(
 }
 
 /**
- * In PreparingRebalance only members that have rejoined count, so that a group above
- * `group.max.size` shrinks. In other states all members count.
+ * Whether `group.max.size` leaves room for this member. In PreparingRebalance only members that
+ * have rejoined count, so that a group above the limit shrinks. In other states all members count.
  */
 function canAcceptMember(
   context: GroupStepContext,
@@ -232,7 +232,10 @@ function needsNewGeneration(
   }
 }
 
-/** The new request replaces a pending join, whose connection is most likely gone. */
+/**
+ * Takes over the protocols and timeouts of a JoinGroup request, and makes it the member's pending
+ * join. An earlier pending join, whose connection is most likely gone, gets REBALANCE_IN_PROGRESS.
+ */
 function updateMember(
   context: GroupStepContext,
   member: ClassicMember,
@@ -289,8 +292,8 @@ function addAndRebalance(
 }
 
 /**
- * A static member sends its instance id without a member id after a restart. Its old member id is
- * fenced.
+ * Gives a static member that has restarted a new member id, and fences the old one. Such a member
+ * joins with its instance id and without a member id.
  */
 function replaceStaticMember(
   context: GroupStepContext,
@@ -362,8 +365,9 @@ function replacePendingSync(group: ClassicGroup, oldMemberId: string, memberId: 
 type StaticMemberFollowUp = Extract<GroupFollowUp, { kind: 'staticMember' }>;
 
 /**
- * The new member id is committed, so the member keeps its assignment. If the leader supports it,
- * the response tells it to skip the computation of a new assignment (KIP-814).
+ * Answers the JoinGroup of a static member once its new member id is committed. The member keeps
+ * its assignment. If it is the leader and supports KIP-814, the response tells it not to compute a
+ * new one.
  */
 export function onStaticMemberStored(
   context: GroupStepContext,
@@ -380,8 +384,8 @@ export function onStaticMemberStored(
   renewSession(context, group.groupId, followUp.memberId, member.sessionTimeoutMs);
   const baseResponse = buildCurrentJoinResponse(group, followUp.memberId);
   if (!followUp.supportsSkipAssignment) {
-    // Naming the previous leader keeps an old client from computing an assignment, which a Stable
-    // group would never pass on.
+    // Name the leader from before the change of id, so that a client without KIP-814 does not see
+    // itself as the leader. It would compute an assignment, which a Stable group never passes on.
     return completePendingJoin(context, member, {
       ...baseResponse,
       leader: followUp.previousLeader ?? '',

@@ -1,4 +1,4 @@
-/** SyncGroup, Heartbeat and LeaveGroup. */
+/** Handles SyncGroup, Heartbeat and LeaveGroup of the classic protocol. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 import {
@@ -102,7 +102,7 @@ function checkSync(
   group: ClassicGroup,
   request: Request<'syncGroup'>,
 ): ErrorCode {
-  // Null if the imitated release of Kafka ignores the request's instance id.
+  // `instanceId` is null if the broker imitates an older Kafka release that would ignore it.
   const instanceId = getEffectiveInstanceId(context, group, request);
   const error = checkMemberIdentity(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return error;
@@ -241,8 +241,8 @@ export function handleLeaveGroup(
 const POLL_TIMEOUT_REASON = 'poll timeout';
 
 /**
- * Removes one member. An administrator sends no member id, but only the instance id of a static
- * member.
+ * Removes one member that a LeaveGroup request names. A request from an admin client has no member
+ * id, but only the instance id of a static member.
  */
 function removeLeavingMember(
   context: GroupStepContext,

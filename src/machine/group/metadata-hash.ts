@@ -6,7 +6,7 @@ import { xxh3 } from '../../basics/xxh3.ts';
 import { writeUuid } from '../../wire/uuid.ts';
 import type { Topic } from '../topics.ts';
 
-/** The version of the hash input, then the topic id. */
+/** The hashed bytes of a topic start with a version byte and the 16 bytes of the topic id. */
 const BYTES_BEFORE_NAME = 17;
 
 /** The hash of one topic. Like all hashes here, it is a signed 64-bit number. */
@@ -38,7 +38,7 @@ export function computeTopicHash(topic: Topic): bigint {
   return BigInt.asIntN(64, xxh3(bytes));
 }
 
-/** Returns the position after the string. */
+/** Writes the string's UTF-16 code units, and then its length. Returns the position after them. */
 function writeUtf16String(bytes: Buffer, text: string, position: number): number {
   for (let i = 0; i < text.length; i++) {
     const codeUnit = text.charCodeAt(i);

@@ -63,8 +63,8 @@ function checkCommitter(
 }
 
 /**
- * The first error of any partition. Partitions whose metadata is too long are skipped, since each
- * of them gets its own error later.
+ * Checks that the sender may commit each partition, and returns the first error. Partitions whose
+ * metadata is too long are skipped, since each of them gets its own error later.
  */
 export function validateCommitPartitions(
   context: GroupStepContext,

@@ -11,7 +11,7 @@ import type { GroupStepContext } from './step-context.ts';
 
 type CommitRequest = Request<'offsetCommit' | 'txnOffsetCommit'>;
 
-/** The request's instance id, or null if the release ignores it. */
+/** The request's instance id, or null if the imitated Kafka release would ignore it. */
 export function getEffectiveInstanceId(
   { config }: GroupStepContext,
   group: ClassicGroup | undefined,

@@ -16,7 +16,7 @@ export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup>
   /** The group, as the rest of the coordinator sees it. */
   createAdapter(group: TGroup): Group;
   onLoaded?(context: GroupStepContext, group: TGroup): void;
-  /** The record that raises the group epoch while everything else stays. */
+  /** Builds the record that raises the group epoch to `epoch` and changes nothing else. */
   buildEpochRecord(group: TGroup, epoch: number): GroupRecord;
   restoreDeadlines(context: GroupStepContext, group: TGroup): void;
   /**
@@ -28,7 +28,9 @@ export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup>
     alarms: readonly MemberAlarm[],
     dueGroupIds: readonly string[],
   ): void;
-  /** Called when the group is no longer in the log. */
+  /**
+   * Clears what `volatileState` holds for a group. Called when the group's tombstone is applied.
+   */
   onGroupRemoved(volatileState: GroupVolatileState, groupId: string): void;
 }
 

@@ -71,7 +71,8 @@ export function completeJoinWhenAllHaveJoined(
 }
 
 /**
- * Continues a rebalance whose requests have been answered and whose deadlines have been cancelled.
+ * Restarts an interrupted rebalance, after its pending requests were answered and its deadlines
+ * cancelled. That happens when an upgrade to a consumer group is reverted.
  */
 export function resumeRebalance(context: GroupStepContext, group: ClassicGroup): void {
   if (group.phase.state === 'CompletingRebalance') {
@@ -231,8 +232,8 @@ export function onSessionDeadline(
 }
 
 /**
- * As in Kafka, the initial join phase can end early when a member's session expires, but not when a
- * member leaves.
+ * Ends the join phase if all members have joined, even during the initial rebalance delay. As in
+ * Kafka, this is done when a member's session expires, but not when a member leaves.
  */
 function completeJoinIgnoringInitialDelay(context: GroupStepContext, group: ClassicGroup): void {
   if (group.phase.state === 'PreparingRebalance' && haveAllMembersJoined(group)) {

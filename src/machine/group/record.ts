@@ -39,8 +39,8 @@ export interface StoredOffset {
   readonly metadata: string;
   readonly commitTimestampMs: number;
   /**
-   * Set only if the commit was an OffsetCommit request before version 5 that contained a retention
-   * time.
+   * The time at which the offset expires. Null, so that the broker's retention applies, unless the
+   * commit was an OffsetCommit before version 5 with a retention time.
    */
   readonly expireTimestampMs: bigint | null;
   /** ZERO_UUID when unknown. */

@@ -1,6 +1,6 @@
 /**
- * Tracks whether a group has seen the current state of its topics. The group's record contains a
- * hash of that state.
+ * Keeps track of whether the topics that a group subscribes to have changed, for example in their
+ * partitions. The group's record stores a hash of their metadata, for comparison.
  */
 import type { EpochGroup } from './epoch-group.ts';
 import { computeGroupHash, computeTopicHash } from './metadata-hash.ts';
@@ -15,8 +15,9 @@ import type { TopicLookup } from '../topics.ts';
 import { type GroupStepContext, queueReply } from './step-context.ts';
 
 /**
- * Whether the group has seen the current state of its topics. False after loading, after a change
- * of its topics, and until the new group epoch is in the log.
+ * Whether the group's stored hash of its topics is known to be up to date. False after loading and
+ * after a change of its topics, until the hash has been computed again and any new group epoch is
+ * in the log.
  */
 export function isTopicMetadataFresh(
   context: GroupStepContext,
@@ -26,7 +27,10 @@ export function isTopicMetadataFresh(
   return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }
 
-/** `additionalTopics`: topics that a new member adds to the subscriptions. */
+/**
+ * Computes the hash of the metadata of all subscribed topics. `additionalTopics` are topics that a
+ * new member adds to `subscriptions`.
+ */
 export function computeMetadataHash(
   { topics, volatile }: GroupStepContext,
   subscriptions: Subscriptions,
@@ -69,8 +73,9 @@ function getOrComputeTopicHash(
 }
 
 /**
- * Hashes some of the many topics that a member is about to subscribe to, because hashing all of
- * them at once takes long.
+ * Caches the hashes of `names`, a part of the many topics that a member is about to subscribe to,
+ * because hashing all of them in its heartbeat would take long. With `allTopicNames`, also caches
+ * their combined hash.
  */
 export function precomputeTopicHashes(
   context: GroupStepContext,

@@ -1,6 +1,5 @@
 /**
- * Inputs, replies, callbacks and effects of the group machine that only share groups (KIP-932)
- * have.
+ * Inputs, replies, effects and configs of the group machine that only share groups (KIP-932) have.
  */
 import type { Request, RequestDraft, Response } from '../../wire/message-types.ts';
 import type { EpochGroupSettings } from './epoch-group.ts';
@@ -17,7 +16,10 @@ export type ShareInput =
       readonly client: GroupClient;
     }
   | { readonly kind: 'describe'; readonly groupIds: readonly string[] }
-  /** The result of the effect `initialize`, or of a change of offsets. */
+  /**
+   * The share coordinator's answer to a request to initialize these partitions: from the effect
+   * `initialize`, or from `alterOffsets`.
+   */
   | {
       readonly kind: 'initialized';
       readonly groupId: string;
@@ -32,18 +34,24 @@ export type ShareInput =
       readonly groupId: string;
       readonly topicNames: readonly string[];
     }
-  /** The state of these topics has been deleted. */
+  /** The share coordinator has deleted the group's state for these topics. */
   | {
       readonly kind: 'offsetsDeleted';
       readonly groupId: string;
       readonly topicIds: readonly string[];
     }
-  /** Groups that are about to be deleted. Other types of groups are ignored. */
+  /**
+   * Asks for the requests that delete the share coordinator's state of groups that are about to be
+   * deleted. Other types of groups are ignored.
+   */
   | { readonly kind: 'deleteStates'; readonly groupIds: readonly string[] };
 
 export type DeleteOffsetsTopicResponse = Response<'deleteShareGroupOffsets'>['responses'][number];
 
-/** `response` may be sent only after the share coordinator has also initialized the state. */
+/**
+ * The caller must send `initializeRequest` to the share coordinator before it returns `response` to
+ * the client.
+ */
 export interface AlterShareOffsetsResult {
   readonly response: Response<'alterShareGroupOffsets'>;
   readonly initializeRequest: RequestDraft<'initializeShareGroupState'>;

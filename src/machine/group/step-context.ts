@@ -1,5 +1,6 @@
 /**
- * One step of the group machine: the state it reads, its outcome so far, and helpers for responses.
+ * The context of one step of the group machine: the state that it reads, and the records, replies
+ * and effects that it has queued. Also has helpers for responses and deadlines.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Response } from '../../wire/message-types.ts';
@@ -23,7 +24,10 @@ export interface GroupVolatileState {
   readonly pendingAssignments: Map<string, PendingAssignment>;
   /** The time at which each share group's `partitionStates` were last written, by group id. */
   readonly shareStateWriteTimesMs: Map<string, number>;
-  /** A deadline that is set before this time starts to count only at this time. */
+  /**
+   * A deadline that is set before this monotonic time starts to count only at this time. Tests
+   * raise it when they advance the clock, so that members do not time out.
+   */
   deadlinesPausedUntilMs: number;
   /**
    * How many deadlines of consumer, share and streams groups one step handles. It is lowered when
@@ -37,14 +41,17 @@ export interface PendingAssignment {
   /** The group epoch for which the assignment is computed. */
   readonly epoch: number;
   /**
-   * Undefined if the result could not be stored. The assignment is then not computed again before
-   * `retryAtMs`.
+   * The input of the running computation. Undefined if the result was too large to be stored; the
+   * assignment of this epoch is then not computed again before `retryAtMs`.
    */
   readonly group: GroupToAssign | undefined;
   readonly retryAtMs: number;
 }
 
-/** Tracks which state of their topics the groups have seen. */
+/**
+ * Caches hashes of the topics' metadata, and tracks which groups have to check their topics for
+ * changes.
+ */
 export interface TopicMetadataCache {
   /**
    * The group epoch when a group last checked its topics; missing if the topics may have changed
@@ -58,7 +65,10 @@ export interface TopicMetadataCache {
     | undefined;
   /** Groups that wait for the result of `resolveExpressions`. */
   readonly groupsResolvingRegexes: Set<string>;
-  /** Metadata version at which a topic was last created. */
+  /**
+   * The metadata revision at which a topic was last created or got more partitions. Regular
+   * expressions that were resolved before it are outdated.
+   */
   lastTopicCreationVersion: number;
 }
 
@@ -70,8 +80,8 @@ export interface GroupStepContext extends StepContext<GroupRecord, GroupReply, G
   readonly volatile: GroupVolatileState;
   readonly topics: TopicLookup;
   /**
-   * A group in memory or in the log. For reading only: changes to a classic group that is not in
-   * memory are lost.
+   * Finds a group in `volatile.groups`, or else in `durable`. A classic group from `durable` is a
+   * new copy, so changes to it are lost unless the caller adds it to `volatile.groups`.
    */
   findGroup(groupId: string): Group | undefined;
   readonly effects: GroupEffect[];

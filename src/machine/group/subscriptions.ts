@@ -1,7 +1,6 @@
 /**
- * Counts the subscriptions of a group's members. A topic is subscribed to while a member names it
- * or a member's regular expression matches it. All groups whose assignment the coordinator computes
- * use this file.
+ * Counts the subscriptions of the members of a consumer or share group. A topic is subscribed to
+ * while a member names it or a member's regular expression matches it.
  */
 import { type TopicNames, isLargeSet, areTopicNamesEqual, haveCommonName } from './topic-names.ts';
 

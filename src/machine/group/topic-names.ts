@@ -1,12 +1,12 @@
 /**
- * The topics that a member names. There may be a hundred thousand names, so a large set is created
- * only once and shared by the request, the record and the member.
+ * Sets of the topic names to which a member subscribes. There may be a hundred thousand names, so a
+ * large set is cached for its list: the request, the record and the member then share one set.
  */
 import type { TopicLookup } from '../topics.ts';
 
 export type TopicNames = ReadonlySet<string>;
 
-/** Sets with more names than this are large. */
+/** A set with more names than this counts as large, and is cached in `largeSetsByList`. */
 const LARGE_SET_THRESHOLD = 10_000;
 
 const largeSetsByList = new WeakMap<readonly string[], TopicNames>();
@@ -44,7 +44,10 @@ export function areTopicNamesEqual(a: TopicNames, b: TopicNames): boolean {
 /** A set of names, or a map with names as its keys. */
 type NameCollection = Pick<TopicNames, 'size' | 'has'> & { keys(): Iterable<string> };
 
-/** Goes through the smaller collection, since either may have thousands of names. */
+/**
+ * Whether a name is in both collections. Goes through the smaller one, since either may have
+ * thousands of names.
+ */
 export function haveCommonName(a: NameCollection, b: NameCollection): boolean {
   if (a.size > b.size) return haveCommonName(b, a);
   for (const name of a.keys()) {

@@ -1,4 +1,7 @@
-/** Valid state transitions. SPEC.md contains the same table with the cause of each transition. */
+/**
+ * The states of a classic group, and the valid transitions between them. SPEC.md also lists the
+ * cause of each transition.
+ */
 
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 

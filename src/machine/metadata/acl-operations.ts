@@ -110,7 +110,10 @@ function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
   return validateHostPattern(acl.host, image);
 }
 
-/** Host names and invalid addresses are accepted, but match no client. */
+/**
+ * Checks only that the host is not empty, and that a CIDR range is valid. Anything else is
+ * accepted, even a host name or an invalid address, which matches no client.
+ */
 function validateHostPattern(host: string, image: MetadataImage): ApiError | undefined {
   if (host === '') return createInvalidRequestError('Host pattern cannot be null or empty');
   if (host === WILDCARD || !host.includes('/')) return undefined;

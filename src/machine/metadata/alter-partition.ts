@@ -92,8 +92,8 @@ function buildErrorResponse(partitionIndex: number, errorCode: ErrorCode): Parti
 }
 
 /**
- * Returns NOT_CONTROLLER if the leader reports a higher epoch than this controller knows, because
- * there must then be a newer controller.
+ * Checks a leader's request to change the ISR of one partition. A higher epoch than this controller
+ * knows gets NOT_CONTROLLER, because there must then be a newer controller.
  */
 function validatePartitionRequest(
   brokerId: number,

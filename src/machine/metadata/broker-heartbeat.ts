@@ -104,7 +104,8 @@ function computeNextState(
     return hasLeaderships() ? 'shuttingDown' : 'shutDownNow';
   }
 
-  // The broker may stop once all other active brokers have read who the new leaders are.
+  // The broker may stop once it leads no partition, and all other active brokers have read the
+  // records that name the new leaders.
   const isLeadershipHandedOver =
     !hasLeaderships() &&
     sessions.getShutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);

@@ -12,13 +12,16 @@ import { NO_LEADER } from '../../wire/special-values.ts';
 
 export interface BrokerRegistration {
   readonly brokerId: number;
-  /** New on every start of the process. */
+  /** Identifies the broker's process. It is new on every start. */
   readonly incarnationId: string;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly features: ReadonlyMap<string, FeatureRange>;
   readonly rack: string | null;
   readonly logDirs: readonly string[];
-  /** From .kafka_cleanshutdown; -1 when the file was missing. */
+  /**
+   * The broker epoch that the last clean shutdown stored in .kafka_cleanshutdown; -1 if the file
+   * was missing.
+   */
   readonly previousBrokerEpoch: number;
 }
 
@@ -26,15 +29,18 @@ export interface BrokerRegistration {
 const FENCE = 1;
 const UNFENCE = -1;
 
-/** Equals no `previousBrokerEpoch`, not even -1, so that a first registration counts as unclean. */
+/**
+ * Stands for the epoch of a broker that was never registered. It equals no `previousBrokerEpoch`,
+ * not even -1, so a first registration is treated like one after an unclean shutdown.
+ */
 const UNREGISTERED_EPOCH = -2;
 
 /**
- * Registers a new incarnation of a broker, which starts fenced. The previous broker epoch shows
- * whether the last shutdown was clean. After an unclean shutdown, the broker first leaves all ISRs
- * and ELRs. The new broker epoch is the next offset of the log, not the offset of the registration
- * record. If the same incarnation registers again, it updates its registration and keeps its epoch
- * and fenced state.
+ * Registers a new process of a broker, which starts fenced. The broker first leaves its ISRs. After
+ * an unclean shutdown, which `previousBrokerEpoch` reveals, it also leaves the eligible leader
+ * replicas (ELR). The new broker epoch is the offset of the operation's first record, which may
+ * precede the registration record. If the same process registers again, it updates its registration
+ * and keeps its epoch and fenced state.
  */
 export function registerBroker(
   request: BrokerRegistration,

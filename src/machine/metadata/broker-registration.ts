@@ -14,7 +14,7 @@ import { supportsDirectoryAssignment } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export interface RegistrationReply extends ApiError {
-  /** -1 with an error. */
+  /** The epoch of the registration; -1 if it was refused. */
   readonly brokerEpoch: number;
 }
 

@@ -10,8 +10,9 @@ interface Session {
   /** The last offset that the broker has applied; -1 until the broker reports an offset. */
   metadataOffset: number;
   /**
-   * The offset that all other brokers must reach before the broker may stop; -1 if the broker is
-   * not shutting down.
+   * The offset in the metadata log of the records that hand over this broker's leaderships. The
+   * other active brokers must reach it before this broker may stop. -1 if the broker is not
+   * shutting down.
    */
   shutdownOffset: number;
   /** Offset of the broker's RegisterBrokerRecord; -1 if an earlier controller wrote the record. */
@@ -68,9 +69,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Call this with each periodic check. If the check is late, the controller was suspended, or busy
-   * with a large operation or a slow disk. Heartbeats had to wait too, so the sessions are extended
-   * by that time.
+   * Call this with each periodic check for expired sessions. If the check is late by more than a
+   * quarter of the session timeout, the controller was suspended, or busy with a large operation or
+   * a slow disk. Heartbeats had to wait too, so the sessions are extended by that time.
    */
   extendSessionsAfterStall(nowMs: number, intervalMs: number): void {
     const stallMs = nowMs - this.#nextCheckMs;
@@ -96,7 +97,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Stores the offset at which the broker first asked to shut down. Later calls do not change it.
+   * Marks the broker as shutting down, with `offset` as its `shutdownOffset`. Does nothing if it is
+   * marked already.
    */
   beginShutdown(brokerId: number, offset: number): void {
     const session = this.#sessions.get(brokerId);
@@ -108,7 +110,10 @@ export class BrokerSessions {
     if (session !== undefined) session.shutdownOffset = -1;
   }
 
-  /** The lowest offset that any active broker has reached. */
+  /**
+   * The lowest metadata offset among the brokers that are neither fenced nor shutting down;
+   * Infinity if there are none.
+   */
   getLowestActiveOffset(image: MetadataImage): number {
     let lowestOffset = Number.POSITIVE_INFINITY;
     for (const [brokerId, { metadataOffset, shutdownOffset }] of this.#sessions) {

@@ -36,8 +36,8 @@ const toSuccessResult = (configs: readonly EffectiveConfig[]): DescribedConfigs 
 });
 
 /**
- * The configs are sorted by name. For brokers, only this broker and the cluster-wide default (empty
- * name) can be described.
+ * Returns the effective configs of a resource, sorted by name. Of the broker resources, only this
+ * broker and the cluster-wide default (empty name) can be described.
  */
 export function describeResourceConfigs(
   { type, name }: ConfigResource,

@@ -97,7 +97,10 @@ export function alterConfigs(
   });
 }
 
-/** One result per resource, in the order of the request. */
+/**
+ * Calls `alterResource` for each valid entry, and collects the records. Replies with one result per
+ * resource, in the order of the request.
+ */
 function alterEachResource<R extends Resource>(
   resources: readonly R[],
   validateOnly: boolean,
@@ -143,14 +146,17 @@ function toStoredConfigs(
   { resourceType, configs }: Resource,
   { brokerConfigs }: ConfigValidationContext,
 ): Resource['configs'] {
-  // When the broker imitates an older release, it accepts a segment.bytes below the current
-  // minimum. Such a value is stored in an internal config.
+  // A broker that imitates an older Kafka release accepts a segment.bytes below today's minimum.
+  // Such a value is stored in an internal config instead.
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
     ? rewriteSmallSegmentBytesConfigs(configs)
     : configs;
 }
 
-/** An error message too long for the response makes the whole request fail. */
+/**
+ * If any error message is too long for a protocol string, replaces all results with
+ * UNKNOWN_SERVER_ERROR.
+ */
 function failAllIfMessageTooLong<R extends { readonly errorMessage: string | null }>(
   reply: R[],
 ): R[] {
@@ -241,8 +247,8 @@ function buildIncrementalChangeRecords(
 }
 
 /**
- * Returns the records if the resource would be valid with them. `requestedConfigs`: its configs as
- * the request sets them.
+ * Returns `records` if the resource would be valid with them, and otherwise the error.
+ * `requestedConfigs` are all configs of the resource after the request.
  */
 function validateConfigRecords(
   resource: Resource,
@@ -251,8 +257,8 @@ function validateConfigRecords(
   context: ConfigValidationContext,
 ): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName } = resource;
-  // For brokers, Kafka validates the configs on the broker before the controller validates
-  // anything.
+  // Validate a broker's configs as a whole first, so that the first error is Kafka's: there, the
+  // broker checks such a request before it forwards it to the controller.
   const brokerError =
     resourceType === ConfigResourceType.BROKER
       ? validateResourceConfigs(resource, requestedConfigs, context)
@@ -347,7 +353,10 @@ function splitLikeJava(text: string): string[] {
   return items;
 }
 
-/** AlterConfigs: removes every config that the request does not name. */
+/**
+ * Builds the records for AlterConfigs, which sets the given configs and removes every config that
+ * the request does not name.
+ */
 function buildReplacementRecords(
   resource: Resource,
   context: ConfigValidationContext,
@@ -470,7 +479,11 @@ function validateResourceConfigs(
   }
 }
 
-/** A change of min.insync.replicas invalidates stored ELRs (KIP-966). */
+/**
+ * Clears the eligible leader replicas (ELR, KIP-966) if `records` change min.insync.replicas,
+ * because they were computed for the old value. A topic's config clears that topic's ELRs, and a
+ * broker config clears all.
+ */
 function buildClearElrRecords(
   records: readonly ConfigRecordDraft[],
   context: ConfigValidationContext,

@@ -15,9 +15,9 @@ import {
 export interface ControllerRegistration {
   readonly controllerId: number;
   readonly endpoints: readonly ListenerEndpoint[];
-  /** Default: a new id. */
+  /** Identifies the controller's process. Default: a new id. */
   readonly incarnationId?: string;
-  /** Default: those of this controller. */
+  /** The feature levels that the controller supports. Default: SUPPORTED_FEATURES. */
   readonly features?: ReturnType<typeof toFeatureRangeList>;
 }
 
@@ -55,7 +55,8 @@ export function unregisterController(
     return { records: [], reply: { error: ErrorCode.UNSUPPORTED_VERSION, message } };
   }
 
-  // Check this before the registration, because the controller of a single node is not registered.
+  // Check this before looking up the registration. The controller of a single node is not
+  // registered, and would get CONTROLLER_ID_NOT_REGISTERED instead.
   if (controllerId === nodeId) {
     return {
       records: [],

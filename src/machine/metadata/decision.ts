@@ -24,7 +24,10 @@ export interface ControllerContext {
   readonly nowMs: number;
   /** Monotonic time, which broker sessions use. */
   readonly monotonicMs: number;
-  /** Volatile state, and the only state that an operation changes directly. */
+  /**
+   * The brokers' heartbeat sessions. They exist only in memory, and an operation changes them
+   * directly, without records.
+   */
   readonly sessions: BrokerSessions;
   /** The leader epoch that new partitions begin with. Default: 0. */
   readonly firstLeaderEpoch?: number;
@@ -41,7 +44,7 @@ export interface ControllerContext {
   readonly tryConsumeMutationQuota: MutationQuotaCheck;
   /**
    * True if the request came through a controller listener. It may then change the configs of any
-   * broker, and these configs are not validated again.
+   * broker, not only this node's, and the broker's own checks of the values are skipped.
    */
   readonly isControllerListener?: boolean | undefined;
 }
@@ -56,7 +59,10 @@ export interface ControllerResult<Reply> {
   readonly kraftVersion?: number | undefined;
 }
 
-/** An operation on many items is a generator. The image must not change until it has returned. */
+/**
+ * A result, or a generator that computes it in steps, for an operation on many items. The image
+ * must not change until the generator has returned.
+ */
 export type PendingControllerResult<Reply> =
   | ControllerResult<Reply>
   | StepwiseTask<ControllerResult<Reply>>;

@@ -1,5 +1,6 @@
 /**
- * UpdateFeatures: all features of a request change, or none (KIP-584, KIP-778, KIP-1022).
+ * UpdateFeatures: all features of a request change, or none (KIP-584, KIP-778, KIP-1022). The
+ * exception is an upgrade of kraft.version, which stays even if a later feature fails.
  *
  * A level is refused when this node or any registered node does not support it. metadata.version
  * can only be downgraded to a level with the same record formats, even by an unsafe downgrade.
@@ -32,7 +33,10 @@ interface FeatureUpdate {
   readonly upgradeType: number;
 }
 
-/** A release that the cluster imitates. It may support fewer levels than the log contains. */
+/**
+ * An older Kafka release that the cluster imitates. If it does not support a feature level that the
+ * metadata log stores, clients see another, effective level.
+ */
 interface ImitatedRelease {
   readonly features: ReadonlyMap<string, FeatureRange>;
   getEffectiveFeatureLevel(feature: string, storedLevel: number): number;
@@ -126,8 +130,8 @@ function updateFeature(
     return buildInvalidUpdateError(update, "Can't downgrade to a newer version.");
   }
 
-  // Write no record if only the imitated release shows this level: it would change the stored
-  // level.
+  // The request asks for the level that clients of the imitated release already see. Write no
+  // record, because it would change the stored level, which is different.
   if (level === currentLevel && level !== storedLevel) return { records: [] };
   if (name === METADATA_VERSION) return updateMetadataVersion(update, storedLevel);
   if (name === KRAFT_VERSION_FEATURE) return updateKraftVersion(update, currentLevel, context);
@@ -241,7 +245,7 @@ function findUnmetDependency(
   return undefined;
 }
 
-/** Undefined for unknown features. */
+/** The minimum levels of other features that this level needs. Undefined for an unknown feature. */
 function getFeatureDependencies(name: string, level: number): LevelByFeature | undefined {
   const knownFeature = FEATURES.find((feature) => feature.name === name);
   if (knownFeature === undefined) return TEST_FEATURES.get(name);
@@ -252,7 +256,8 @@ function getFeatureDependencies(name: string, level: number): LevelByFeature | u
 }
 
 /**
- * ELR needs a cluster-wide min.insync.replicas (KIP-966), so values of single brokers are removed.
+ * Builds the records that enabling eligible leader replicas (ELR, KIP-966) needs: sets a
+ * cluster-wide min.insync.replicas if there is none, and removes the values of single brokers.
  */
 function buildClusterMinIsrRecords({
   image,

@@ -9,7 +9,8 @@ import type { MetadataImage } from './image.ts';
 import { generateImageRecords } from './image-records.ts';
 
 /**
- * Removals come first, since a topic may have been deleted and created again under the same name.
+ * Returns the records that turn `oldImage` into `newImage`. Removals come first, since a topic may
+ * have been deleted and created again under the same name.
  */
 export function diffImages(
   oldImage: MetadataImage,
@@ -18,7 +19,10 @@ export function diffImages(
   return diffMetadataRecords(toRecords(oldImage), toRecords(newImage));
 }
 
-/** Like `diffImages`, but for parts of images. */
+/**
+ * Returns the records that turn the state of `oldRecords` into that of `newRecords`. Both may
+ * describe only a part of an image.
+ */
 export function diffMetadataRecords(
   oldRecords: Iterable<MetadataRecordDraft>,
   newRecords: Iterable<MetadataRecordDraft>,
@@ -38,7 +42,7 @@ export function diffMetadataRecords(
   const additions: MetadataRecordDraft[] = [];
   for (const [key, record] of newRecordsByKey) {
     const oldRecord = oldRecordsByKey.get(key);
-    // The 0 is the version for records that do not specify their own.
+    // Compare the encoded bytes. The 0 is the version for records that do not specify their own.
     const isNewOrChanged =
       oldRecord === undefined ||
       !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0));
@@ -48,7 +52,10 @@ export function diffMetadataRecords(
   return [...removals, ...additions];
 }
 
-/** An image without a metadata.version is empty. */
+/**
+ * An image without features has no records yet. `generateImageRecords` would throw for it, because
+ * it lacks a metadata.version.
+ */
 const toRecords = (image: MetadataImage): Iterable<MetadataRecordDraft> =>
   image.features.size === 0 ? [] : generateImageRecords(image);
 
@@ -69,8 +76,9 @@ const KEY_FIELDS_BY_RECORD_KIND: {
 };
 
 /**
- * Records by key. A topic must come before its configs: their keys include the topic id, since a
- * recreated topic has none of the old configs.
+ * Indexes the records by kind and identifying fields. The key of a topic's config also includes the
+ * topic id, since a recreated topic has none of the old configs. So `records` must list a topic
+ * before its configs.
  */
 function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataRecordDraft> {
   const topicIdByName = new Map<string, string>();

@@ -16,12 +16,12 @@ import {
 } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-/** With the ELR feature disabled, a snapshot does not keep ELRs. */
+/** Replaces the eligible leader replicas (ELR) of each partition while that feature is disabled. */
 const NO_ELR = { elr: [], lastKnownElr: [] };
 
 /**
- * Reads the image lazily, so it must not change during the iteration. Throws when the image has no
- * known metadata.version.
+ * Yields the records from which the image can be rebuilt. Reads the image lazily, so it must not
+ * change during the iteration. Throws when the image has no known metadata.version.
  */
 export function* generateImageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   const versions = getMetadataRecordVersions(image);

@@ -310,7 +310,10 @@ export class MetadataImage {
     changes.onPartitionChanged(topic, partition, previousPartition);
   }
 
-  /** An empty name means all topics. */
+  /**
+   * Empties the eligible leader replicas (ELR) of a topic's partitions. An empty name means all
+   * topics.
+   */
   #clearElr(topicName: string, changes: MetadataChanges): void {
     const namedTopic = this.#topicsByName.get(topicName);
     if (topicName !== '' && namedTopic === undefined) {

@@ -117,7 +117,8 @@ function electLeader(
     );
   }
 
-  // An unclean election can lose committed records, so it never replaces a leader.
+  // An unclean election can lose committed records, so it is held only for a partition without a
+  // leader.
   const hasAcceptableLeader = isUnclean
     ? partition.leader !== NO_LEADER
     : partition.leader === partition.replicas[0];
@@ -182,5 +183,5 @@ export function electUncleanLeaders(
   return { records, reply: { electedCount: records.length } };
 }
 
-/** Kafka's limit for elections that the controller starts by itself. */
+/** The most elections in one run of `balanceLeaders` or `electUncleanLeaders`, as in Kafka. */
 const MAX_AUTOMATIC_ELECTIONS = 1000;

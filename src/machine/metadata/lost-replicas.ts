@@ -38,16 +38,16 @@ export function isOutOfSyncAfterDirectoryLoss(
   brokerId: number,
 ): boolean {
   const { replicas, isr, leader, lastKnownElr } = partition;
-  // Being in the ISR proves nothing if the partition has neither a leader nor a `lastKnownElr`:
-  // without eligible leader replicas, the last leader stays in the ISR, whatever happens to its
-  // directory.
+  // Being in the ISR proves nothing if the partition has neither a leader nor a `lastKnownElr`.
+  // That happens if eligible leader replicas (ELR) are disabled: the last leader then stays in the
+  // ISR, whatever happens to its directory.
   const isInSync = isr.includes(brokerId) && (leader !== NO_LEADER || lastKnownElr.length > 0);
   return replicas.length > 1 && !isInSync && !hasOnlineDirectory(image, partition, brokerId);
 }
 
 /**
- * Whether the partition has several replicas, and none has kept its directory. Some directories may
- * only be offline.
+ * Whether the partition has several replicas, and none of them has an online directory. This
+ * includes directories that are only offline, and may come back.
  */
 export function hasLostAllDirectories(image: MetadataImage, partition: PartitionImage): boolean {
   return (
@@ -57,14 +57,15 @@ export function hasLostAllDirectories(image: MetadataImage, partition: Partition
 }
 
 /**
- * Whether the broker has reported that the log is gone, which it does not do for a directory that
- * is offline.
+ * Whether the broker has reported that the replica's log is gone. It does not report that for a
+ * directory that is only offline.
  */
 export const isDirectoryReportedLost = (partition: PartitionImage, brokerId: number): boolean =>
   directoryOf(partition, brokerId) === DIRECTORY_LOST;
 
 /**
- * Undefined if the partition has a leader, or if its last leader is unknown or no longer a replica.
+ * The last leader of a partition that has no leader now. Undefined if the partition has a leader,
+ * or if its last leader is unknown or no longer a replica.
  */
 export function findLastKnownLeader({
   leader,
@@ -106,9 +107,10 @@ export function mustCatchUpBeforeDirAssignment(
 }
 
 /**
- * Whether the replica's new directory must not be recorded yet, although no replica of the
- * partition has kept its directory. The last leader goes first, once all other replicas are
- * reported lost, because it has the best log if the directories have only changed their ids.
+ * Whether the replica's new directory must not be recorded yet, in the case that no replica of the
+ * partition has an online directory. The first to be recorded is the last leader's, and only once
+ * all other replicas are reported lost. The last leader has the most complete log if the
+ * directories still have their data and only their ids have changed.
  */
 export function mustAwaitOtherReplicaLossReports(
   image: MetadataImage,

@@ -9,7 +9,10 @@ export interface ConfigResource {
 }
 
 export type MetadataChange =
-  /** Includes the partitions and configs with which the topic was created. */
+  /**
+   * `topic` already has its partitions. They and the topic's initial configs cause no further
+   * changes.
+   */
   | { readonly kind: 'topicCreated'; readonly topic: TopicImage }
   | { readonly kind: 'topicDeleted'; readonly topic: TopicImage }
   | {
@@ -77,8 +80,8 @@ export class MetadataChanges {
   readonly #addedPartitionsByTopic = new Map<TopicImage, PartitionImage[]>();
   readonly #changedConfigNamesByResource = new Map<string, string[]>();
   /**
-   * Deleted topics whose earlier changes are still listed. One pass removes them all, since a batch
-   * may delete thousands.
+   * Deleted topics whose earlier changes are still in `#changes`. The getter `list` removes those
+   * changes in one pass, since a batch may delete thousands of topics.
    */
   readonly #deletedTopics = new Set<TopicImage>();
 

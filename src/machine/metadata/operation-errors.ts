@@ -4,8 +4,8 @@ import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 
 /**
- * The controller refuses an operation with more records, because its batch would be too large for
- * the log.
+ * The most records that one request may cause, in the operations that check this limit. A larger
+ * batch could be too large for the log.
  */
 export const MAX_RECORDS_PER_OPERATION = 10_000;
 

@@ -7,9 +7,9 @@ import { NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /**
- * `online`: keeps an eligible leader, or elects one from the ISR. `preferred`: elects the first
- * replica if it is eligible. `unclean`: elects any live replica if none is eligible, which can lose
- * records.
+ * How a leader is chosen. `online`: keeps the leader if it is eligible, or elects a replica from
+ * the ISR or else the ELR. `preferred`: does the same, but tries the first replica first.
+ * `unclean`: if no replica is eligible, elects any live one, which can lose records.
  */
 export type ElectionMode = 'online' | 'preferred' | 'unclean';
 
@@ -73,28 +73,29 @@ export function computePartitionChange(
 
     change.leader = leader;
     if (isUnclean) {
-      // The new leader's log counts from now on. Other replicas may have records that it lacks, so
-      // they must truncate and catch up before they are in sync.
+      // After an unclean election, the ISR is only the new leader. Other replicas may have records
+      // that it lacks, so they must truncate and catch up before they are in sync.
       change.isr = [leader];
       if (!oldPartition.recovering) change.leaderRecoveryState = RECOVERING;
     }
   }
 
   // When replicas are removed, the leader epoch must rise, so that brokers that use the old list of
-  // replicas notice the change.
+  // replicas notice the change. Setting `leader` in the record raises the epoch, even if the leader
+  // stays the same.
   const needsEpochBump =
     change.leader === NO_LEADER_CHANGE &&
     oldPartition.replicas.some((broker) => !target.replicas.includes(broker));
   if (needsEpochBump) change.leader = oldPartition.leader;
 
-  // So far, only an unclean election has set the ISR. After it, the logs of ELR members may differ
-  // from the leader's, so electing one would no longer be clean.
+  // At this point, `change.isr` is set only after an unclean election. That clears the ELR: the
+  // logs of its members may differ from the new leader's, so electing one would no longer be clean.
   const wasElectedUncleanly = change.isr !== undefined;
   if (wasElectedUncleanly || !rules.isElrEnabled) elr = [];
   if (!areBrokerListsEqual(elr, oldPartition.elr)) change.eligibleLeaderReplicas = elr;
 
-  // Without the ELR, the last member stays in the ISR. Nothing else would tell which replica has
-  // all committed records.
+  // If the ELR feature is disabled, do not record an empty ISR. Its last member stays, because
+  // nothing else would tell which replica has all committed records.
   const canRecordIsr = isr.length > 0 || rules.isElrEnabled;
   if (!wasElectedUncleanly && canRecordIsr && !areBrokerListsEqual(isr, oldPartition.isr)) {
     change.isr = isr;
@@ -153,9 +154,9 @@ function maybeCompleteReassignment(target: TargetPartitionState): TargetPartitio
 }
 
 /**
- * If the ISR is smaller than min.insync.replicas, a broker that leaves the ISR stays eligible,
- * unless it stopped uncleanly. The high watermark cannot advance then, so the broker keeps having
- * all committed records.
+ * Computes the eligible leader replicas (ELR). If the ISR is smaller than min.insync.replicas, a
+ * broker that leaves the ISR stays eligible, unless it stopped uncleanly. The high watermark cannot
+ * advance then, so the broker keeps having all committed records.
  */
 function computeElr(
   oldPartition: PartitionImage,

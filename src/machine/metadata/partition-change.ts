@@ -105,11 +105,14 @@ interface PartitionChangeRequest {
   readonly target?: Partial<TargetPartitionState>;
   /** If not set, the topic's configs decide whether the change may elect an unclean leader. */
   readonly election?: ElectionMode | undefined;
-  /** The log directory of one broker's replica. */
+  /** A new log directory for the replica on this broker. */
   readonly directory?: { readonly brokerId: number; readonly id: string };
 }
 
-/** Undefined if nothing changes. */
+/**
+ * Builds the record for a change of one partition, including the election that it causes. Undefined
+ * if nothing changes.
+ */
 export function buildPartitionChangeRecord(
   context: ControllerContext,
   topic: TopicImage,
@@ -203,9 +206,9 @@ function buildChangeRules(
 }
 
 /**
- * Tells whether a broker may lead the partition: the broker must be active, and its log directory
- * with the replica must be online. If no replica has such a directory, an unclean election may
- * choose one that is reported lost.
+ * Returns a function that tells whether a broker may lead the partition: the broker must be active,
+ * and its log directory with the replica must be online. If no replica has such a directory, a
+ * replica that is reported lost may stay the leader, or be chosen in an unclean election.
  */
 function createLeaderPredicate(
   { image }: ControllerContext,

@@ -53,7 +53,7 @@ const IP_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
   ['connection_creation_rate', { max: 2 ** 31 - 1, typeDescription: 'an INT', isInteger: true }],
 ]);
 
-/** Largest fraction that still counts as an integer. */
+/** A value of an integer quota is accepted if its fractional part is at most this. */
 const MAX_FRACTION = 1e-6;
 
 const TOO_MANY_RECORDS_ERROR: ApiError = {

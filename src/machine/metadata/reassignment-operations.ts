@@ -28,7 +28,8 @@ export function alterPartitionReassignments(
   context: ControllerContext,
 ): ControllerResult<ReassignmentReply> {
   const { allowReplicationFactorChange, topics } = request;
-  // Kafka's broker answers an empty request itself, with field values other than the controller's.
+  // Give an empty request the response of Kafka's broker, which answers it without asking the
+  // controller. Its field values differ from those of other responses.
   if (topics.length === 0) {
     const reply = {
       allowReplicationFactorChange: true,
@@ -104,7 +105,10 @@ function alterReassignment(
 const isReassignmentInProgress = ({ addingReplicas, removingReplicas }: PartitionImage): boolean =>
   addingReplicas.length > 0 || removingReplicas.length > 0;
 
-/** Cancels a reassignment: adding replicas are dropped, removing replicas stay. */
+/**
+ * Cancels a reassignment: drops the replicas that were being added, and keeps those that were being
+ * removed.
+ */
 function cancelReassignment(
   topic: TopicImage,
   partition: PartitionImage,

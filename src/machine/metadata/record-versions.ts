@@ -13,7 +13,10 @@ export interface RecordVersions {
   readonly partitionRecord: number;
   readonly partitionChangeRecord: number;
   readonly registerBrokerRecord: number;
-  /** Versions of requests between brokers, which are not negotiated. */
+  /**
+   * The versions of Fetch and ListOffsets between brokers. metadata.version determines them, and
+   * not ApiVersions.
+   */
   readonly fetchRequest: number;
   readonly listOffsetRequest: number;
 }

@@ -1,4 +1,7 @@
-/** Prepares the metadata of a stopped cluster for the one broker that starts again. */
+/**
+ * Prepares the metadata of a stopped cluster so that one of its brokers can start without the
+ * others.
+ */
 import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import { fenceBroker } from './broker-operations.ts';
 import { BrokerSessions } from './broker-sessions.ts';
@@ -12,14 +15,18 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 export interface RemainingBroker {
   readonly nodeId: number;
   /**
-   * Also false if the metadata lacks the broker's last start, or if no data directory was found.
+   * Whether the broker is known to have shut down cleanly. Also false if the metadata lacks the
+   * broker's last start, or if no data directory was found.
    */
   readonly hasStoppedCleanly: boolean;
 }
 
 type RandomChoices = Pick<ControllerContext, 'generateUuid' | 'randomIntBelow'>;
 
-/** Returns the partitions that the broker cannot lead with all their records. */
+/**
+ * Returns the partitions that the broker cannot lead. `missingNames`: it has no replica of them.
+ * `ineligibleNames`: its replica may lack committed records.
+ */
 export function findUnavailablePartitions(
   image: MetadataImage,
   broker: RemainingBroker,
@@ -44,7 +51,8 @@ function isEligibleLeader(
 ): boolean {
   if (hasStoppedCleanly && [...isr, ...elr].includes(nodeId)) return true;
 
-  // The last leader is elected even after a crash, unless another replica is a candidate.
+  // Otherwise, as after a crash, the broker is eligible only if no other replica is in the ISR, the
+  // ELR or the last known ELR.
   return [...isr, ...elr, ...lastKnownElr].every((id) => id === nodeId);
 }
 

@@ -33,7 +33,10 @@ export class MetadataReplay {
     return copy;
   }
 
-  /** Throws when the records of transactions are out of order. */
+  /**
+   * Applies the record, or holds it back until its transaction ends. Throws if the records that
+   * begin and end transactions do not match.
+   */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
     if (!this.inTransaction && !isTransactionMarker(record)) {
       return this.image.apply(record, changes);

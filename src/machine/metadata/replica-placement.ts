@@ -20,8 +20,8 @@ export function createReplicaPlacer(
   );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
 
-  // Brokers that exist only in an imitated cluster raise the allowed replication factor, but get no
-  // replicas.
+  // This cluster may imitate one that has more brokers. The missing ones count for the allowed
+  // replication factor, but get no replicas.
   const imitatedBrokerCount = context.brokerConfigs.imitatedBrokers?.count ?? 0;
   const profileOnlyBrokerCount = Math.max(0, imitatedBrokerCount - context.image.brokers.size);
 
@@ -66,7 +66,8 @@ function findPlacementProblem(
 }
 
 /**
- * Sentences to append to a message about missing brokers. Empty unless the settings show the cause.
+ * Returns sentences to append to an error about missing brokers, if the cluster has one broker and
+ * its settings show why no others have joined (`whyAlone`). Otherwise empty.
  */
 export function explainMissingBrokers({
   brokerConfigs: { whyAlone },
@@ -107,8 +108,9 @@ export function buildNewPartitionImage(
 }
 
 /**
- * The broker's only directory that accepts new partitions. If several directories accept them, the
- * broker itself chooses one.
+ * The directory id to record for a new replica: that of the broker's only directory that is not
+ * cordoned. With any other number of such directories, it is DIRECTORY_UNASSIGNED, and the broker
+ * itself chooses one.
  */
 export function chooseDefaultDirectory(brokerId: number, context: ControllerContext): string {
   if (getMetadataRecordVersions(context.image).partitionRecord < 1) return DIRECTORY_MIGRATING;

@@ -131,7 +131,7 @@ class BrokerRotation {
     shuffle(this.#brokerIds, randomIntBelow);
   }
 
-  /** Undefined once each broker has a replica of `partition`. */
+  /** The next broker for a replica of `partition`. Undefined once each broker has one. */
   next(partition: number): number | undefined {
     const { length } = this.#brokerIds;
     if (length === 0) return undefined;

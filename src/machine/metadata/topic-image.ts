@@ -7,10 +7,10 @@ import type { PartitionRecord } from '../../wire/generated/records/partition-rec
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 import { haveSamePartitionState } from '../../wire/metadata-sequence.ts';
 
-/** In a PartitionChangeRecord: leader and leader epoch stay. */
+/** The value of `leader` in a PartitionChangeRecord that keeps the leader and the leader epoch. */
 export const NO_LEADER_CHANGE = -2;
 
-/** In a PartitionChangeRecord: the leader recovery state stays. */
+/** The value of `leaderRecoveryState` in a PartitionChangeRecord that keeps the state. */
 const NO_RECOVERY_CHANGE = -1;
 
 export interface PartitionImage {
@@ -19,7 +19,10 @@ export interface PartitionImage {
   /** Ids of the log directories, one per replica in the same order. */
   readonly directories: readonly string[];
   readonly isr: readonly number[];
-  /** Eligible leader replicas (KIP-966). */
+  /**
+   * Eligible leader replicas: they have left the ISR, but still have all committed records
+   * (KIP-966).
+   */
   readonly elr: readonly number[];
   readonly lastKnownElr: readonly number[];
   readonly removingReplicas: readonly number[];
@@ -40,8 +43,9 @@ export interface TopicImage {
 }
 
 /**
- * Shares equal lists between partitions. Thousands of partitions have the same empty or one-element
- * lists. Longer lists are copied, because a list built entry by entry has spare capacity.
+ * Saves memory by sharing equal lists: thousands of partitions have the same empty or one-element
+ * lists. Longer lists are not shared but copied, which drops the spare capacity of an array that
+ * was built entry by entry.
  */
 class ListInterner<T> {
   readonly #emptyList: readonly T[] = [];

@@ -40,13 +40,15 @@ const MAX_PARTITIONS_PER_REQUEST = 10_000;
 export interface FileSystemNameRules {
   /** `Orders` and `orders` are the same directory, as on Windows and macOS. */
   readonly isCaseInsensitive: boolean;
-  /** `nul.x` is a device, not a directory, as on Windows. */
+  /** Names such as `nul.x` refer to a device and cannot be used for a directory, as on Windows. */
   readonly hasReservedDeviceNames: boolean;
 }
 
-/** Without name rules, every topic name is usable, and no two names share a directory. */
+/**
+ * The context for creating topics. Without `fileSystemNameRules`, no topic name is refused because
+ * of the file system.
+ */
 export type CreateTopicsContext = ControllerContext & {
-  /** The rules of the file systems for directory names. */
   readonly fileSystemNameRules?: FileSystemNameRules | undefined;
 };
 
@@ -69,8 +71,8 @@ interface CreateTopicsState {
 }
 
 /**
- * Results start with the topics that were validated, in request order. Duplicate and prohibited
- * names follow.
+ * Handles CreateTopics. The results are in request order, except that those for duplicate names and
+ * for the metadata topic come last.
  */
 export function* createTopics(
   request: Request<'createTopics'>,
@@ -135,7 +137,10 @@ export function* createTopics(
   return { records: request.validateOnly ? [] : records, reply: failAllIfMessageTooLong(results) };
 }
 
-/** An error message too long for the response makes the whole request fail. */
+/**
+ * If any error message is too long for a protocol string, replaces all results with
+ * UNKNOWN_SERVER_ERROR.
+ */
 function failAllIfMessageTooLong(results: TopicResult[]): TopicResult[] {
   if (results.every(({ errorMessage }) => fitsInProtocolString(errorMessage ?? null))) {
     return results;
@@ -196,7 +201,10 @@ function* createTopic(
   };
 }
 
-/** Topics with equal configs share one description, since a request may have a thousand of them. */
+/**
+ * Returns a function that describes a new topic's configs for the response. Topics with equal
+ * configs share one description, since a request may have a thousand topics.
+ */
 function createConfigDescriber(context: ControllerContext): ConfigDescriber {
   const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
   const descriptionByConfigs = new Map<string, ReturnType<ConfigDescriber>>();
@@ -245,8 +253,8 @@ function indexNamesByLowerCase({
 }
 
 /**
- * Rejects a topic whose directory cannot be created. Apache Kafka has no such check, and cannot go
- * on after creating such a topic.
+ * Rejects a topic whose partition directories cannot be created on this file system. Apache Kafka
+ * has no such check, and cannot go on after creating such a topic.
  */
 function validateNameForFileSystem(
   name: string,

@@ -50,7 +50,9 @@ export interface QuorumOptions {
   readonly staticVoters: readonly Voter[];
   readonly bootstrapServers: readonly Address[];
   readonly timeouts: QuorumTimeouts;
-  /** Returns a random integer from 0 to `bound` - 1. The only voter never calls it. */
+  /**
+   * Returns a random integer from 0 to `bound` - 1. A node that is the only voter does not need it.
+   */
   randomIntBelow(bound: number): number;
 }
 
@@ -61,9 +63,9 @@ export interface ElectionState {
   readonly leaderId: number;
   readonly votedFor: ReplicaKey | undefined;
   /**
-   * `currentVoters` in version 0 of the file; empty if a file has version 1. The host must store
-   * exactly these ids. While one voter may hold records that it committed alone in an earlier
-   * release (see `founder.ts`), they name only that voter.
+   * The ids for `currentVoters` in version 0 of the file; empty if a file has version 1. The host
+   * must store exactly these ids. Earlier Blumfeld versions let one voter commit records alone.
+   * While this node may lack such records, the list names only that voter (see `founder.ts`).
    */
   readonly voterIds: readonly number[];
 }
@@ -87,12 +89,15 @@ export interface QuorumLog {
   /** The epoch of the last batch, or of the snapshot if no batch follows it. 0 for an empty log. */
   readonly lastEpoch: number;
   /**
-   * All records before this offset survive a power failure. The host syncs whatever is appended
-   * without being asked, and also what it finds at startup: a follower does not fetch while this
-   * offset is below `endOffset`.
+   * All records before this offset survive a power failure. The machine never asks for a sync: the
+   * host must sync all appended records, and those that it finds at startup. A follower does not
+   * fetch while this offset is below `endOffset`.
    */
   readonly syncedOffset: number;
-  /** A number that identifies the oldest read of the log that still waits for the disk. */
+  /**
+   * A number that identifies the oldest read of the log that still waits for the disk. The machine
+   * uses it to notice a read that hangs.
+   */
   readonly oldestPendingRead?: number | undefined;
   /** The newest snapshot, but never the bootstrap checkpoint. */
   readonly snapshot: EndOffsetAndEpoch | undefined;
@@ -107,7 +112,7 @@ export interface QuorumLog {
    * the snapshot.
    */
   readonly leaderChangeVoterIds: readonly number[];
-  /** As `Log.endOffsetForEpoch`: the largest epoch up to `epoch`, and its end. */
+  /** The largest epoch in the log that is not above `epoch`, and the offset at which it ends. */
   endOffsetForEpoch(epoch: number): { readonly leaderEpoch: number; readonly endOffset: number };
 }
 
@@ -131,12 +136,15 @@ export type QuorumInput =
    * it.
    */
   | { readonly kind: 'written' }
-  /** Gets exactly one `reply`, in this step or a later one. */
+  /**
+   * A request from another node. It gets exactly one effect `reply`, in this step or a later one.
+   */
   | { readonly kind: 'request'; readonly requestId: number; readonly request: QuorumRequest }
   | { readonly kind: 'response'; readonly requestId: number; readonly response: QuorumResponse }
   /**
-   * No usable response: a failed connection, controller.quorum.request.timeout.ms, an unknown API
-   * or a top-level error.
+   * The request of a `send` effect got no usable response: the connection failed,
+   * controller.quorum.request.timeout.ms passed, the API is unknown, or the response has a
+   * top-level error.
    */
   | {
       readonly kind: 'failure';
@@ -144,9 +152,9 @@ export type QuorumInput =
       readonly isPreVoteUnsupported?: boolean;
     }
   /**
-   * A leader hands over to the other voters. With `isStopping` the node never campaigns again, and
-   * the host may close it as soon as its role is not `resigned`, which takes one response or
-   * failure from each voter.
+   * Makes a leader hand over to the other voters. With `isStopping` the node starts no more
+   * elections, and the host may close it as soon as its role is not `resigned`. That is the case
+   * once each other voter has answered EndQuorumEpoch, or the request has failed.
    */
   | { readonly kind: 'resign'; readonly isStopping: boolean };
 
@@ -172,8 +180,9 @@ export type QuorumEffect =
    */
   | { readonly kind: 'appendVoters'; readonly voters: readonly Voter[] }
   /**
-   * Pass exactly one `response` or `failure` with this id, in a later step. The leader may hold a
-   * Fetch, so Fetch and FetchSnapshot must not share a connection with the other requests.
+   * Send the request, and pass exactly one `response` or `failure` with this id, in a later step.
+   * The leader may delay its response to a Fetch, so Fetch and FetchSnapshot must not share a
+   * connection with the other requests.
    */
   | {
       readonly kind: 'send';
@@ -213,7 +222,10 @@ export type WriteEffect =
       readonly isLast: boolean;
     };
 
-/** An observer is a `follower` if it knows a leader, and else `unattached`. */
+/**
+ * A node's role (KIP-595, KIP-996). An observer, which does not vote, is a `follower` if it knows a
+ * leader, and else `unattached`.
+ */
 export type QuorumRole =
   | 'unattached'
   | 'prospective'

@@ -51,8 +51,9 @@ function describeReplica(
 }
 
 /**
- * The Voters record with which the leader of static voters raises kraft.version to 1. Undefined
- * until every other voter has reported its directory id and its support of that version.
+ * The voters for the Voters record that raises kraft.version from 0 to 1. Undefined unless this
+ * node is the leader, and every other voter has reported its directory id and its support of
+ * version 1.
  */
 export function buildVotersForKraftVersionUpgrade(quorum: Quorum): readonly Voter[] | undefined {
   const voters = votersOf(quorum).flatMap(({ id }) =>

@@ -78,9 +78,9 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
   }
   if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
 
-  // A candidate with an empty log suggests a new cluster, so this voter stops abstaining. A
-  // candidate with a log shows that the cluster exists, so an empty voter must not bootstrap a new
-  // one.
+  // A voter that started with an empty log abstains from elections for a while. A candidate with an
+  // empty log suggests a new cluster, so the voter stops abstaining. A candidate with records shows
+  // that the cluster exists, so an empty voter must not bootstrap a new one.
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     stopAbstainingFromElections(quorum);
@@ -88,7 +88,7 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
     recordVoterMayHaveLog(quorum, candidate.id);
   }
 
-  // A voter that started with an empty log abstains for a while. It may have lost its disk, and
+  // Refuse while abstaining. A voter that started with an empty log may have lost its disk, and
   // could help to elect a leader that lacks committed records.
   if (isAbstaining(quorum)) return { errorCode, isGranted: false };
   return {
@@ -110,12 +110,13 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
     quorum.role === 'prospective' && rivalVoter !== undefined
       ? findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, rivalVoter.endpoints))
       : undefined;
-  // If the requester's log is behind, send it this node's own pre-vote request without a backoff.
-  // It is up and has no leader, so it would now grant that request.
+  // If the requester's log is behind this node's, send it this node's own pre-vote request without
+  // a backoff. The requester is up and has no leader, so it would now grant that request.
   if (logComparison < 0 && channel !== undefined) channel.nextSendAllowedAtMs = quorum.nowMs;
 
   // If the pre-vote requests of two voters cross, both would become candidates and split the vote.
-  // So the voter with the lower id refuses, and goes first.
+  // So with equal logs, the voter with the lower id refuses the other's request, and becomes the
+  // candidate itself.
   const areRequestsConcurrent =
     channel?.inFlight !== undefined &&
     quorum.nowMs - channel.inFlight.sentAtMs < estimateRoundTripMs(quorum);
@@ -141,10 +142,12 @@ function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
   // After a restart, a voter of Apache Kafka asks for votes again in an election that it has lost,
   // although it has the winner's records.
   if (quorum.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
-  // With a second vote in one epoch, two candidates could each have a majority.
+  // Vote only once per epoch, or two candidates could each have a majority. A repeated request of
+  // the same candidate is granted again.
   if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
 
-  // A candidate whose log is behind may lack committed records, and would have them truncated.
+  // Refuse a candidate whose log is behind. It may lack committed records, and as leader would make
+  // the others truncate them.
   const isCandidateBehind = compareLogEnds(request.logEnd, getLogEndBeforePendingWrite(quorum)) < 0;
   if (isCandidateBehind || !canVoteForCandidate(quorum, request)) return false;
 
@@ -156,8 +159,9 @@ function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
 }
 
 /**
- * As prospective or candidate: moves on with a majority, and else asks the voters that have not
- * answered.
+ * The work of a prospective or a candidate in every step. With a majority of pre-votes, a
+ * prospective that is ready becomes a candidate. With a majority of votes, a candidate becomes the
+ * leader. Until then, asks the voters whose answer is missing.
  */
 export function pollElection(quorum: Quorum): void {
   const isReady =
@@ -200,9 +204,9 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
 }
 
 /**
- * Sends a pre-vote request to the leader, to find out whether it was elected. An elected leader
- * refuses the request and is not disturbed by it. A controller of an earlier release, which led
- * without an election, does not answer at all.
+ * Sends a pre-vote request to the leader, to find out whether it was elected, if the log does not
+ * show that. An elected leader refuses the request and is not disturbed by it. A controller of an
+ * earlier Blumfeld version, which led without an election, does not answer at all.
  */
 export function probeLeader(quorum: Quorum): void {
   const needsProofOfElection =

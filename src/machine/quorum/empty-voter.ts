@@ -1,8 +1,8 @@
 /**
  * The rules for a voter that starts with an empty log. It may have lost its disk, and with it
  * committed records and its votes. So it abstains: it leaves the election to the other voters for a
- * while. It also bootstraps no new cluster while another voter may have a log, which counts as an
- * objection. SPEC.md has the rules and their limits.
+ * while. It also bootstraps no new cluster while another voter may have a log; the code calls that
+ * an objection of that voter. SPEC.md has the rules and their limits.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
@@ -29,13 +29,14 @@ export function stopAbstainingFromElections(quorum: Quorum): void {
   quorum.abstainsUntilMs = -Infinity;
 }
 
-/** Whether this voter has given its vote because the abstention has run out. */
+/**
+ * Whether this voter, which started with an empty log, has voted after its abstention has run out,
+ * and still has not caught up with a leader.
+ */
 export const hasVotedWithEmptyLog = (quorum: Quorum): boolean =>
   quorum.abstainsUntilMs > -Infinity && !isAbstaining(quorum) && quorum.votedFor !== undefined;
 
-/**
- * A node that starts waits this long for a voter that neither answers nor refuses the connection.
- */
+/** How long a starting node waits for a voter that neither answers nor refuses the connection. */
 export const getVoterResponseTimeoutMs = ({
   electionTimeoutMs,
 }: {
@@ -43,8 +44,9 @@ export const getVoterResponseTimeoutMs = ({
 }): number => Math.ceil(electionTimeoutMs / 2);
 
 /**
- * Makes an empty voter wait for `voterId` without a time limit. Called when that voter has shown a
- * log, or has refused a pre-vote, as every voter with a log does for an empty candidate.
+ * Makes this node, if its log is empty, wait without a time limit for the pre-vote of `voterId`
+ * before it bootstraps a cluster. Called when that voter has asked for a vote with records in its
+ * log, or has refused a vote, as every voter with records does for an empty candidate.
  */
 export function recordVoterMayHaveLog(quorum: Quorum, voterId: number): void {
   if (listOtherVoters(quorum).some(({ id }) => id === voterId)) {
@@ -53,8 +55,8 @@ export function recordVoterMayHaveLog(quorum: Quorum, voterId: number): void {
 }
 
 /**
- * Stops waiting for an unreachable voter, if a majority has granted its pre-votes. Before that, the
- * failure is forgotten: the voter may start in the meantime, so it is asked again.
+ * Stops waiting for an unreachable voter, if a majority has granted this node's pre-vote. Without a
+ * majority, the failure is forgotten: the voter may start in the meantime, so it is asked again.
  */
 export function recordVoterUnreachable(
   quorum: Quorum,
@@ -66,8 +68,9 @@ export function recordVoterUnreachable(
 }
 
 /**
- * Called for an empty voter with a majority of pre-votes. Returns whether one of the remaining
- * voters may have a log.
+ * Called for an empty voter with a majority of pre-votes. Returns whether it must still wait,
+ * because a voter that has not granted its pre-vote may have a log. If so, schedules a wake-up for
+ * the end of that wait.
  */
 export function deferElectionIfVoterMayHaveLog(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;

@@ -41,7 +41,10 @@ const MAX_FETCH_WAIT_MS = 500;
 const getLeaderAddress = (quorum: Quorum): Address | undefined =>
   quorum.leaderAddress ?? selectListenerAddress(quorum, getCurrentLeader(quorum).endpoints);
 
-/** The work of every step, unless the node is a candidate, a leader or resigned. */
+/**
+ * Sends the next Fetch: to the leader, or to all known nodes if there is no live leader. Runs in
+ * every step, unless the node is a candidate, a leader or resigned.
+ */
 export function pollFollower(quorum: Quorum): void {
   // Fetch only when the log is synced, because the leader takes the fetch offset as a promise that
   // everything before it is on disk.
@@ -109,8 +112,9 @@ function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
 }
 
 /**
- * Backs off. If the fetch went to the leader, also brings the next election forward: a leader that
- * has died usually closes its connections, so a voter need not wait for the whole fetch timeout.
+ * Delays the next fetch on this channel. If the fetch went to the leader, also brings the next
+ * election forward: a leader that has died usually closes its connections, so a voter need not wait
+ * for the whole fetch timeout.
  */
 export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): void {
   backOff(quorum, channel);
@@ -143,8 +147,8 @@ export function handleFetchResponse(
   const isFromLeader =
     leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
-    // The channel is gone if this response has just named a new leader. Such an error does not
-    // count as a failed fetch from that leader.
+    // If this response has named a new leader, the channel has already been removed. The error then
+    // does not count as a failed fetch from that leader.
     if (quorum.requestChannels.includes(channel)) handleFetchFailure(quorum, channel);
     return;
   }
@@ -192,8 +196,9 @@ function computeTruncationOffset(quorum: Quorum, divergingEpoch: EndOffsetAndEpo
       ? divergingEpoch.endOffset
       : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
 
-  // `offset` may be the end of the log, so that no record can be removed. The snapshot itself then
-  // has an epoch that the leader's log lacks, so the check also covers the last offset of the log.
+  // Fail if a committed record would be removed. If `offset` is the end of the log, no record can
+  // be removed, and it is this node's snapshot that has an epoch which the leader lacks. Checking
+  // the log's last offset makes that case fail, too.
   assertCommittedRecordsKept(quorum, Math.min(offset, quorum.log.endOffset - 1));
   return offset;
 }
@@ -223,7 +228,10 @@ function applySnapshotChunk(
   );
 }
 
-/** The leader has deleted the snapshot. The next Fetch returns a newer one. */
+/**
+ * Called if the leader cannot serve the snapshot, for example because it has deleted it. The next
+ * Fetch names the leader's current one.
+ */
 function abortSnapshotDownload(quorum: Quorum, channel: RequestChannel): void {
   quorum.snapshotDownload = undefined;
   quorum.requestChannels = quorum.requestChannels.filter(
@@ -243,7 +251,8 @@ export function handleFollowerWriteDone(quorum: Quorum): void {
 }
 
 function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): void {
-  // The leader may have committed records that this node has not fetched yet.
+  // Limit the leader's high watermark to this log's end: the leader may have committed records that
+  // this node has not fetched yet.
   const localCommittedOffset = Math.min(highWatermark, quorum.log.endOffset);
   quorum.highWatermark = Math.max(quorum.highWatermark, localCommittedOffset);
 

@@ -1,8 +1,8 @@
 /**
- * The rule for data of earlier releases, in which the first listed voter committed records alone.
- * That voter is called the legacy leader, or founder. Until a node knows that none of its records
- * can be lost, the node helps to elect only a leader that has them. SPEC.md has the rule and its
- * limits.
+ * Protects the metadata of clusters from earlier Blumfeld versions, in which the first listed voter
+ * led without an election and committed records alone. That voter is called the legacy leader, or
+ * founder. Until a node knows that none of those records can be lost, it helps to elect only a
+ * leader that has them. SPEC.md has the rule and its limits.
  */
 import type { VoteRequest } from './messages.ts';
 import type { Quorum } from './quorum.ts';
@@ -14,7 +14,7 @@ export const canBecomeCandidate = (quorum: Quorum): boolean =>
 
 /**
  * Whether this node may vote for the candidate. While there is a legacy leader, other candidates
- * are refused, with the exception below.
+ * are refused, unless this node's log is empty and theirs is not.
  */
 export function canVoteForCandidate(quorum: Quorum, { candidate, logEnd }: VoteRequest): boolean {
   if (quorum.legacyLeaderId < 0 || quorum.legacyLeaderId === candidate.id) return true;
@@ -25,8 +25,8 @@ export function canVoteForCandidate(quorum: Quorum, { candidate, logEnd }: VoteR
 }
 
 /**
- * Ends the rule if `voterId` is the legacy leader. Called when that voter has shown that it holds
- * no records that it committed alone: its log is empty, or it has granted a vote.
+ * Forgets the legacy leader if it is the other voter `voterId`. Called when that voter has shown
+ * that it holds no records that it committed alone: its log is empty, or it has granted a vote.
  */
 export function clearLegacyLeaderIfMatches(quorum: Quorum, voterId: number): void {
   if (voterId === quorum.legacyLeaderId && voterId !== quorum.options.self.id) {
@@ -35,8 +35,9 @@ export function clearLegacyLeaderIfMatches(quorum: Quorum, voterId: number): voi
 }
 
 /**
- * Ends the rule once the log has a record of an elected leader, since such a record comes after all
- * records of the legacy leader. Called when a follower's log has changed.
+ * Forgets the legacy leader once the log has a record of an elected leader, since such a record
+ * comes after all records of the legacy leader. Called whenever a follower updates its high
+ * watermark.
  */
 export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
   if (quorum.legacyLeaderId < 0) return;
@@ -50,8 +51,9 @@ export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
 }
 
 /**
- * Whether the log cannot show that the current leader was elected, because its LeaderChange record
- * is hidden in a snapshot. The leader then has to show it by any message about an election.
+ * Whether the log cannot show that the current leader was elected, because a snapshot has replaced
+ * its LeaderChange record. The leader then has to prove it by sending BeginQuorumEpoch or answering
+ * a Vote request.
  */
 export const lacksLeaderChangeRecord = ({ legacyLeaderId, log, epoch }: Quorum): boolean =>
   legacyLeaderId >= 0 && log.lastEpoch === epoch && log.leaderChangeVoterIds.length === 0;

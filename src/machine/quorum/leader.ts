@@ -43,11 +43,14 @@ import {
   startLeaderDiscovery,
 } from './roles.ts';
 
-/** A voter gets BeginQuorumEpoch whenever it has been silent for this time. */
+/** The leader sends BeginQuorumEpoch again to a voter that has not fetched for this time. */
 export const getBeginEpochIntervalMs = (quorum: Quorum): number =>
   Math.max(1, quorum.options.timeouts.fetchTimeoutMs / 2);
 
-/** Returns undefined if the fetch has to wait for new data. */
+/**
+ * Notes how far the replica has fetched, and returns the response. Returns undefined if the fetch
+ * has to wait for new data; it is then answered in a later step.
+ */
 export function handleFetchRequest(
   quorum: Quorum,
   requestId: number,
@@ -97,7 +100,9 @@ const buildFetchResponse = (quorum: Quorum, { logEnd }: FetchRequest): QuorumRes
 });
 
 /**
- * Returns undefined if the follower's log is a prefix of this log, and can be continued from it.
+ * Tells a follower whose log ends here what it must do first: truncate to `divergingEpoch`, or
+ * fetch `snapshot`. Returns undefined if its log is a prefix of this log, and can be continued from
+ * it.
  */
 function findLogDivergence(
   { log }: Quorum,
@@ -118,7 +123,10 @@ function findLogDivergence(
   return { divergingEpoch: { epoch: epochEnd.leaderEpoch, endOffset: epochEnd.endOffset } };
 }
 
-/** Returns undefined for a client that is no replica. */
+/**
+ * Notes a request from a replica, and returns the replica's progress. Returns undefined if the
+ * request has no replica id, or this node's own.
+ */
 function recordReplicaContact(
   quorum: Quorum,
   leadership: LeaderState,
@@ -132,7 +140,8 @@ function recordReplicaContact(
   );
   if (existingReplica !== undefined) {
     // A replica that asks for the same data again is not receiving the responses, so its fetch does
-    // not count as contact. Otherwise it could keep a leader that cannot commit from resigning.
+    // not count as contact. Otherwise the leader would believe in a majority, and not resign
+    // although it cannot commit.
     const isFollowing =
       requestedOffset !== existingReplica.lastRequestedOffset ||
       requestedOffset === quorum.log.endOffset;
@@ -188,7 +197,8 @@ export function handleFetchSnapshotRequest(
 ): QuorumResponseBody {
   const errorCode = validateLeaderEpoch(quorum, epoch);
   if (errorCode === ErrorCode.NONE && quorum.leadership !== undefined) {
-    // A negative number, so that a position in the snapshot never equals an offset in the log.
+    // Pass the position as a negative number, so that it never equals the offset of the replica's
+    // previous Fetch, which would look like a repeated request.
     recordReplicaContact(quorum, quorum.leadership, replica, -1 - position);
   }
   return { errorCode };
@@ -224,8 +234,8 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
   const isReachable = voter.endpoints.some(({ name }) => name === quorum.options.listenerName);
   if (!hasKey || !hasVersion || !isReachable) return ErrorCode.INVALID_REQUEST;
 
-  // The voter set changes one record at a time, and only after the leader has committed a record of
-  // its epoch.
+  // The voter set changes one record at a time. Refuse until the last Voters record, and a record
+  // of this leader's epoch, are committed.
   if (getLeaderHighWatermark(quorum) <= (loggedVoters?.offset ?? -1)) {
     return ErrorCode.REQUEST_TIMED_OUT;
   }
@@ -235,7 +245,10 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
     : ErrorCode.VOTER_NOT_FOUND;
 }
 
-/** The leader's work in every step. */
+/**
+ * The leader's work in every step: resigns if it cannot commit, answers delayed fetches, and sends
+ * BeginQuorumEpoch to silent voters.
+ */
 export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
   // A leader that is cut off from the majority cannot commit, and may have been replaced. Unless it
   // resigns, the nodes that still reach it go on following it.
@@ -292,7 +305,8 @@ export function resign(quorum: Quorum): void {
     findReplicaProgress(leadership, voter)?.endOffset ?? -1;
   const getLastContactMs = (voter: ReplicaKey): number =>
     findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs;
-  // The longest log goes first, since voters refuse a candidate that is behind them.
+  // Rank the successors by the length of their logs, since voters refuse a candidate whose log is
+  // behind their own.
   quorum.successors = listOtherVoters(quorum).toSorted(
     (a, b) => getEndOffset(b) - getEndOffset(a) || getLastContactMs(b) - getLastContactMs(a),
   );
@@ -301,7 +315,10 @@ export function resign(quorum: Quorum): void {
   transitionToRole(quorum, 'resigned', pickElectionTimeoutMs(quorum));
 }
 
-/** A resigned leader's work in every step. */
+/**
+ * A resigned leader's work in every step: sends EndQuorumEpoch to the voters that have not
+ * acknowledged it.
+ */
 export function pollResigned(quorum: Quorum): void {
   const leader = {
     id: quorum.leaderId,

@@ -37,15 +37,15 @@ export interface Leader {
   readonly id: number;
   readonly epoch: number;
   /**
-   * May be empty. A response on the wire has only one endpoint, which gets the name in
-   * `QuorumOptions.listenerName`.
+   * Where the leader can be reached; may be empty. A response on the wire has only one host and
+   * port. The host gives that endpoint the name of the controller listener.
    */
   readonly endpoints: readonly Endpoint[];
 }
 
 export interface VoteRequest {
   readonly kind: 'vote';
-  /** A pre-vote has the sender's current epoch, not the next one. */
+  /** The epoch of the election. A pre-vote has the sender's current epoch, not the next one. */
   readonly epoch: number;
   readonly candidate: ReplicaKey;
   readonly voter: ReplicaKey;
@@ -74,11 +74,11 @@ export interface FetchRequest {
   readonly kind: 'fetch';
   readonly epoch: number;
   readonly replica: ReplicaKey;
-  /** `lastFetchedEpoch` and `fetchOffset`. */
+  /** The end of the sender's log: `lastFetchedEpoch` and `fetchOffset` on the wire. */
   readonly logEnd: EndOffsetAndEpoch;
   /**
-   * The high watermark that the sender knows; -1 if it knows none. A Fetch before version 18 lacks
-   * the field, and gets a number above all offsets.
+   * The high watermark that the sender knows; -1 if it knows none. For a Fetch before version 18,
+   * which lacks the field, it is a number above all offsets.
    */
   readonly highWatermark: number;
   readonly maxWaitMs: number;
@@ -113,21 +113,31 @@ export interface QuorumResponse {
   readonly leader: Leader;
   /** Only for Vote. */
   readonly isGranted?: boolean;
-  /** Fetch. -1 until the leader has committed a record of its epoch. */
+  /**
+   * Only for Fetch: the leader's high watermark. -1 until the leader has committed a record of its
+   * epoch.
+   */
   readonly highWatermark?: number;
-  /** Fetch: the follower has to truncate its log. */
+  /**
+   * Only for Fetch: the last epoch that both logs may share, and its end in the leader's log. The
+   * follower has to truncate its log to that point.
+   */
   readonly divergingEpoch?: EndOffsetAndEpoch;
-  /** Fetch: the follower has to fetch this snapshot. */
+  /**
+   * Only for Fetch: the follower has to fetch this snapshot, because the leader's log cannot
+   * continue its own.
+   */
   readonly snapshot?: EndOffsetAndEpoch;
   /**
-   * Only for Fetch. If this node replies and sets it, the host adds the records from the fetch
-   * offset on, committed or not, unless the epoch has changed by the time it has read them. In a
-   * response from another node, the host sets it if there are records.
+   * Only for Fetch: whether the response carries records. If the machine sets it in a reply, the
+   * host adds the records from the fetch offset on, committed or not, unless the epoch has changed
+   * by the time it has read them. In a response from another node, the host sets it.
    */
   readonly hasRecords?: boolean;
   /**
-   * Only for FetchSnapshot: the host sets it in a response from another node. If this node replies
-   * without an error, the host reads the file, and may itself answer with SNAPSHOT_NOT_FOUND or
+   * Only for FetchSnapshot: the position and size of the received part, and the size of the whole
+   * snapshot. The host sets it in a response from another node. The machine's own replies lack it:
+   * the host reads the file, and may itself answer with SNAPSHOT_NOT_FOUND or
    * POSITION_OUT_OF_RANGE.
    */
   readonly snapshotChunk?: {

@@ -26,7 +26,10 @@ import type {
 /** What the leader knows about a replica that has fetched in its epoch. */
 export interface ReplicaProgress extends ReplicaKey {
   endOffset: number;
-  /** Monotonic time of the last request that showed that the replica follows. */
+  /**
+   * Monotonic time of the replica's last Fetch or FetchSnapshot. A request that only repeats the
+   * previous one, although the leader has more data, does not count.
+   */
   lastContactMs: number;
   /**
    * The offset in the replica's last Fetch. After a FetchSnapshot it is `-1 - position`, which is
@@ -52,7 +55,10 @@ export interface LeaderState {
   readonly startedAtMs: number;
   replicas: ReplicaProgress[];
   delayedFetches: DelayedQuorumFetch[];
-  /** What static voters have reported with UpdateRaftVoter. */
+  /**
+   * The directory ids, endpoints and versions that the voters of a static quorum have reported with
+   * UpdateRaftVoter. They are needed to raise kraft.version to 1.
+   */
   readonly reportedVotersById: Map<number, Voter>;
 }
 
@@ -68,8 +74,8 @@ export interface RequestChannel {
 }
 
 /**
- * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and
- * `isDiskStalled`, and changes nothing.
+ * The state of the quorum machine. Its host, the code that runs the machine, reads fields such as
+ * `role`, `epoch`, `highWatermark` and `wakeAtMs`, and changes none.
  */
 export interface Quorum {
   readonly options: QuorumOptions;
@@ -88,8 +94,8 @@ export interface Quorum {
   leaderEndpoints: readonly Endpoint[];
   votedFor: ReplicaKey | undefined;
   /**
-   * The voter that may have committed records alone in an earlier release, which this node may lack
-   * (see `founder.ts`). -1 once that is ruled out.
+   * The voter that led without an election in an earlier Blumfeld version, and so may have
+   * committed records that this node lacks (see `founder.ts`). -1 once that is ruled out.
    */
   legacyLeaderId: number;
   /**
@@ -110,35 +116,51 @@ export interface Quorum {
   pendingStateWrite: 'nothing' | 'background' | 'blocksMessages';
   quorumStateWriteInFlight: 'nothing' | 'background' | 'blocksMessages';
   stateWriteStartedAtMs: number;
-  /** Since when the log has waited for the disk at this synced offset. */
+  /**
+   * Set while the log has unsynced records: since when `syncedOffset` has not advanced. Used to
+   * detect a stalled disk.
+   */
   pendingSync: { readonly startedAtMs: number; readonly syncedOffset: number } | undefined;
-  /** Since when this read has been the oldest one that waits for the disk. */
+  /**
+   * The oldest read of the log that waits for the disk, and since when it has been the oldest. Used
+   * to detect a stalled disk.
+   */
   pendingRead: { readonly startedAtMs: number; readonly read: number } | undefined;
   /** A sync or a read has taken so long that the other voters should go on without this node. */
   isDiskStalled: boolean;
 
   nowMs: number;
-  /** When the role times out. */
+  /**
+   * When the current role times out, so that the node looks for a leader or starts a new election.
+   */
   deadlineMs: number;
   isStopping: boolean;
   requestChannels: RequestChannel[];
   lastRequestId: number;
-  /** The voters that have answered the requests of this role, and whether they agreed. */
+  /**
+   * The voters whose answers count in the current role, and whether they agreed: to a vote or
+   * pre-vote, to EndQuorumEpoch or, for a follower, to UpdateRaftVoter. Cleared when the role
+   * changes.
+   */
   readonly hasAgreedByVoterId: Map<number, boolean>;
   /** The voters that a resigned leader asks to take over, the best one first. */
   successors: readonly ReplicaKey[];
   /** Elections that this node has started since it last knew a leader. */
   electionAttempts: number;
-  /** `notYetContacted`: this node has only been told about the leader. */
+  /**
+   * This node's contact with the leader. `notYetContacted`: another node has only named the leader.
+   * `alive`: the leader has answered or announced itself. `lost`: it has failed to answer, or has
+   * resigned.
+   */
   leaderContact: 'notYetContacted' | 'alive' | 'lost';
   lastContactMs: number;
   /** The address at which the leader of this epoch has answered. */
   leaderAddress: Address | undefined;
   /**
    * The last epoch whose leader has proved that it was elected, by sending BeginQuorumEpoch or
-   * answering a Vote request; -1 if none has. A controller of an earlier release led without an
-   * election and does neither. Used to clear `legacyLeaderId` if a snapshot hides the LeaderChange
-   * record (see `founder.ts`).
+   * answering a Vote request; -1 if none has. A controller of an earlier Blumfeld version led
+   * without an election and does neither. Used to clear `legacyLeaderId` if a snapshot has replaced
+   * the LeaderChange record.
    */
   lastEpochWithElectedLeader: number;
   /**
@@ -210,9 +232,9 @@ function findLegacyLeaderId(
 
   const recordedId = loggedIds[0] ?? storedIds[0];
   const id = recordedId ?? staticVoters[0]?.id ?? -1;
-  // This node is the legacy leader only if it has records, and its log or `quorum-state` shows that
-  // it has led alone. A first voter that has merely lost `quorum-state` must still follow other
-  // leaders.
+  // This node counts itself as the legacy leader only if it has records, and its log or
+  // `quorum-state` shows that it has led alone. A node that is merely listed first, and has lost
+  // its `quorum-state`, must still follow other leaders.
   const hasNoLegacyRecords = id === self.id && (recordedId === undefined || log.endOffset === 0);
   return hasNoLegacyRecords ? -1 : id;
 }
@@ -232,7 +254,10 @@ export const isVoter = (quorum: Quorum): boolean =>
 export const isOnlyVoter = (quorum: Quorum): boolean =>
   votersOf(quorum).length === 1 && isVoter(quorum);
 
-/** The leader that this node names to others. A former leader does not name itself. */
+/**
+ * The leader that this node names in its messages; the id is -1 if it knows none. A former leader
+ * does not name itself.
+ */
 export function getCurrentLeader(quorum: Quorum): Leader {
   const { leaderId: id, epoch } = quorum;
   const announcedEndpoints =
@@ -248,8 +273,8 @@ export function getCurrentLeader(quorum: Quorum): Leader {
 }
 
 /**
- * The step of a node for which `isOnlyVoter` holds. The host may change to `stepQuorum` at any
- * time.
+ * Handles one input of a node that is the only voter, without messages or timers. The host may
+ * switch to the general `stepQuorum` at any time.
  */
 export function stepAsOnlyVoter(quorum: Quorum, input: LocalQuorumInput): readonly QuorumEffect[] {
   if (input.kind === 'start') {
@@ -372,8 +397,8 @@ export function advanceHighWatermark(quorum: Quorum): void {
 }
 
 /**
- * The high watermark that the leader tells others: -1 until it is sure that no earlier leader has
- * told a higher one.
+ * The high watermark that the leader reports to other nodes. It is -1 until a record of this epoch
+ * is committed, because an earlier leader may have reported a higher one.
  */
 export const getLeaderHighWatermark = (quorum: Quorum): number =>
   quorum.leadership !== undefined && quorum.highWatermark > quorum.leadership.startOffset
@@ -381,8 +406,8 @@ export const getLeaderHighWatermark = (quorum: Quorum): number =>
     : -1;
 
 /**
- * Ends a step: stores the election state if it has changed, and releases the messages that no
- * longer wait for it.
+ * Ends a step, and returns its effects. Adds a `store` if the election state has changed and no
+ * write is in progress, and releases the messages that no longer wait for one.
  */
 export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   const { effects } = quorum;

@@ -7,7 +7,7 @@ import type { Address } from './contract.ts';
 import type { Endpoint, QuorumRequest, QuorumResponse, Voter } from './messages.ts';
 import { getCurrentLeader, type RequestChannel, type Quorum, votersOf } from './quorum.ts';
 
-/** The pause grows to this multiple of controller.quorum.retry.backoff.ms. */
+/** The pause after failures grows up to this multiple of controller.quorum.retry.backoff.ms. */
 const MAX_BACKOFF_FACTOR = 5;
 
 export const isSameAddress = (a: Address, b: Address | undefined): boolean =>
@@ -36,8 +36,8 @@ export function scheduleWakeUp(quorum: Quorum, wakeTimeMs: number): void {
 }
 
 /**
- * Sends nothing while the channel is busy or backs off. Callers repeat their request in every step
- * for as long as they need it.
+ * Sends the request, unless one of its kind to this address is in flight, or the pause after a
+ * failure has not ended. Callers repeat their request in every step for as long as they need it.
  */
 export function maybeSendRequest(
   quorum: Quorum,

@@ -1,4 +1,7 @@
-/** Changes of the role, and their timeouts. */
+/**
+ * Changes of a node's role in the metadata quorum, such as follower or candidate, and the timeouts
+ * of these roles.
+ */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { QuorumRole } from './contract.ts';
@@ -14,7 +17,10 @@ export class QuorumFailure extends Error {}
 
 export const canStartElection = (quorum: Quorum): boolean => !quorum.isStopping && isVoter(quorum);
 
-/** A write in progress may show any state of the log, so elections use the state before it. */
+/**
+ * The end of the log. While a follower's write is in progress, the log may be half changed, so this
+ * returns the end from before that write.
+ */
 export const getLogEndBeforePendingWrite = ({ pendingWrite, log }: Quorum): EndOffsetAndEpoch =>
   pendingWrite?.logEnd ?? { epoch: log.lastEpoch, endOffset: log.endOffset };
 
@@ -23,7 +29,7 @@ export const isLogSynced = ({ pendingWrite, log }: Quorum): boolean =>
 
 /**
  * A leader resigns if it could not commit for this time: because no majority has fetched, or
- * because its own sync hangs.
+ * because a sync or a read of its own disk hangs.
  */
 export const getCheckQuorumTimeoutMs = (quorum: Quorum): number =>
   1.5 * quorum.options.timeouts.fetchTimeoutMs;
@@ -40,7 +46,8 @@ export const pickElectionTimeoutMs = (quorum: Quorum): number =>
   addJitter(quorum, Math.max(1, quorum.options.timeouts.electionTimeoutMs));
 
 /**
- * The pause after an election that this node cannot win. It doubles with each of its own attempts.
+ * A random pause before the next attempt at an election. It doubles with each of this node's
+ * attempts, up to `electionBackoffMaxMs`.
  */
 export function pickElectionBackoffMs(quorum: Quorum): number {
   const maxBackoffMs = computeBackoffMs(
@@ -75,8 +82,8 @@ export function validateLeaderEpoch(quorum: Quorum, epoch: number): ErrorCode {
 }
 
 /**
- * The node has no live leader: a voter asks for pre-votes, and every node looks for the leader with
- * Fetch.
+ * Called when the node has no live leader. A voter then asks for pre-votes, unless it is stopping,
+ * and every node looks for the leader with Fetch.
  */
 export function startLeaderDiscovery(quorum: Quorum): void {
   quorum.leaderContact = 'lost';
@@ -88,7 +95,10 @@ export function startLeaderDiscovery(quorum: Quorum): void {
   }
 }
 
-/** Adopts the epoch and the leader that a request or a response names, unless the epoch is over. */
+/**
+ * Adopts the epoch and the leader that a request or a response names, unless that epoch is lower
+ * than this node's.
+ */
 export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Leader): void {
   if (epoch < quorum.epoch) return;
   const isNewEpoch = epoch > quorum.epoch;

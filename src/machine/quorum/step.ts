@@ -113,7 +113,6 @@ function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
       abstainIfLogIsEmpty(quorum);
       return startLeaderDiscovery(quorum);
     case 'stored':
-      // The `quorum-state` file has been written.
       quorum.quorumStateWriteInFlight = 'nothing';
       return;
     case 'logChanged':
@@ -158,7 +157,10 @@ function handleRequest(
   }
 }
 
-/** Ignores the outcome of a request whose channel is gone, as after a change of the epoch. */
+/**
+ * Handles the response to one of this node's requests, or its failure. Ignores it if the request's
+ * channel is gone, as after a change of the epoch.
+ */
 function completeInFlightRequest(
   quorum: Quorum,
   input: Extract<QuorumInput, { kind: 'response' | 'failure' }>,
@@ -180,7 +182,8 @@ function completeInFlightRequest(
   if (request.kind === 'vote' && input.isPreVoteUnsupported === true) {
     assumePreVoteGranted(quorum, request);
   } else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) {
-    // A node that stops does not wait for a voter that is down.
+    // Count the failure as an acknowledgement, so that a stopping node does not wait for a voter
+    // that is down.
     markResignationAcknowledged(quorum, channel);
   } else if (quorum.role === 'follower') {
     channel.nextSendAllowedAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
@@ -230,7 +233,10 @@ function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): v
 
 const isCampaigning = ({ role }: Quorum): boolean => role === 'prospective' || role === 'candidate';
 
-/** Each of these calls may change the role, and the later ones then act for the new role. */
+/**
+ * Does the work of the current role. Each call below may change the role, and the later ones then
+ * act for the new role.
+ */
 function pollCurrentRole(quorum: Quorum): void {
   if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) {
     startLeaderDiscovery(quorum);

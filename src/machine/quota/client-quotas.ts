@@ -9,7 +9,10 @@ import { type QuotaClient, QuotaLimits } from './quota-limits.ts';
 import { RateQuota } from './rate-quota.ts';
 import type { QuotaWindows } from './windowed-rate.ts';
 
-/** 100% is one full second of request time per second. */
+/**
+ * Converts milliseconds of request time to the unit of `request_percentage`, in which 1000 ms per
+ * second are 100.
+ */
 const PERCENT_PER_MS = 0.1;
 
 export interface ClientQuotasOptions {
@@ -81,7 +84,10 @@ export class RequestQuotaUsage {
     this.#isTimeCharged = true;
   }
 
-  /** Charges the request's time, once, and returns the client's throttle time. */
+  /**
+   * Charges the request's time, and returns the client's throttle time. Later calls charge nothing
+   * and return 0.
+   */
   chargeRequestTime(): number {
     if (this.#isTimeCharged) return 0;
     this.#isTimeCharged = true;
@@ -111,8 +117,8 @@ export class RequestQuotaUsage {
   }
 
   /**
-   * Charges the request's time and the response's bytes, and returns the throttle time. A throttled
-   * client does not get the response, so its bytes are not charged.
+   * Charges the request's time and the response's bytes, and returns the throttle time. If that is
+   * above 0, the client does not get the records, so the bytes are taken back.
    */
   chargeFetchedBytes(bytes: number): number {
     const requestThrottleTimeMs = this.chargeRequestTime();
@@ -130,7 +136,10 @@ export class RequestQuotaUsage {
     return Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
   }
 
-  /** A strict quota refuses changes while it is exceeded. Any other only throttles the client. */
+  /**
+   * Creates this request's quota for creating and deleting partitions. A strict quota refuses
+   * changes while it is exceeded. Any other only throttles the client.
+   */
   createMutationQuota({ isStrict }: { readonly isStrict: boolean }): RequestMutationQuota {
     return this.#quotas.mutation.createRequestQuota(this.#client, { isStrict, now: this.#now });
   }

@@ -1,8 +1,9 @@
 /**
  * The controller mutation quota: limits the partitions created and deleted per second (KIP-599).
  *
- * While the quota is exceeded, a strict request is refused. An older client would not understand
- * the error, so its request succeeds and the client is throttled afterwards.
+ * While the quota is exceeded, a request is refused if it is strict, which means that its client
+ * understands the error. An older client's request succeeds, and the client is throttled
+ * afterwards.
  */
 import { QuotaMeterRegistry } from './meters.ts';
 import type { QuotaClient, QuotaLimits } from './quota-limits.ts';
@@ -23,8 +24,8 @@ export class MutationQuota {
   }
 
   /**
-   * The quota for one request. A strict quota refuses changes once it is exhausted.
-   * `now` is called on every change.
+   * The quota for one request. A strict quota refuses changes once it is exhausted. `now` returns
+   * the current time.
    */
   createRequestQuota(
     client: QuotaClient,
@@ -37,7 +38,7 @@ export class MutationQuota {
     const limitPerSecond = this.limits.getLimit(quotaEntity);
 
     let throttle = { durationMs: 0, startedAtMs: 0 };
-    /** Returns whether the quota is exceeded. */
+    /** Starts `throttle` if the quota is exceeded, and returns whether it is. */
     const updateThrottle = (nowMs: number): boolean => {
       const throttleTimeMs = bucket.computeThrottleTimeMs(limitPerSecond, nowMs);
       if (throttleTimeMs > 0) throttle = { durationMs: throttleTimeMs, startedAtMs: nowMs };
@@ -60,7 +61,10 @@ export class MutationQuota {
 }
 
 export interface RequestMutationQuota {
-  /** Whether this many partitions may be created or deleted now. */
+  /**
+   * Charges the creation or deletion of this many partitions. Returns false, and charges nothing,
+   * if a strict quota is already exceeded.
+   */
   readonly tryConsume: (partitionCount: number) => boolean;
   getThrottleTimeMs(): number;
 }

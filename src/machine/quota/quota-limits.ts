@@ -23,8 +23,8 @@ export interface QuotaClient {
 }
 
 /**
- * Null is the default entity, as in the image. Undefined means that the limit does not depend on
- * the user, or on the client id.
+ * The name of a user or a client id in a quota. Null stands for the default user or client id.
+ * Undefined means that the limit does not depend on the user, or on the client id.
  */
 type EntityName = string | null | undefined;
 
@@ -35,7 +35,7 @@ export interface Quota {
   readonly limit: number;
 }
 
-/** Finite, so that it can be used in arithmetic. */
+/** The limit of a client without a quota. It is finite, so that it can be used in arithmetic. */
 const UNLIMITED = 2 ** 63;
 
 export class QuotaLimits {

@@ -51,7 +51,7 @@ export class ReplicationThrottle {
     );
   }
 
-  /** Call it for throttled partitions only. */
+  /** Adds replicated bytes to the measured rate. Call it for throttled partitions only. */
   record(bytes: number): void {
     this.#rate.record(bytes, this.#options.now());
   }

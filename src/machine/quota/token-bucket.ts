@@ -11,7 +11,7 @@ const MS_PER_SECOND = 1000;
 
 export class TokenBucket {
   readonly #windows: QuotaWindows;
-  /** A new bucket is full. */
+  /** The balance. It starts at Infinity, which the first refill lowers to a full bucket. */
   #tokens = Number.POSITIVE_INFINITY;
   #lastRefillAtMs = 0;
 

@@ -2,9 +2,9 @@
  * Measures a rate per second over the last few time windows, for quotas.
  *
  * Invariants: there is one more sample than windows, so that the oldest sample is complete while
- * the newest fills. The rate of a client is never computed over less than all windows but one, so
- * that a short burst does not look like a high rate. The rate of a replica is never computed over
- * less than one window.
+ * the newest fills. By default, the rate is computed over at least all windows but one, so that a
+ * short burst does not look like a high rate. With `allowsSingleWindowSpan`, which replication
+ * uses, the minimum is one window.
  *
  * Source: SampledStat, Rate, SimpleRate and QuotaUtils in Apache Kafka.
  */

@@ -1,6 +1,6 @@
 /**
- * The share machine's inputs, replies and effects. Each request is about one partition of one
- * group.
+ * The inputs, replies and effects of the share coordinator's state machine. Each read or write is
+ * about one partition of one group.
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TopicLookup } from '../topics.ts';
@@ -63,6 +63,9 @@ export interface ShareEffect {
 }
 
 export interface ShareAlarm {
-  /** `snapshotCold`: write new snapshots of share partitions whose last one is old. */
+  /**
+   * `snapshotCold`: write new snapshots of share partitions whose last one is old. `prune`: delete
+   * the records that snapshots have made redundant.
+   */
   readonly kind: 'snapshotCold' | 'prune';
 }

@@ -201,8 +201,9 @@ function buildChangeRecord(
 type DeliveryProgress = Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount'>;
 
 /**
- * The count is relative to its start offset, so the count with the higher start offset applies. At
- * equal start offsets, a late write does not lower it.
+ * Merges `deliveryCompleteCount`. It counts records after the start offset, so the count with the
+ * higher start offset applies. At equal start offsets, the higher count applies, so that a late
+ * write does not lower it.
  */
 function mergeDeliveryCompleteCount(change: DeliveryProgress, state: DeliveryProgress): number {
   if (change.startOffset > state.startOffset) return change.deliveryCompleteCount;

@@ -86,8 +86,8 @@ export class ShareMachine
   applyTransactionEnd(): void {}
 
   /**
-   * Called after the last `apply` of a replay. Topics may have been deleted while no coordinator
-   * had loaded this state.
+   * Called after the last `apply` of a replay. Deletes the state of topics that were deleted while
+   * no coordinator had loaded it, and starts the periodic alarms.
    */
   onLoaded(now: Instant): ShareStep {
     return this.#runStep(now, (context) => {
@@ -124,7 +124,8 @@ export class ShareMachine
   }
 
   /**
-   * If a step has several records, they are for different partitions and need not be in one batch.
+   * Calls `run` with a new context, and returns what it has queued. Several records of one step are
+   * for different share partitions, so they need not be in one batch.
    */
   #runStep(now: Instant, run: (context: ShareStepContext) => void): ShareStep {
     const { config, durable, alarms } = this;
@@ -171,8 +172,8 @@ function dispatchInput(context: ShareStepContext, requestId: number, input: Shar
 }
 
 /**
- * Applies an update. It contains the epoch of the snapshot before it, but no state epoch and no
- * timestamps.
+ * Returns the state with an update record applied. An update has no state epoch and no timestamps,
+ * so these stay. A start offset or leader epoch of -1 keeps the old value.
  */
 function applyUpdate(
   state: ShareState,

@@ -11,12 +11,15 @@ export interface SharePartitionKey {
 export interface ShareState {
   /** Counts the snapshots of this partition. */
   readonly snapshotEpoch: number;
-  /** Raised by the group coordinator with each new start offset. */
+  /**
+   * Fences writes from before a reset of the start offset. The group coordinator sets it when it
+   * initializes the state.
+   */
   readonly stateEpoch: number;
   readonly leaderEpoch: number;
   /**
-   * -1 if nothing has been delivered yet. The group's `share.auto.offset.reset` then decides where
-   * delivery starts.
+   * The first offset whose delivery may not be complete. -1 if nothing has been delivered yet; the
+   * group's `share.auto.offset.reset` then decides where delivery starts.
    */
   readonly startOffset: number;
   /** Number of records after the start offset whose delivery is complete; -1 when unknown. */
@@ -24,8 +27,8 @@ export interface ShareState {
   readonly stateBatches: readonly StateBatch[];
   readonly createTimestamp: number;
   /**
-   * Later than `createTimestamp` if the snapshot was written only because the previous snapshot was
-   * old.
+   * When the snapshot was written. It is later than `createTimestamp` only for a copy that was
+   * written to refresh an old snapshot.
    */
   readonly writeTimestamp: number;
 }

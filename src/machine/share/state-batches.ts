@@ -13,10 +13,10 @@ export interface StateBatch {
 }
 
 /**
- * The state of each record after `startOffset`, as sorted ranges that do not overlap. If several
- * ranges contain a record, the range with the highest delivery count applies or, if the counts are
- * equal, the range with the highest state. So the order in which the ranges were written does not
- * matter.
+ * Merges the ranges into sorted ones that do not overlap, and drops the records before
+ * `startOffset`. If several ranges contain a record, the range with the highest delivery count
+ * applies or, if the counts are equal, the range with the highest state. So the order in which the
+ * ranges were written does not matter.
  */
 export function combineStateBatches(
   existingBatches: readonly StateBatch[],
@@ -30,7 +30,8 @@ export function combineStateBatches(
   if (batches.length <= 1) return batches;
 
   const combinedBatches: StateBatch[] = [];
-  // The usual case, which needs no sorting. One acknowledgement can have thousands of batches.
+  // Skip the sorting if the ranges are already in order, as they usually are. One acknowledgement
+  // can have thousands of them.
   if (areAscendingAndDisjoint(batches)) {
     for (const batch of batches) {
       appendOrMergeRange(combinedBatches, batch.firstOffset, batch.lastOffset, batch);

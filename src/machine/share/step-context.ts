@@ -16,8 +16,8 @@ export interface StoredSharePartition {
   readonly key: SharePartitionKey;
   readonly state: ShareState;
   /**
-   * Requests with an earlier leader epoch are fenced. A new start offset resets the stored leader
-   * epoch, but not this one.
+   * The highest leader epoch in this partition's records. Requests with a lower one are fenced. A
+   * new start offset resets `state.leaderEpoch` to 0, but not this value.
    */
   readonly highestLeaderEpoch: number;
   readonly highestStateEpoch: number;

@@ -1,6 +1,6 @@
 /**
- * Keeps `__share_group_state` short by writing old snapshots again, so that all records before them
- * can be removed.
+ * Keeps `__share_group_state` short: deletes the state of deleted topics, and writes old snapshots
+ * again, so that the records before them can be removed.
  */
 import {
   schedulePeriodicAlarm,
@@ -18,8 +18,8 @@ export function removeStateOfDeletedTopics(context: ShareStepContext): void {
 }
 
 /**
- * Rewrites the snapshots that are older than the interval. Stops once every partition's snapshot is
- * such a rewritten one.
+ * Rewrites the snapshots that are older than `coldSnapshotIntervalMs`, and schedules the next run.
+ * Does neither if every partition's snapshot is already such a rewritten one.
  */
 export function snapshotColdPartitions(context: ShareStepContext): void {
   const { config, durable, now } = context;

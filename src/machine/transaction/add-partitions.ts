@@ -34,8 +34,8 @@ export function addPartitions(
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
 
-  // Refuse while the end is prepared, because the partitions that get a marker are then fixed. The
-  // producer retries, and then begins its next transaction.
+  // Refuse in PrepareCommit and PrepareAbort, because the partitions that get a marker are then
+  // fixed. The producer retries, and then begins its next transaction.
   if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
@@ -76,8 +76,8 @@ export function verifyPartitionsInTransaction(
 
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
-  // Refuse while the end is prepared: a record written now could follow the marker, and open a
-  // transaction that nobody ends.
+  // Refuse in PrepareCommit and PrepareAbort: a record written now could follow the marker, and
+  // open a transaction that nobody ends.
   if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }

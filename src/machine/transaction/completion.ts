@@ -25,8 +25,9 @@ type PreparedFollowUp = Extract<TransactionFollowUp, { kind: 'prepared' }>;
 type MarkersWrittenInput = Extract<TransactionInput, { kind: 'marked' }>;
 
 /**
- * Markers wait until the Prepare record is committed. Otherwise the next coordinator could abort a
- * transaction that some partitions have committed.
+ * Starts to write the markers, now that the PrepareCommit or PrepareAbort record is committed. If
+ * they were written earlier, the next coordinator could abort a transaction that some partitions
+ * have committed.
  */
 export function onPrepareRecordStored(
   context: TransactionStepContext,

@@ -96,8 +96,8 @@ function endWithEpochBump(
     freshProducerId,
   } = input;
 
-  // As in Apache Kafka 4.4, this is also true for a producer that was fenced by an older client,
-  // whose EndTxn does not bump the epoch.
+  // A retry has the epoch from before the bump. As in Apache Kafka 4.4, the test also holds for a
+  // producer that was fenced by an older client, whose EndTxn does not bump the epoch.
   const isRetryAfterBump = transaction.producerEpoch === producerEpoch + 1;
   const isRetryAfterRotation =
     transaction.previousProducerId === producerId &&
@@ -131,7 +131,8 @@ function endWithEpochBump(
     });
   }
 
-  // A transaction without partitions can only be aborted, which bumps the epoch.
+  // Refuse to commit a transaction that has not begun. Such a transaction may still be aborted,
+  // which bumps the epoch.
   if (transaction.state !== 'Ongoing' && isCommit) {
     return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
   }
@@ -249,8 +250,9 @@ export function getProducerAfterCompletion({
 }
 
 /**
- * Ends a transaction whose partitions no longer exist, so that its producer can begin another. An
- * open transaction counts as aborted.
+ * Returns the state as if the transaction had ended, without writing markers. It is used after a
+ * test has cleared or restored the broker's data, so that the producer can begin another
+ * transaction. An open transaction counts as aborted.
  */
 export function toCompletedTransaction(transaction: Transaction): Transaction {
   const producerIdAndEpoch = isPreparingCommitOrAbort(transaction)

@@ -8,7 +8,10 @@ import {
 } from './transaction.ts';
 import { type TransactionStepContext, schedulePeriodicAlarm, queueReply } from './step-context.ts';
 
-/** Aborts one transaction per step, and schedules the next step at once. */
+/**
+ * Aborts one transaction that has timed out, and makes the check due again at once, for the next
+ * one. If it aborts none, schedules the next regular check.
+ */
 export function abortNextTimedOutTransaction(context: TransactionStepContext): void {
   for (const transactionalId of context.durable.ongoingTransactionalIds) {
     const transaction = context.durable.transactions.get(transactionalId);
@@ -48,8 +51,8 @@ function isTimedOut(context: TransactionStepContext, { timeoutMs, startMs }: Tra
 }
 
 /**
- * The append of an abort has failed, and the next append would fail, too. Retries after the regular
- * interval.
+ * Moves the next check for timeouts to the regular interval. Called when the append of a Prepare
+ * record has failed, since an immediate retry of an abort would probably fail too.
  */
 export function postponeTransactionTimeoutCheck(context: TransactionStepContext): void {
   context.volatile.alarms.cancel('timeouts');
@@ -58,7 +61,10 @@ export function postponeTransactionTimeoutCheck(context: TransactionStepContext)
   }
 }
 
-/** Ids with an open or prepared transaction never expire: their markers would never be written. */
+/**
+ * Deletes the ids that have been unused for `transactionalIdExpirationMs`. Ids with an open or
+ * prepared transaction stay, or their markers would never be written.
+ */
 export function expireTransactionalIds(context: TransactionStepContext): void {
   const { transactionalIdExpirationMs, removeExpiredIntervalMs } = context.config;
   const expiryCutoffMs = context.now.timeMs - transactionalIdExpirationMs;

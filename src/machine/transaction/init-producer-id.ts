@@ -102,7 +102,8 @@ function computeInitializedTransaction(
   };
 
   if (isEpochExhausted(producerEpoch)) {
-    // Apache Kafka fails here, too, because no epoch is left for a producer with an outdated epoch.
+    // The epochs are exhausted, and the client's epoch is not the current one. Apache Kafka returns
+    // the same error in this case.
     if (expectedProducer !== undefined && expectedProducer.producerEpoch !== producerEpoch) {
       return ErrorCode.UNKNOWN_SERVER_ERROR;
     }
@@ -135,7 +136,8 @@ function computeInitializedTransaction(
     });
   }
 
-  // A retry: the client missed the response to its last request.
+  // If the client sends the previous epoch, it has missed the response to its last request, and
+  // gets the current epoch again. Any other epoch is fenced.
   return expectedProducer.producerEpoch === lastProducerEpoch
     ? transitionTransaction(currentTransaction, 'Empty', resetFields)
     : ErrorCode.PRODUCER_FENCED;

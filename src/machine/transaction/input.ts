@@ -11,7 +11,10 @@ interface Producer {
   readonly producerEpoch: number;
 }
 
-/** The state of a transactional id before a test reset the broker or restored a snapshot. */
+/**
+ * The state of a transactional id before a test cleared the broker's data (reset) or restored an
+ * earlier copy of it. The input `resume` stores it again, so that the producer can continue.
+ */
 export interface FormerState {
   readonly transactionalId: string;
   readonly transaction: Transaction;
@@ -25,14 +28,20 @@ export type TransactionInput =
   | {
       readonly kind: 'init';
       readonly transactionalId: string;
-      /** Already validated; `TWO_PHASE_TIMEOUT_MS` for a producer in a two-phase commit. */
+      /**
+       * The transaction timeout, which the caller has validated. `TWO_PHASE_TIMEOUT_MS` for a
+       * producer in a two-phase commit.
+       */
       readonly timeoutMs: number;
       readonly expectedProducer:
         | { readonly producerId: number; readonly producerEpoch: number }
         | undefined;
       readonly freshProducerId: number | undefined;
     }
-  /** `clientTransactionVersion`: 0, or 2 when a partition leader adds partitions for its client. */
+  /**
+   * Adds partitions to the transaction. `clientTransactionVersion` is 2 for a client whose epoch is
+   * bumped by every transaction, and otherwise 0.
+   */
   | (Producer & {
       readonly kind: 'add';
       readonly partitions: TopicPartitions;
@@ -76,7 +85,10 @@ export interface TransactionFilter {
 
 export interface TransactionDescription {
   readonly transaction: Transaction;
-  /** Once the end is prepared, only the partitions that have no marker yet. */
+  /**
+   * The transaction's partitions. In PrepareCommit and PrepareAbort, only those that have no marker
+   * yet.
+   */
   readonly partitions: TopicPartitions;
 }
 
@@ -104,8 +116,8 @@ export type TransactionFollowUp =
 
 export type TransactionEffect =
   /**
-   * The host retries until every partition has the marker or is deleted. Replaces an earlier
-   * `writeMarkers` for the same id.
+   * Write the commit or abort marker to these partitions, and retry until each has it or is
+   * deleted. Replaces an earlier `writeMarkers` for the same id.
    */
   | (Producer & {
       readonly kind: 'writeMarkers';
@@ -130,7 +142,10 @@ export type TransactionAlarm =
   | { readonly kind: 'expiry' }
   | { readonly kind: 'complete'; readonly transactionalId: string };
 
-/** Broker configs and the transaction.version feature, under their names in camel case. */
+/**
+ * The level of the feature transaction.version, and the broker configs for the expiry of
+ * transactional ids and for the periodic checks.
+ */
 export interface TransactionConfig {
   readonly transactionVersion: number;
   readonly transactionalIdExpirationMs: number;

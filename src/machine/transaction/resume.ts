@@ -29,8 +29,9 @@ export function resumeTransactionalIds(
 }
 
 /**
- * A transaction that is open in the restored snapshot stays open, until its producer ends it or it
- * times out.
+ * Stores the id's former state again, as a completed transaction. If the restored data has an open
+ * transaction for this id, it stays open until its producer ends it or it times out, and only its
+ * epoch is raised.
  */
 function resumeTransactionalId(
   context: TransactionStepContext,

@@ -24,8 +24,9 @@ export interface TransactionVolatileState {
   /** Partitions of prepared transactions that have no marker yet, by transactional id. */
   readonly partitionsAwaitingMarkers: Map<string, TopicPartitions>;
   /**
-   * The states that are stored only so that a producer from before a reset or a restore can
-   * continue. Any use of the id replaces its state by another object.
+   * The states that are stored only so that a producer can continue after a test has cleared or
+   * restored the broker's data. ListTransactions hides them. The next change of the id stores
+   * another object, which is not in this set.
    */
   readonly unusedSinceReset: WeakSet<Transaction>;
   readonly alarms: Alarms<TransactionAlarm>;
@@ -64,8 +65,8 @@ export function replyWithError(
 }
 
 /**
- * Whether a record can store the client's transaction.version. Records of level 0 have no field
- * for it.
+ * Whether a record can store the client's transaction.version. While the cluster's level is 0,
+ * records have no field for it, so only 0 can be stored.
  */
 export function canStoreClientTransactionVersion(
   { config }: TransactionStepContext,

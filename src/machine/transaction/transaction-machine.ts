@@ -132,8 +132,9 @@ export class TransactionMachine
   }
 
   /**
-   * The append failed and left none of the records in the log, so the decision is void. A
-   * completion or a timeout is retried.
+   * Called if an append failed and left none of its records in the log. A completion is retried
+   * after a short delay. After a failed Prepare record, the check for timeouts waits for its next
+   * regular run.
    */
   onNotStored(followUp: TransactionFollowUp, _error: ErrorCode, now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
@@ -142,7 +143,10 @@ export class TransactionMachine
     });
   }
 
-  /** If a step has several records, they are for different ids and need not be in one batch. */
+  /**
+   * Calls `run` with a new context, and returns what it has queued. Several records of one step are
+   * for different ids, so they need not be in one batch.
+   */
   #runStep(now: Instant, run: (context: TransactionStepContext) => void): TransactionStep {
     const { config, durable, volatile } = this;
     const context: TransactionStepContext = {

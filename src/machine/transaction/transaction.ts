@@ -1,8 +1,8 @@
 /**
  * The coordinator's state of one transactional id as stored in the log, and its transitions.
  *
- * Every state is derived from the previous state by `transitionTransaction`, which rejects
- * transitions that are not in SPEC.md.
+ * `transitionTransaction` derives the next state from the previous one, and rejects transitions
+ * that are not in `VALID_PREVIOUS_STATES`.
  *
  * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890,
  * KIP-939.

@@ -47,8 +47,8 @@ export interface ChangedAssignment {
 }
 
 /**
- * A group that needs an assignment. Its contents never change, so reading can pause and continue
- * later.
+ * A group that needs an assignment. Its contents never change, so `encodeAssignmentJob` can pause
+ * while it reads them.
  */
 export interface GroupToAssign {
   readonly assignor: string;

@@ -76,7 +76,7 @@ export class MemberLoadBalancer {
     return this.#sortedMembers[this.#nextLeastLoadedIndex++] ?? -1;
   }
 
-  /** Undefined when all members are excluded. */
+  /** The next member that should give a partition away. Undefined when all members are excluded. */
   nextMostLoadedMember(): number | undefined {
     if (this.#nextMostLoadedIndex < this.#mostLoadedRangeStart) {
       const isExhausted =

@@ -1,7 +1,7 @@
 /**
  * The simple assignor of share groups. The members assigned to a partition share its records. Every
- * partition has at least one member, and several members if there are more members than partitions.
- * Members keep their partitions as far as their share allows.
+ * partition gets at least one member, and several members if there are more members than
+ * partitions. Members keep their previous partitions, up to their quota of an even distribution.
  */
 import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
@@ -10,7 +10,10 @@ export type ShareAssignorMember = Pick<AssignorMember, 'topicIds' | 'assignment'
 
 export interface ShareAssignorGroup extends Pick<AssignorGroup, 'isHomogeneous'> {
   readonly members: ReadonlyMap<string, ShareAssignorMember>;
-  /** The partitions of a topic whose records can be delivered. */
+  /**
+   * The partitions of a topic that may be assigned: those whose state the share coordinator has
+   * initialized.
+   */
   listAssignablePartitions(topicId: string): readonly number[];
 }
 

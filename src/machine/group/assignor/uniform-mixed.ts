@@ -2,8 +2,8 @@
  * The uniform assignor for members that subscribe to different topics. Members keep their
  * partitions, and free partitions go to the subscribers with the fewest partitions. Then partitions
  * move from subscribers with many partitions to subscribers with few, topic by topic, until no move
- * makes the distribution more even. This is Apache Kafka's heuristic: topics with the most
- * partitions per subscriber come first.
+ * makes the distribution more even, or for at most MAX_BALANCING_ROUNDS. This is Apache Kafka's
+ * heuristic: topics with the most partitions per subscriber come first.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 import { MemberLoadBalancer } from './member-load-balancer.ts';
@@ -135,7 +135,7 @@ function assignUnassignedPartitions(
   }
 }
 
-/** Stops when no partition has moved during a whole round. */
+/** Balances the topics in turn, until all are balanced or MAX_BALANCING_ROUNDS have passed. */
 function balanceTopics(
   topics: readonly TopicAssignmentState[],
   partitionCounts: Int32Array,

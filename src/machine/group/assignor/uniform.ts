@@ -1,6 +1,7 @@
 /**
- * The uniform assignor. The members' numbers of partitions differ by at most one. Each member keeps
- * its partitions as far as its share allows, so that as few partitions as possible move.
+ * The uniform assignor. If all members subscribe to the same topics, their numbers of partitions
+ * differ by at most one. Each member keeps its previous partitions up to that quota, so that as few
+ * partitions as possible move.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 import { assignAllToSingleMember, PartitionRangeCache } from './ranges.ts';
@@ -36,7 +37,10 @@ export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assig
   }
 
   const members = [...group.members];
-  /** Position of each partition's member, counted from 1; 0 for a free partition. */
+  /**
+   * For each partition, by its global index: the position of its owner in `members`, counted from
+   * 1. 0 for a free partition.
+   */
   const ownerByPartition = new Int32Array(totalPartitionCount);
   const quotas = retainPartitionsUpToQuota(members, topics, ownerByPartition);
   const unassignedPartitions = new UnassignedPartitions(topics, ownerByPartition);
@@ -58,7 +62,10 @@ export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assig
   );
 }
 
-/** Lets each member keep as many partitions as its share allows. */
+/**
+ * Lets each member keep its previous partitions up to its quota, and notes them in
+ * `ownerByPartition`. Returns what each member still needs.
+ */
 function retainPartitionsUpToQuota(
   members: readonly [string, AssignorMember][],
   topics: ReadonlyMap<string, NumberedTopic>,
@@ -89,8 +96,8 @@ function retainPartitionsUpToQuota(
       }
     }
 
-    // A member gets a larger share if it already has as many partitions, or if all remaining
-    // members must get a larger share.
+    // If the partitions do not divide evenly, some members get one more. This member is one of them
+    // if it has retained that many already, or if all remaining members have to be.
     const getsExtraPartition =
       remainingExtraPartitions > 0 &&
       (retainedCount === maxCount || members.length - index <= remainingExtraPartitions);

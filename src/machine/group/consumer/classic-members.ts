@@ -221,8 +221,8 @@ function joinClassicMember(
 }
 
 /**
- * Starts the deadline for a classic member to rejoin. Asking the member again does not extend the
- * deadline.
+ * Starts the deadline for a classic member to rejoin, unless it is already running. So a repeated
+ * REBALANCE_IN_PROGRESS does not extend it.
  */
 function scheduleRejoinTimeout(
   context: GroupStepContext,
@@ -278,8 +278,8 @@ export function handleClassicMemberSync(
     return replyWithError(context, requestId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   }
 
-  // A member that has partitions to revoke keeps its old epoch. It needs this response to learn
-  // which ones, so it must not be sent back to rejoin.
+  // Make a member with an outdated epoch rejoin, unless it has partitions to revoke. Such a member
+  // keeps its old epoch, and needs this response to learn which partitions they are.
   if (group.assignmentEpoch > member.epoch && member.state !== MemberState.UNREVOKED) {
     scheduleRejoinTimeout(context, groupId, member);
     return replyWithError(context, requestId, ErrorCode.REBALANCE_IN_PROGRESS);

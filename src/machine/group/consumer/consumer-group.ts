@@ -32,8 +32,8 @@ export interface ConsumerGroup extends EpochGroup<ConsumerMember, Assignment> {
   readonly memberCountByClassicProtocol: Map<string, number>;
   classicMemberCount: number;
   /**
-   * The log contains a record with the group's topics, as Kafka wrote before 4.1. This record has
-   * to be removed.
+   * Whether the log contains a ConsumerGroupPartitionMetadata record for the group, as Kafka before
+   * 4.1 wrote. Such a record has to be deleted with a tombstone.
    */
   hasLegacyPartitionMetadataRecord: boolean;
 }

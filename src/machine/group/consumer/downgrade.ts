@@ -1,6 +1,6 @@
 /**
- * A consumer group becomes a classic group when the last member that uses the new protocol leaves,
- * or when a classic member replaces it.
+ * Turns a consumer group into a classic group when the last member that uses the consumer protocol
+ * (KIP-848) leaves, or when a classic member replaces it.
  */
 import {
   type ClassicMember,
@@ -71,7 +71,10 @@ export interface DowngradeOptions {
     readonly member: ConsumerMember;
     readonly replacedMember: ConsumerMember;
   };
-  /** The members' assignments are out of date. */
+  /**
+   * Whether the classic group must rebalance at once, because the members' assignments are out of
+   * date.
+   */
   readonly shouldRebalance: boolean;
 }
 
@@ -151,7 +154,9 @@ function toClassicMember(member: ConsumerMember): ClassicMember {
   };
 }
 
-/** The classic group could not be stored, so the group stays a consumer group. */
+/**
+ * Undoes a downgrade whose records could not be stored, so that the group stays a consumer group.
+ */
 export function revertDowngrade(context: GroupStepContext, groupId: string): void {
   context.volatile.groups.delete(groupId);
   cancelDeadline(context, 'join', groupId);

@@ -18,7 +18,10 @@ import { buildRegexRecord, buildRegexTombstone } from './records.ts';
 import type { GroupRequestError } from '../refusal.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
 
-/** `resolved`: the subscription has changed, and the topics of the new one are already known. */
+/**
+ * How a request changes a member's regular expression. `changed`: the topics of the new expression
+ * are not known yet. `resolved`: they are known, or the member has dropped its expression.
+ */
 export type RegexSubscriptionChange = 'none' | 'changed' | 'resolved';
 
 /** Minimum time between two requests for the matching topics of a group's expressions. */
@@ -40,7 +43,7 @@ export function updateRegexSubscription(
   if (oldMember.topicRegex !== updatedMember.topicRegex) {
     change = 'changed';
     if (oldRegex !== '' && subscriptions.memberCountByRegex.get(oldRegex) === 1) {
-      // This member was the last one to subscribe to the old expression.
+      // Delete the old expression's record, because this member was its last subscriber.
       context.records.push(buildRegexTombstone(groupId, oldRegex));
     }
 

@@ -4,13 +4,17 @@ import { type EpochMember, newEpochMember } from '../epoch-group.ts';
 import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs } from '../epochs/owned.ts';
 import type { Subscriber } from '../subscriptions.ts';
 
-/** `EpochMember` has the fields that members of consumer, share and streams groups all have. */
+/**
+ * Adds the fields of consumer groups to `EpochMember`, which has those that members of share and
+ * streams groups have too.
+ */
 export interface ConsumerMember extends EpochMember, Subscriber {
   readonly assignor: string | null;
   readonly assignedPartitions: OwnedPartitionEpochs;
   /** Partitions that the member still has to revoke. No other member gets them before that. */
   readonly partitionsPendingRevocation: OwnedPartitionEpochs;
-  // Null unless the member uses the classic protocol.
+  // The session timeout and the protocols from the member's JoinGroup request. Null unless the
+  // member uses the classic protocol.
   readonly classicProtocolMetadata: ConsumerGroupMemberMetadataValueClassicMemberMetadata | null;
 }
 

@@ -201,8 +201,8 @@ function computeNextAssignment(
     for (const partition of targetPartitions) {
       if (epochByPartition?.has(partition) === true) continue;
 
-      // A partition that this member has just revoked is still listed as owned, but only by this
-      // member.
+      // A partition that this member has just revoked counts as free. `partitionEpochsByTopicId`
+      // still lists it, but the owner is this member itself.
       const isFree =
         input.group.partitionEpochsByTopicId.get(topicId)?.has(partition) !== true ||
         member.partitionsPendingRevocation.get(topicId)?.has(partition) === true;

@@ -118,7 +118,9 @@ export function buildPartitionMetadataTombstone(groupId: string): GroupRecord {
   return { kind: 'ConsumerGroupPartitionMetadata', key: { groupId }, value: null };
 }
 
-/** Tombstones for all records of a group whose members have these ids. */
+/**
+ * Tombstones for all records of the group. `memberIds` are the members whose records are deleted.
+ */
 export function buildConsumerGroupTombstones(
   group: ConsumerGroup,
   memberIds: Iterable<string> = group.members.keys(),

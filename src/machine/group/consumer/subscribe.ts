@@ -21,8 +21,8 @@ import type { GroupRequestError } from '../refusal.ts';
 import { isTopicMetadataFresh, computeMetadataHash } from '../seen-topics.ts';
 
 /**
- * Replaces `oldMember` with `updatedMember`. `oldMember` is already in the group, unless the member
- * is new.
+ * Queues the records that change `oldMember` into `updatedMember`, and returns what has changed in
+ * the subscription. `oldMember` is already in the group, unless the member is new.
  */
 export function updateMemberSubscription(
   context: GroupStepContext,
@@ -54,8 +54,8 @@ export interface PendingGroupState {
 }
 
 /**
- * Checks the group's topics. Raises the group epoch if `bumpsEpoch` is true or if the topics have
- * changed.
+ * Compares the hash of the subscribed topics with the stored one, if it may be outdated. Raises the
+ * group epoch if the hash has changed, or if `bumpsEpoch` is true.
  */
 export function updateSubscriptionMetadata(
   context: GroupStepContext,
@@ -127,8 +127,9 @@ function computeUpdatedMetadataHash(
 }
 
 /**
- * Whether the group's topics stay the same. They usually do, since most members subscribe to topics
- * that others already subscribe to.
+ * Whether the set of topics that the group subscribes to certainly stays the same after this
+ * member's change. It usually does, since most members subscribe to topics that others already
+ * subscribe to.
  */
 function areGroupTopicsUnchanged(
   { subscriptions }: ConsumerGroup,

@@ -37,14 +37,15 @@ export interface MemberTargetAssignment {
 }
 
 /**
- * If an assignment is too large for a batch, it is computed again after this time, or earlier if
- * the group changes.
+ * If an assignment is too large to be stored in one record batch, it is computed again after this
+ * time, or earlier if the group epoch changes.
  */
 const ASSIGNMENT_RETRY_DELAY_MS = 10_000;
 
 /**
- * The target assignment of `updatedMember`, which replaces `oldMember`. `oldMember` is already in
- * the group, unless the member is new.
+ * Returns the target assignment of `updatedMember`, which replaces `oldMember`. If the group's
+ * target is outdated and the assignment interval has passed, first computes a new one. A large
+ * group only requests that from another thread, and keeps the current target meanwhile.
  */
 export function getOrComputeTargetAssignment(
   context: GroupStepContext,
@@ -289,8 +290,8 @@ const getSubscribedNameSets = (
 const NO_TOPIC_NAMES: TopicNames = new Set();
 
 /**
- * Ids of the existing topics that the member subscribes to. Topics are looked up one by one, since
- * the member may subscribe to many topics and few of them are needed.
+ * Tells whether a member subscribes to the existing topic with a given id. Topics are looked up
+ * only on demand, since the member may subscribe to many topics and few of them are needed.
  */
 export class SubscribedTopicIds {
   readonly #topics: TopicLookup;

@@ -6,11 +6,15 @@ import type { GroupFollowUp } from '../input.ts';
 import type { GroupStepContext } from '../step-context.ts';
 import { revertUpgrade } from './upgrade.ts';
 
-/** Drops the records and effects of a step that ends with a refusal. */
+/**
+ * Drops the records and effects of a step whose request fails with an error, and reverts its
+ * changes in memory.
+ */
 export function rollBackStep(context: GroupStepContext): void {
   context.records.length = 0;
   context.effects.length = 0;
-  // Each follow-up stands for a change in memory that depends on the dropped records.
+  // A follow-up is a note that the step has left for each change in memory that depends on its
+  // records.
   for (const followUp of context.followUps.splice(0)) rollBackFollowUp(context, followUp);
 }
 

@@ -1,6 +1,6 @@
 /**
- * A classic group of consumers becomes a consumer group when the first member that uses the new
- * protocol joins it.
+ * Turns a classic group of consumers into a consumer group when the first member that uses the
+ * consumer protocol (KIP-848) joins it.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
@@ -123,8 +123,8 @@ const CUSTOM_ASSIGNOR_MESSAGE =
   're-attempting the upgrade';
 
 /**
- * The assignment as topic ids. Assignments of a custom assignor are rejected, since their user data
- * would be lost.
+ * Decodes a classic member's assignment into partitions by topic id. Returns 'custom' if it has
+ * user data, as those of custom assignors do, because the upgrade would lose that data.
  */
 function decodeTargetAssignment(
   { topics }: GroupStepContext,
@@ -177,8 +177,8 @@ function convertClassicMember(
 }
 
 /**
- * The consumer group could not be stored, so the group stays a classic group. Members whose
- * requests were answered meanwhile send them again.
+ * Undoes an upgrade whose records could not be stored, so that the group stays a classic group.
+ * Members whose requests were answered meanwhile send them again.
  */
 export function revertUpgrade(context: GroupStepContext, group: ClassicGroup): void {
   context.volatile.groups.set(group.groupId, group);

@@ -25,8 +25,9 @@ function scheduleRevocationTimeout(
 }
 
 /**
- * Sets missing deadlines. After loading, all deadlines are missing; otherwise, only those of
- * members whose removal could not be stored.
+ * Starts the session and revocation deadlines of the members that lack them. That applies to all
+ * members after the group is loaded, and otherwise to those whose deadlines were cancelled by a
+ * step whose records could not be stored.
  */
 export function setMissingMemberDeadlines(
   context: GroupStepContext,
@@ -46,7 +47,10 @@ export function setMissingMemberDeadlines(
   }
 }
 
-/** Stores the member's next step towards its target. */
+/**
+ * Queues `record`, which stores the member's new current assignment. Starts the revocation deadline
+ * if the member has to revoke something, and cancels it once the member has done so.
+ */
 export function recordReconciledMember<Member extends EpochMember>(
   context: GroupStepContext,
   groupId: string,
@@ -95,8 +99,8 @@ export function removeMembers<Member extends EpochMember>(
 }
 
 /**
- * Members that have missed a deadline, by group, so that the members of one group are removed
- * together.
+ * Returns the members that have missed a deadline, by group, so that the members of one group are
+ * removed together. Also queues an `evicted` effect for each missed deadline.
  */
 export function collectTimedOutMembers<
   Group extends EpochGroup<Member>,

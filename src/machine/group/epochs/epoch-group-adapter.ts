@@ -42,7 +42,10 @@ export abstract class EpochGroupAdapter<
     return this.group.members.size === 0;
   }
 
-  /** A classic member can join only an empty group, which then becomes a classic group. */
+  /**
+   * Whether a classic member can join. By default the group must be empty, and then becomes a
+   * classic group.
+   */
   get admitsClassicMembers(): boolean {
     return this.isEmpty;
   }
@@ -106,7 +109,9 @@ export abstract class EpochGroupAdapter<
       : ErrorCode.NONE;
   }
 
-  /** Group members send their id and epoch; admin tools send neither. */
+  /**
+   * Checks the member id and epoch of an OffsetFetch. Admin tools send neither, and are accepted.
+   */
   checkFetch({ memberId, memberEpoch }: Request<'offsetFetch'>['groups'][number]): ErrorCode {
     if (memberId === null && memberEpoch < 0) return ErrorCode.NONE;
 

@@ -160,8 +160,9 @@ export function validateMemberEpoch(
 }
 
 /**
- * The group that a new member joins. If an empty classic group has this id, the new group replaces
- * it.
+ * Finds or creates the group that a new member joins. If an empty classic group has this id, the
+ * new group replaces it. A classic group with members is converted by `upgrade`, if that is given.
+ * Any other group with this id is an error.
  */
 export function getOrCreateGroup<Group extends EpochGroup>(
   context: GroupStepContext,
@@ -222,7 +223,7 @@ export function toNamedTopicPartitions(
   });
 }
 
-/** Response fields for a group that does not exist. */
+/** The remaining response fields for a group that does not exist or has another type. */
 export const EMPTY_GROUP_DESCRIPTION = {
   groupState: '',
   groupEpoch: 0,

@@ -14,8 +14,8 @@ interface RecordedPartitions {
 }
 
 /**
- * Records of earlier releases contain no epochs for single partitions, so `memberEpoch` is used for
- * them.
+ * Converts the partition lists of a record. Records of earlier Kafka releases have no epoch for
+ * each partition, so their partitions get `memberEpoch`.
  */
 export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
   entries: readonly T[],

@@ -178,7 +178,7 @@ type CommonMemberMetadata = Pick<
   'instanceId' | 'rackId' | 'clientId' | 'clientHost' | 'rebalanceTimeoutMs'
 >;
 
-/** Member fields that the records of consumer and streams groups have in common. */
+/** Picks the member fields that the records of consumer and streams groups have in common. */
 export function pickCommonMemberMetadata({
   instanceId,
   rackId,
@@ -204,7 +204,10 @@ export function fromTopicPartitionList(
     : new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
 }
 
-/** `extraFields`: the fields of this type's record other than the epoch. */
+/**
+ * Builds the record that stores the group epoch. `extraFields` are the record's other fields, which
+ * depend on the group's type.
+ */
 export function buildGroupEpochRecord<ExtraFields extends { readonly metadataHash: bigint }>(
   type: EpochGroupType,
   groupId: string,

@@ -100,7 +100,8 @@ function processHeartbeat(
     : undefined;
   const oldMember = joiningMember ?? getMemberOrError(group, memberId, null);
   if (isGroupRequestError(oldMember)) return oldMember;
-  // Members report no owned partitions, so the check that they own only assigned ones passes.
+  // Members of share groups report no owned partitions, so the callback always returns true: their
+  // previous epoch is accepted, too.
   const epochError = validateMemberEpoch('share', oldMember, memberEpoch, () => true);
   if (epochError !== undefined) return epochError;
 

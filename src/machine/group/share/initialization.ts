@@ -17,12 +17,20 @@ import {
   withoutInitializingPartitions,
 } from './states.ts';
 
-/** The state begins at the offset that the config `share.auto.offset.reset` sets. */
+/**
+ * With this start offset, the config `share.auto.offset.reset` decides where the group starts to
+ * read.
+ */
 const UNINITIALIZED_START_OFFSET = -1;
-/** Partitions that are added to a topic are read from their beginning. */
+/**
+ * The start offset for partitions that are added to a topic that the group already has state for.
+ */
 const FIRST_OFFSET = 0;
 
-/** `epoch`: the group epoch after this step. */
+/**
+ * Requests the initialization of subscribed partitions that have no state yet. `epoch` is the group
+ * epoch after this step.
+ */
 export function initializeMissingShareState(
   context: GroupStepContext,
   group: ShareGroup,

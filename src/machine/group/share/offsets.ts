@@ -21,7 +21,7 @@ import {
 
 const UNKNOWN_TOPIC_MESSAGE = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
 
-/** A group that does not exist has no offsets. */
+/** Replies with the partitions whose state is initialized; none if the group does not exist. */
 export function handleFindShareOffsets(
   context: GroupStepContext,
   requestId: number,
@@ -154,8 +154,8 @@ export function handleDeleteShareOffsets(
       }
     }
 
-    // The topics stay listed as `deleting` until the share coordinator confirms. Otherwise, a
-    // deletion that fails could not be repeated, and would leave their state behind.
+    // Keep the topics in `deletingTopicIds` until the share coordinator confirms their deletion.
+    // Otherwise, a deletion that fails could not be repeated, and would leave their state behind.
     const initializedTopics = new Map(
       [...partitionStates.initializedTopics].filter(
         ([topicId]) => !partitionsToDelete.has(topicId),
@@ -180,7 +180,7 @@ export function handleDeleteShareOffsets(
   });
 }
 
-/** All partitions of a topic whose deletion has begun and has no result yet. */
+/** All partition indexes of `topic` if it is in `deletingTopicIds`; otherwise undefined. */
 function listPartitionsIfDeleting(
   topic: { readonly id: string; readonly partitions: number },
   deletingTopicIds: ReadonlySet<string>,

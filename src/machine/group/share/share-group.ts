@@ -32,7 +32,10 @@ export interface ShareMember extends EpochMember, Subscriber {
 export interface ShareGroup extends EpochGroup<ShareMember, Assignment> {
   readonly type: 'share';
   readonly subscriptions: Subscriptions;
-  /** Undefined until the group has had a topic. */
+  /**
+   * The partitions that have state in the share coordinator. Undefined until the first record lists
+   * them.
+   */
   partitionStates: SharePartitionStates | undefined;
 }
 

@@ -19,7 +19,10 @@ export interface ShareTargetAssignment {
   readonly assignment: Assignment;
 }
 
-/** Whether partitions have been initialized, or removed, since the last assignment. */
+/**
+ * Whether the initialized partitions of any subscribed topic differ from those in the target
+ * assignment.
+ */
 export function haveInitializedPartitionsChanged({
   subscriptions,
   targetAssignments,

@@ -34,7 +34,10 @@ export interface ConfiguredTopology {
   readonly notReadyStatus: MemberStatus | undefined;
 }
 
-/** The error for topologies that Apache Kafka fails to handle. */
+/**
+ * The error for invalid topologies for which Apache Kafka has no specific error, but fails with an
+ * exception.
+ */
 const UNHANDLED_TOPOLOGY_ERROR: GroupRequestError = {
   error: ErrorCode.UNKNOWN_SERVER_ERROR,
   message: null,

@@ -90,7 +90,10 @@ function toTaskOffsetList(offsets: TaskOffsets) {
 
 const compareByName = (a: InternalTopic, b: InternalTopic): number => (a.name < b.name ? -1 : 1);
 
-/** The configured topology or, until it is ready, the topology as the application sent it. */
+/**
+ * Builds the topology for the response. The caller passes the subtopologies with their numbers of
+ * partitions filled in or, until those are known, as the application sent them.
+ */
 function describeTopology(
   epoch: number,
   subtopologies: ReadonlyMap<string, Subtopology>,

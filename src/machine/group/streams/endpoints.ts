@@ -1,6 +1,6 @@
 /**
- * Partitions by endpoint, so that the application can route queries for the state of its tasks.
- * Covers the members that report an endpoint.
+ * Lists the partitions that each member's tasks read, with the member's endpoint, so that the
+ * application can route queries for its state. Members without an endpoint are left out.
  */
 import type { Response } from '../../../wire/message-types.ts';
 import type { TopicLookup } from '../../topics.ts';

@@ -169,7 +169,7 @@ function processHeartbeat(
     !isDeepStrictEqual(assignmentConfigs, group.assignmentConfigs);
   const epoch = bumpsEpoch ? group.epoch + 1 : group.epoch;
   if (bumpsEpoch) {
-    // The epochs of the topology description that an Apache Kafka plug-in stores stay unchanged.
+    // Carry `topologyDescriptionEpochs` over unchanged. Only a plug-in of Apache Kafka sets them.
     const { topologyDescriptionEpochs } = group;
     const details = {
       metadataHash: topology.metadataHash,
@@ -382,7 +382,7 @@ function processLeave(
   if (isGroupRequestError(member)) return member;
 
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
-    // The member keeps its tasks until its session expires.
+    // A static member that leaves only for a restart keeps its tasks until its session expires.
     const assignedTasks = {
       ...member.assignedTasks,
       active: resetAssignmentEpochs(member.assignedTasks.active),

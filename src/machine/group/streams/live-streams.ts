@@ -11,7 +11,10 @@ import type { ConfiguredTopology } from './configured-topology.ts';
 import type { StreamsGroup } from './streams-group.ts';
 
 export interface StreamsGroupLiveState {
-  /** Undefined before the first heartbeat that finds the group in the log. */
+  /**
+   * The topology with its numbers of tasks and partitions, cached between heartbeats. Undefined
+   * until a heartbeat has computed it for a group that is in the log.
+   */
   configuredTopology: ConfiguredTopology | undefined;
   /**
    * The group epoch when the group last checked its topics; undefined if the topics may have
@@ -21,7 +24,10 @@ export interface StreamsGroupLiveState {
   readonly offsetsByMemberId: Map<string, MemberOffsets>;
   /** The member that has requested a shutdown of the whole application. */
   shutdownRequesterId: string | undefined;
-  /** Rises when an endpoint changes, or the tasks of a member with an endpoint. */
+  /**
+   * The version of the list of partitions by endpoint; a member that reports another version gets
+   * the list again. Rises when an endpoint changes, or the tasks of a member with an endpoint.
+   */
   endpointEpoch: number;
 }
 
@@ -49,8 +55,8 @@ export function getStreamsLiveStates(
 const NO_OFFSETS: MemberOffsets = { currentOffsets: new Map(), endOffsets: new Map() };
 
 /**
- * The live state of a group. For a group that is not in the log yet, the state is new and is not
- * kept.
+ * The live state of a group. For a group that is not in the log yet, returns a new object that is
+ * not stored, so changes to it are lost.
  */
 export function getOrCreateStreamsLiveState(
   { durable, volatile }: GroupStepContext,

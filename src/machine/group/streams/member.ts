@@ -8,7 +8,10 @@ interface UserEndpoint {
   readonly port: number;
 }
 
-/** `EpochMember` has the fields common to members of consumer, share and streams groups. */
+/**
+ * Adds the fields of streams groups to `EpochMember`, which has those that members of consumer and
+ * share groups have too.
+ */
 export interface StreamsMember extends EpochMember {
   readonly topologyEpoch: number;
   /**
@@ -19,7 +22,7 @@ export interface StreamsMember extends EpochMember {
   readonly userEndpoint: UserEndpoint | null;
   readonly clientTags: ReadonlyMap<string, string>;
   readonly assignedTasks: OwnedTasks;
-  /** Tasks that the member still has to revoke. No other member gets them before that. */
+  /** Tasks that the member still has to revoke. It counts as their owner until then. */
   readonly tasksPendingRevocation: OwnedTasks;
 }
 

@@ -11,8 +11,8 @@ import { type MemberStatus, StreamsStatusCode } from './status.ts';
 import { type Subtopology, type Topology, listSourceTopics } from './topology.ts';
 
 /**
- * A status means that the group has no tasks until its topics change. An error means that this
- * topology can never have tasks.
+ * Why the numbers cannot be computed. A `MemberStatus` means that the group has no tasks until its
+ * topics change. A `GroupRequestError` means that this topology can never have tasks.
  */
 export type TopologyProblem = MemberStatus | GroupRequestError;
 
@@ -176,8 +176,10 @@ function resolveCopartitionGroups(subtopology: Subtopology): ReadonlySet<string>
 }
 
 /**
- * The number of partitions that joined topics must have. The application's own topics decide, then
- * repartition topics whose number the application sets, then the largest topic.
+ * The number of partitions that joined topics must have. It is that of `externalTopics`, the source
+ * topics that the group does not create. Without those, it is that of the repartition topics whose
+ * number the application sets. Without those either, it is the largest number among
+ * `adjustableTopics`.
  */
 function computeCommonPartitionCount(
   externalTopics: readonly string[],

@@ -66,8 +66,8 @@ export function computeNextStreamsMemberState(
     case MemberState.UNRELEASED:
       return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
-      // The state does not tell which tasks the member still runs. Unless it reports none, it is
-      // fenced, or a task could get two owners.
+      // The stored state is one that this code does not know, so the member may still run any task.
+      // Fence it unless it reports no tasks, or a task could get two owners.
       if (input.reportedTasks !== null && hasNoTasks(input.reportedTasks)) {
         return computeNextAssignment(member, input.target.epoch, input);
       }
@@ -106,10 +106,11 @@ function hasTask(tasks: OwnedTasks[Role], subtopologyId: string, taskNumber: num
 }
 
 /**
- * Whether the member may get the task in this role: no member has the active task, and no member of
- * the process has a copy in the same role. A process has only one state directory per task, so the
- * task must not have another role in the process, either, unless the member itself changes the
- * role. An active task never becomes a warm-up task.
+ * Whether the member may get the task in this role. For the active role, no member of the group may
+ * have the task as active. For the other roles, no member of the same process may have it in that
+ * role. A process has only one state directory per task, so the task must not have another role in
+ * the process either, unless the member itself changes the role. An active task cannot change
+ * directly into a warm-up task.
  */
 function canTakeTask(
   member: StreamsMember,

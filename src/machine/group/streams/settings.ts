@@ -1,4 +1,4 @@
-/** The configs of streams groups that the machine uses, and a step that can access them. */
+/** The configs of streams groups, and a step context that includes them. */
 import type { EpochGroupSettings } from '../epoch-group.ts';
 import type { GroupStepContext } from '../step-context.ts';
 
@@ -7,15 +7,21 @@ export interface StreamsGroupConfig {
   getGroupSettings(groupId: string): StreamsGroupSettings;
 }
 
-/** `EpochGroupSettings` are those that consumer, share and streams groups have in common. */
+/**
+ * Adds the settings of streams groups to `EpochGroupSettings`, which has those that consumer and
+ * share groups have too.
+ */
 export interface StreamsGroupSettings extends EpochGroupSettings {
   readonly initialRebalanceDelayMs: number;
   /** How often members report the offsets of their tasks. */
   readonly taskOffsetIntervalMs: number;
-  /** The maximum lag with which a member may take over the active task. */
+  /**
+   * How many records a member's copy of a task's state may lag behind the changelog and still count
+   * as caught up. Members receive the value in heartbeat responses.
+   */
   readonly acceptableRecoveryLag: number;
   readonly standbyReplicas: number;
-  /** Client tags that distinguish racks. */
+  /** The names of the client tags that tell in which rack a member runs. */
   readonly rackAwareTags: readonly string[];
 }
 

@@ -17,7 +17,9 @@ export interface StreamsGroup extends EpochGroup<StreamsMember, TasksByRole> {
    * plug-in, but keeps the values.
    */
   topologyDescriptionEpochs: DescriptionEpochs;
-  /** Configs of the assignor with which the last assignment was computed. */
+  /**
+   * The assignor's configs, as stored with the group epoch. When they change, the epoch is raised.
+   */
   assignmentConfigs: ReadonlyMap<string, string>;
 }
 
@@ -53,7 +55,10 @@ export function applyStreamsOnlyRecord(group: StreamsGroup, { kind, value }: Gro
   };
 }
 
-/** The state under its name in Apache Kafka. */
+/**
+ * The group's state, named as in Apache Kafka. `NotReady`: the group has members, but the topics of
+ * its topology are missing or do not fit.
+ */
 export type StreamsGroupState = 'NotReady' | ReturnType<typeof computeEpochGroupState>;
 
 export function computeStreamsGroupState(group: StreamsGroup): StreamsGroupState {

@@ -31,8 +31,8 @@ const buildDelayStatus = (reason: string): MemberStatus => ({
 });
 
 /**
- * The target assignment of `updatedMember`. `epoch` is the group epoch once the records of this
- * step are applied.
+ * Returns the target assignment of `updatedMember`, and first computes a new one for the group if
+ * that is due. `epoch` is the group epoch once the records of this step are applied.
  */
 export function getOrComputeStreamsTargetAssignment(
   context: StreamsStepContext,

@@ -24,7 +24,10 @@ export interface CurrentTopology {
   readonly epoch: number;
   readonly configuredTopology: ConfiguredTopology;
   readonly metadataHash: bigint;
-  /** Topics have been created, deleted or extended since the last assignment. */
+  /**
+   * Whether the hash of the topology's topics differs from the one that the group has stored, for
+   * example because a topic was created, deleted or extended.
+   */
   readonly hasChanged: boolean;
 }
 
@@ -67,9 +70,9 @@ export function refreshTopology(
 }
 
 /**
- * The first member sets the topology. Members that join later must have the same topology or an
- * older one. The order of the subtopologies does not matter, but the order of the topics within
- * each subtopology does.
+ * Returns the group's topology, after checking the one in the request. The first member sets the
+ * topology. Members that join later must have the same topology or an older one. The order of the
+ * subtopologies does not matter, but the order of the topics within each subtopology does.
  */
 function resolveTopology(
   context: GroupStepContext,

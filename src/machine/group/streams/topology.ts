@@ -16,8 +16,8 @@ export type TopicInfo = StreamsGroupTopologyValueTopicInfo;
 export interface Topology {
   readonly epoch: number;
   /**
-   * Subtopologies by id, in the iteration order of Apache Kafka's hash table. The order may affect
-   * numbers of partitions.
+   * Subtopologies by id, in the iteration order of Apache Kafka's hash table. The numbers of
+   * partitions of internal topics are computed in this order, and the result can depend on it.
    */
   readonly subtopologies: ReadonlyMap<string, Subtopology>;
 }
@@ -36,7 +36,10 @@ export function fromTopologyValue({ epoch, subtopologies }: StreamsGroupTopology
   };
 }
 
-/** The topology as the log stores it, without unknown fields. */
+/**
+ * Copies the topology with only the fields that this code knows, so that one from a request can be
+ * compared with one from the log.
+ */
 export function normalizeTopologyValue({
   epoch,
   subtopologies,

@@ -1,7 +1,8 @@
 /**
  * The sticky assignor. An active task stays with its member or moves to a member that has a copy of
- * its state, as long as this member does not exceed its share. Standby tasks stay with their
- * members in the same way. The remaining tasks go to the processes with the least load.
+ * its state, as long as this member does not exceed its quota of an even distribution. Standby
+ * tasks stay with their members in the same way. The remaining tasks go to the processes with the
+ * least load.
  */
 import { compareStrings } from '../../../../basics/compare-texts.ts';
 import { appendToMultiMap, getOrAdd } from '../../../../basics/map-entries.ts';
@@ -11,7 +12,10 @@ import { Heap } from '../../../heap.ts';
 import { MemberLoad, ProcessLoad, type StreamsTask } from './process-load.ts';
 
 export interface StreamsAssignorMember {
-  /** Members of one process share its disk and fail together. */
+  /**
+   * The id of the application process in which the member runs. Members of one process share its
+   * disk and fail together.
+   */
   readonly processId: string;
   readonly active: TaskSet;
   readonly standby: TaskSet;
@@ -234,7 +238,10 @@ function assignActiveTasks(
     totalQuota.onTaskAssigned(member.taskCount);
   };
 
-  /** Returns the tasks that no member got. */
+  /**
+   * Gives each task to the member that `pickMember` returns, if that member is below its quota.
+   * Returns the tasks that remain unassigned.
+   */
   const tryAssignTasks = (
     candidateTasks: readonly StreamsTask[],
     pickMember: (task: StreamsTask) => MemberLoad | undefined,
@@ -331,7 +338,10 @@ function assignToProcessWithoutTask(
   return member;
 }
 
-/** The first member, unless another member has fewer tasks and runs in a process with less load. */
+/**
+ * Picks a member with little load. Going through the list, a member replaces the choice so far only
+ * if it has fewer tasks and its process has less load.
+ */
 function findLeastLoadedMember(members: readonly MemberLoad[]): MemberLoad | undefined {
   let [leastLoadedMember] = members;
   for (const member of members) {
