@@ -48,9 +48,11 @@ type Complex = { readonly type: string; readonly name?: string; readonly [attrib
 const branchOf = (schema: unknown): string =>
   typeof schema === 'string' ? schema : ((schema as Complex).name ?? (schema as Complex).type);
 
+const ORDINARY_KEYS = fc.string().filter((key) => key !== '__proto__');
+
 const latin1 = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString('latin1'));
 
-/** JSON texts for the schema. The library that checks them knows neither large integers nor NaN. */
+/** JSON texts for the schema. The library that checks them loses large integers, NaN and the key `__proto__`. */
 function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
   if (Array.isArray(schema))
     return fc.oneof(
@@ -87,7 +89,7 @@ function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
     case 'array':
       return fc.array(textFor(more['items'], isExtreme), { maxLength: 3 }).map((items) => `[${items.join(',')}]`);
     case 'map':
-      return fc.dictionary(fc.string(), textFor(more['values'], isExtreme), { maxKeys: 3 }).map(
+      return fc.dictionary(isExtreme ? fc.string() : ORDINARY_KEYS, textFor(more['values'], isExtreme), { maxKeys: 3 }).map(
         (map) =>
           `{${Object.entries(map)
             .map(([name, text]) => `${JSON.stringify(name)}:${text}`)
