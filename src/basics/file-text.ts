@@ -25,8 +25,8 @@ export function detectUtf16Encoding(bytes: Buffer): 'utf-16le' | 'utf-16be' | un
 }
 
 /**
- * Decodes a file and drops its byte-order mark. `encoding` applies unless the file is UTF-16. Java
- * reads properties files as `latin1`.
+ * Decodes a file and drops its byte-order mark. UTF-16 is detected; any other file is decoded with
+ * `encoding`. Pass `latin1` to read a properties file as Java does.
  */
 export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const utf16Encoding = detectUtf16Encoding(bytes);

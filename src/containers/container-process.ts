@@ -22,8 +22,9 @@ export interface ContainerMachine {
   readonly routes: Routes;
   readonly fileView: FileView;
   /**
-   * The mappings of `blumfeld check --test-name`, from the names that tests use to those in
-   * production.
+   * The mappings of `blumfeld check --test-name`, from the topic and group names in tests to those
+   * in production. A container's schema registry uses them to give a renamed topic the schemas of
+   * production's topic.
    */
   readonly testNames?: readonly NameMapping[];
 }

@@ -1,5 +1,7 @@
 /**
- * The container engine behind Blumfeld's Docker socket: a real one, or a stand-in if there is none.
+ * Blumfeld serves Docker's API on a socket, for Testcontainers, and simulates the Kafka containers
+ * itself. It passes all other requests to an `Engine`: a real container engine or, if there is
+ * none, a stand-in that cannot run containers.
  */
 import type { Environment } from '../basics/environment.ts';
 import type { ProxyResponse, TextResponse } from '../world/node/node-http-proxy.ts';

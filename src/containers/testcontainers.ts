@@ -1,6 +1,8 @@
 /**
- * `--testcontainers`: answers Docker's API on a socket that the command finds in DOCKER_HOST. Each
- * Kafka container becomes a broker in this process, and all else goes to the real engine.
+ * `--testcontainers`: answers Docker's API on a socket, which the user's test command finds in
+ * DOCKER_HOST. Blumfeld stands in for the containers of the images in `images.ts` and
+ * `--testcontainers=IMAGE`, and runs their Kafka brokers in this process. All other containers go
+ * to the real engine.
  */
 import { basename, join } from 'node:path';
 import { escapeControlCharacters } from '../basics/control-characters.ts';

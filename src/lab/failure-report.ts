@@ -82,8 +82,9 @@ export async function buildBrokersReport(
 }
 
 /**
- * The report for a Kafka cluster other than Blumfeld, which has no injected faults and no recorded
- * client errors. `interruptedClientsWarning` says what the latest reset did to clients.
+ * The report for a Kafka cluster other than Blumfeld. Such a cluster has no injected faults and no
+ * recorded client errors. `interruptedClientsWarning` names the clients that the latest reset of
+ * the cluster's data has interrupted, and is empty if there were none.
  */
 export async function buildExternalClusterReport(
   externalCluster: Pick<Explainer, 'explain'> & {

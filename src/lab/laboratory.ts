@@ -51,7 +51,10 @@ export interface BrokerHealth {
 export class Laboratory {
   readonly #broker: BrokerAccess;
   readonly faults: Faults;
-  /** The configs, quotas, ACLs and users that existed after startup. */
+  /**
+   * The configs, quotas, ACLs and users as they were when startup ended. A reset restores this
+   * state.
+   */
   readonly administered: BrokerAccess['startupAdminRecords'];
   readonly pendingWorkWaiter: PendingWorkWaiter;
   readonly inspectionSource: InspectionSource;

@@ -87,8 +87,9 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
     : adaptCustomClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
 
-  // `time` is set only for the nodes of a cluster in this process. Their `files` are Blumfeld's
-  // own, and need no adapter.
+  // Only a user's `files` need the adapter that adds missing methods. A node of a cluster in this
+  // process gets complete `files` from Blumfeld. Such a node is recognised by the option `time`,
+  // the clock that the cluster's nodes share.
   const files =
     world.files && time === undefined
       ? adaptCustomFiles(world.files)

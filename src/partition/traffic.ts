@@ -1,6 +1,7 @@
 /**
- * Callbacks that count the records written and read. Undefined until metrics are scraped for the
- * first time.
+ * Callbacks that observe the records written and read. The metrics set `onAppend` and `onFetch`
+ * when they are first scraped. The observer of harm to clients (`harm-observer.ts`) sets
+ * `onClientAppend`.
  */
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from './fetch-sessions.ts';

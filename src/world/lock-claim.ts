@@ -15,7 +15,10 @@ export interface LockClaimant {
    * field and the next two are null if they are unknown.
    */
   readonly startedAt: string | null;
-  /** Identifies the operating system, and on Linux also its current boot. */
+  /**
+   * Tells whether two processes run on the same machine. On Linux it is the kernel's boot id, which
+   * changes with each boot. Elsewhere it is the platform and the host name.
+   */
   readonly boot: string | null;
   /** The namespace of the process id, since each container has its own process ids. */
   readonly pidNamespace: string | null;

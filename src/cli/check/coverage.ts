@@ -1,4 +1,8 @@
-/** Says what a comparison with production has checked, and what it has not. */
+/**
+ * Builds the parts of the report of `blumfeld check` that say what was checked and what was not.
+ * That command compares the topics, groups and rights that the tests have used with a profile of
+ * the production cluster.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { describeGaps } from '../../profile/gap-text.ts';

@@ -87,8 +87,8 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
 }
 
 /**
- * Reads the files that a `.proto` file imports, also indirectly. It looks for each in the file's
- * folder, then in the folders above it, and then in the current one.
+ * Reads the files that a `.proto` file imports, directly or indirectly. It looks for each in the
+ * folder of `file`, then in the folders above that, and last in the working directory.
  */
 async function loadProtoImports(
   file: string,

@@ -50,8 +50,8 @@ export const SCHEMA_FLAGS = {
 };
 
 /**
- * Returns a function that creates the `RecordSchemas` for a client, or returns undefined with
- * `--raw`.
+ * Returns a function that creates the `RecordSchemas` for a client. With `--raw`, that function
+ * returns undefined.
  */
 export function createRecordSchemasFactory(
   values: FlagValues<typeof SCHEMA_FLAGS>,

@@ -1,6 +1,7 @@
 /**
- * Says what a setting does. For a setting without an effect in Blumfeld, the broker's documentation
- * has only the type and the default, so this file has its purpose in Apache Kafka.
+ * The help text of a setting. It is normally the documentation that the broker returns in
+ * DescribeConfigs. For a setting that has no effect in Blumfeld, that text gives only the type and
+ * the default, so this file says what the setting does in Apache Kafka.
  */
 import { NO_EFFECT_MARKER } from '../../basics/no-effect-marker.ts';
 

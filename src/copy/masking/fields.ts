@@ -105,7 +105,10 @@ export class MaskingFindings {
    * location.
    */
   readonly readableFieldNames = new TextsByPath();
-  /** Masked fields that contain readable names which could be the keys of a map. */
+  /**
+   * The paths of masked fields in which the names of JSON members stay readable. The report warns
+   * of them, because such names may be data, as the keys of a map are.
+   */
   readonly pathsWithReadableNames = new Set<string>();
   /**
    * The parts (`key`, `value`) that are envelopes of Kafka Connect: JSON with `schema` and

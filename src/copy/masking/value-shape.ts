@@ -23,13 +23,14 @@ export interface ValueShape {
   /** Masks a number whose type would not accept the mask of a plain number. */
   maskNumber?(number: JsonNumber, valueMasker: ValueMasker): string;
   /**
-   * Set if a sink of Kafka Connect needs the value unmasked. `value` is for a value in the payload,
-   * and the others are for parts of the schema.
+   * Set if a sink of Kafka Connect needs the value, which then stays readable unless a `--mask`
+   * names it. `value` is for a value in the payload, such as Debezium's `op`. `type`, `name` and
+   * `symbols` are for the types, the names and the enum symbols in the envelope's schema.
    */
   readonly neededAs?: 'value' | 'type' | 'name' | 'symbols';
   /**
-   * For a default value in a Kafka Connect schema: the path and the shape of its field in the
-   * payload.
+   * Set for a `default` in the schema of a Kafka Connect message: the path and the shape of the
+   * payload field whose default it is. A `--mask` for that field then masks the default, too.
    */
   readonly defaultOf?: { readonly dataPath: readonly string[]; readonly shape: ValueShape };
   /** For bytes: how the string encodes them. */

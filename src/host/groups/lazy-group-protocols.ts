@@ -21,8 +21,8 @@ export class LazyGroupProtocols {
   #sharePromise: Promise<ShareGroups> | undefined;
   #streamsPromise: Promise<StreamsGroups> | undefined;
   /**
-   * Undefined until the code of share groups is loaded. Only that code requests effects, so the
-   * field is set before `runEffect` is called.
+   * Undefined until the code of share groups is loaded. All effects that reach `runEffect` come
+   * from that code (streams groups have no effects of their own), so the field is set by then.
    */
   #shareGroups: ShareGroups | undefined;
 

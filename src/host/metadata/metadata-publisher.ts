@@ -252,8 +252,8 @@ export class MetadataPublisher {
 
       for (const chunk of chunks) {
         // Wait until the previous chunk is published, so that `beforeChangeHooks` get an image
-        // without later changes. A new leader does not wait, because it needs `latestImage` at
-        // once.
+        // without later changes. A new leader does not wait, because its controller becomes active
+        // only when `latestImage` has the whole log.
         const isRunning = await this.#waitUntil(() => this.#isIdle || quorum.isLeader);
         if (!isRunning) return;
 

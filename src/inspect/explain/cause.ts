@@ -32,7 +32,7 @@ export interface Cause {
   readonly evidence: string;
   /** The guessed reason for what was seen, if the evidence favors one. */
   readonly possibilities?: readonly string[] | undefined;
-  /** What to do, with the name of the setting. */
+  /** What the user should do. If that is to change a setting, it names the setting. */
   readonly remedy: string;
   readonly action?: Action | undefined;
 }

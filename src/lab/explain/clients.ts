@@ -555,8 +555,8 @@ function classifyErrorRecency(
     return isPersistent ? classifyByAge(ONGOING_ERROR_WINDOW_MS) : undefined;
   }
 
-  // Ignores recoverable errors on connections that have outlived a reset, because `reset.ts`
-  // explains those.
+  // Ignores recoverable errors on connections that were already open when a test last reset the
+  // broker's data. `reset.ts` explains them as effects of that reset.
   if (RECOVERABLE_ERRORS.has(errorCode)) {
     const hasOutlivedReset = getLastReset(runningBroker)?.connectionIds.has(connectionId) === true;
     return hasOutlivedReset ? undefined : classifyByAge(RECOVERABLE_ERROR_WINDOW_MS);

@@ -30,8 +30,9 @@ export function findReadsFromSeveralLeaders(
   const missingReadsByReader = groupBy(listMissingReads(period, concurrentPeriods), buildReaderKey);
 
   return [...fetchesByReader.values()].flatMap(([fetch, ...otherFetches]) => {
-    // Reports the harm only for the period that contains the reader's first fetch in the list, so
-    // that it is not counted again for each broker.
+    // This function is called for each broker's observations (`period`), and each call sees the
+    // fetches of all brokers. To report a consumer only once per topic, only the call for the
+    // broker that received `fetch` reports it.
     if (fetch?.leaderPeriod !== period) return [];
 
     const otherFetch = otherFetches.find(

@@ -100,8 +100,9 @@ export class ClientRequestDelayer {
       }
 
       const runHandler = () => delayedDispatch(header, connection, isDuringShutdown);
-      // Skips the `topics` delay when imitating a release with ZooKeeper, whose brokers confirm a
-      // change to topics only when their own metadata shows it.
+      // The `topics` delay makes a change to topics show in the metadata only some time after the
+      // response. Skip it when imitating a release with ZooKeeper, whose brokers respond only when
+      // their own metadata shows the change.
       if (
         services.olderRelease?.hasZooKeeper === true &&
         TOPIC_CHANGE_API_PATTERN.test(firstResource.api)

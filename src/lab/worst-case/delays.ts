@@ -1,10 +1,12 @@
 /**
- * The delays of `--worst-case`: their lengths, the requests that meet them, and the advice for a
- * client that has met one. A request "meets" a delay if it asks about what is being delayed.
+ * The delays of `--worst-case`, which make the broker as late as a real cluster can be, for example
+ * in showing a new topic. This file has their lengths, the requests that meet them, and the advice
+ * for a client that has met one. A request "meets" a delay if it asks about what is being delayed.
  *
- * A delay is much longer than a round trip, and shorter than the first retry of most clients, which
- * comes after 100 ms. A client that backs off after one delay would sleep through the next one. So
- * a delay counts from the first request that meets it, up to a bound.
+ * The delays of 50 ms outlast a round trip, but end before most clients retry (after 100 ms), so a
+ * client that retries succeeds. A delay with `durationMs` starts its countdown only when a request
+ * meets it; otherwise it could run out unnoticed while the client backs off from an earlier delay.
+ * If no request meets it, it ends after `maxWaitMs`. All other delays last `maxWaitMs`.
  */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';

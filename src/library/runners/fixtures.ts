@@ -17,8 +17,10 @@ export interface FixtureOptions extends FixtureRules {
    */
   readonly thread?: boolean | undefined;
   /**
-   * The application's variables for the broker's address, such as `'KAFKA_BROKERS'`. They are set
-   * at once, with the variables of `blumfeld run`. `true` sets only those.
+   * Sets environment variables as soon as `useBroker` or `useCluster` is called, before any hook
+   * runs. `true` sets the same ones as `blumfeld run`: KAFKA_BOOTSTRAP_SERVERS and, where they
+   * apply, those for the login, the schema registry and the control interface. A name or a list of
+   * names, such as `'KAFKA_BROKERS'`, also sets these variables to the broker's address.
    */
   readonly env?: boolean | string | readonly string[] | undefined;
 }

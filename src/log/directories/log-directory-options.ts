@@ -30,8 +30,8 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
    */
   readonly identity: MetaProperties;
   /**
-   * True if the directory is deleted when the broker ends, and no other program uses it. An unused
-   * partition then gets no folder.
+   * True if the directory is deleted when the broker ends, and no other program uses it. A new
+   * partition's folder is then created only when its log is first used, for example by a write.
    */
   readonly isTemporary?: boolean;
   /** log.initial.task.delay.ms */

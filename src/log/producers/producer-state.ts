@@ -248,8 +248,10 @@ export class ProducerState {
         const deduplicationEntry = entry ?? this.getDeduplicationEntry(producerId);
         const duplicateBatch = deduplicationEntry?.findDuplicateBatch(batch);
 
-        // After a restore from another cluster's snapshot, the same producer id may belong to
-        // another producer. Then a batch counts as a retry only if its timestamp matches, too.
+        // A producer has no entry, or may skip sequence numbers, after a reset or restore has
+        // replaced the log's data. That data may come from another cluster, where the same producer
+        // id belonged to another producer. So in these two cases a batch counts as a retry only if
+        // its timestamp matches, too.
         const isSameProducer = entry !== undefined && !isAfterSequenceGap;
         const isRetry =
           duplicateBatch !== undefined &&

@@ -9,8 +9,10 @@ import type { ApplicationTrialRun } from '../running/trial.ts';
 import { waitUntilCaughtUp } from '../running/waiting.ts';
 
 /**
- * A step of an event that comes after its faults were injected. It resolves when it has taken
- * effect, with false if the service has stalled before that.
+ * One stage of an event after its faults have been injected, such as waiting until the service has
+ * caught up, or ending one of its two processes. Each input partition gets a reserved record after
+ * each step. Resolves with true when the step is done, or with false if the service has stalled
+ * before that.
  */
 export type FollowUpStep = (
   trial: ApplicationTrialRun,

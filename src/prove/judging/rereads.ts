@@ -13,8 +13,10 @@ export interface Reread {
   readonly fetchOffset: number;
   readonly committedOffset: number;
   /**
-   * The number of input records that were not yet committed at the assignments and the rereads. A
-   * correct service may process them again.
+   * How many input records a correct service may have processed again in the whole run. Each time
+   * the service starts to read a partition again (after an assignment, or below its committed
+   * offset), it may repeat the records that are uncommitted at that moment. This is their sum over
+   * all such moments and all partitions.
    */
   readonly uncommittedCount: number;
 }

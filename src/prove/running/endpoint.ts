@@ -344,8 +344,10 @@ class EndpointRun {
   }
 
   /**
-   * Waits until the accepted calls have their results. A service with an outbox writes them later,
-   * and may first wait until a lock has expired.
+   * Waits until the service has written the output records or database rows for all calls that it
+   * has accepted. That may be long after its response: a service with an outbox (a table of records
+   * still to be sent) sends them later, and after a crash it may have to wait until a lock of the
+   * dead process has expired.
    */
   async #waitForResults(
     shouldStop = (): boolean => false,

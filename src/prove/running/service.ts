@@ -51,8 +51,9 @@ const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
  */
 const FIRST_CHUNK_FRACTION = 0.53;
 /**
- * How many records are produced one by one, to count the calls that each causes to the services of
- * `--dependency`.
+ * How many input records are produced one at a time, to count how often the service calls each
+ * dependency (a database or another service named by `--dependency`) per record. The first record
+ * only warms the service up.
  */
 const COUNTED_RECORD_COUNT = 3;
 /** Measuring the commit timer takes two records: one for the commit at each end of the interval. */

@@ -704,8 +704,8 @@ export class SchemaRegistry {
 const toSubjectQuery = (subject: string): string => `?subject=${encodeURIComponent(subject)}`;
 
 /**
- * The query that selects a context. The registry takes `:.context:`, a subject without a name, for
- * the whole context, even if the URL names another one.
+ * Returns the query `?subject=:.context:`. To the registry, a subject with a context and no name
+ * means that whole context. It overrides a context in the registry's URL, such as `/contexts/shop`.
  */
 const toContextQuery = (context: string): string => toSubjectQuery(`:${context}:`);
 

@@ -248,7 +248,10 @@ export class NodeConnection implements Connection {
     return this.#sendQueue.add(chunks, done);
   }
 
-  /** Works like `socket.write`, but writes directly if the stream buffers nothing. */
+  /**
+   * Works like `socket.write`, but bypasses Node's stream if that buffers nothing and the
+   * connection does not use TLS.
+   */
   #writeBuffer(bytes: Buffer, done: (error?: Error | null) => void): boolean {
     const socket = this.#socket;
     // Bytes that the stream buffers have to be sent first. TLS accepts a single write at a time,

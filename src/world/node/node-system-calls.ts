@@ -6,8 +6,9 @@
  * binary, which is loaded on first use. No call waits for a socket or a lock. No call waits for the
  * disk either, if the caller has checked that the bytes are in the page cache.
  *
- * Only 64-bit Linux has these calls. Other systems read ahead with ordinary reads, and their
- * lookups may wait for the disk on the event loop.
+ * The calls are available only on 64-bit Linux. On other systems, the broker reads ahead with
+ * ordinary reads, and its search for an offset in a log segment may block the event loop while it
+ * waits for the disk.
  */
 import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
