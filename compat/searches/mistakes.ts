@@ -76,7 +76,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'half-close-drops-responses': {
     workload: 'pipelines',
-    changes: [['server/connection/machine.js', '(this.isClientSlow || isProduce(oldestRequest))', 'false']],
+    changes: [['server/connection/machine.js', '(this.isClientSlow || isProduce(this.oldestRequest))', 'false']],
   },
   'close-keeps-only-produce-requests': {
     workload: 'pipelines',
