@@ -80,7 +80,11 @@ async function crawl(browser: Browser, { url, address }: ConsoleCommand): Promis
   const found = new Set(['/topics']);
   for (const path of found) {
     await page.goto(url + path);
-    await page.locator('main h1').first().waitFor();
+    try {
+      await page.locator('main h1').first().waitFor();
+    } catch (cause) {
+      throw new Error([`${path} has no heading`, ...complaints].join('\n'), { cause });
+    }
     await page.waitForLoadState('networkidle');
     for (const problem of await page.getByRole('alert').allInnerTexts()) faults.push(`${path}: ${problem}`);
     for (const button of await page.getByRole('button').allInnerTexts())
