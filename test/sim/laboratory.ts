@@ -285,11 +285,13 @@ async function attempt(lab: Lab, what: string, use: Use, hooks: Hooks = {}): Pro
   world.note(`laboratory: ${what}`);
   const sinceMs = world.scheduler.nowMs - (isSingle ? 0 : AFTER_EFFECTS_MS);
   const brokers = nodes.map(({ broker }) => broker as Broker);
-  const isBroken = (some = nodes): boolean => some.some((one) => one.isFailing || one.broker !== brokers[nodes.indexOf(one)]);
+  const hasDied = (one: SimulatedNode): boolean => one.broker !== brokers[nodes.indexOf(one)];
+  const isBroken = (): boolean => nodes.some((one) => one.isFailing || hasDied(one));
   const unused = new Map(Object.entries(hooks));
   const onStep = (step: string): void => {
-    // A snapshot needs only the active controller and the brokers, so it may succeed although another controller has died.
-    if (!isBroken(step === 'copy' ? world.brokers : nodes)) unused.get(step)?.();
+    // A snapshot may succeed although a standby controller has died, or a broker's disk has failed a read.
+    const maySucceed = step === 'copy' ? !world.brokers.some(hasDied) : !isBroken();
+    if (maySucceed) unused.get(step)?.();
     unused.delete(step);
   };
   const steps = await Promise.all(nodes.map((one, at) => stepsOf(lab, one, brokers[at] as Broker, onStep)));
