@@ -420,7 +420,9 @@ async function produceTombstones(
  */
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
   const topicNames = (await fetchTopics(client)).map(({ name }) => name);
-  const suggestion = findClosestName(topic, topicNames);
+  // The list may have this topic, because another client can create it at any moment.
+  const otherNames = topicNames.filter((name) => name !== topic);
+  const suggestion = findClosestName(topic, otherNames);
   const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
   warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);
 }

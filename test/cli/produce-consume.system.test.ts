@@ -42,6 +42,13 @@ describe('blumfeld produce and consume', function () {
     expect((await run(['produce', 'folow', 'again'])).stderr).to.equal('');
   });
 
+  it('do not suggest the same name if another client has just created the topic', async () => {
+    broker.faults.on('Metadata', { topic: 'follow' }).error('UNKNOWN_TOPIC_OR_PARTITION').once();
+
+    const { stderr } = await run(['produce', 'follow', 'first']);
+    expect(stderr).to.equal('blumfeld: Topic follow does not exist, so the broker is asked to create it\n');
+  });
+
   it("suggest the flags that correspond to kcat's flags", async () => {
     const hintFor = async (...args: string[]) => {
       const { code, stderr } = await run(args);

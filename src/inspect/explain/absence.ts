@@ -76,10 +76,11 @@ export async function explainUnknownGroup(
   const existingGroups = await context.readIfAvailable('the other group ids', () =>
     listGroups(context.kafka),
   );
-  const similarGroupId = findClosestName(
-    groupId,
-    existingGroups?.map((listedGroup) => listedGroup.groupId) ?? [],
-  );
+  // The list may have this group, because a client can create it at any moment.
+  const otherGroupIds = (existingGroups ?? [])
+    .map((listedGroup) => listedGroup.groupId)
+    .filter((listedGroupId) => listedGroupId !== groupId);
+  const similarGroupId = findClosestName(groupId, otherGroupIds);
 
   return {
     basis: 'seen',
