@@ -22,7 +22,12 @@ export interface Part {
 const compiledPathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const ENTRY_POINTS = { command: compiledPathOf('../src/cli/main.js'), library: compiledPathOf('classes.js') };
 const START_MODULE = compiledPathOf('../src/cli/start/start.js');
-const CLIENT_MODULE = compiledPathOf('../src/cli/client.js');
+/** What the client commands and `--version` load. They need no broker. */
+const BROKERLESS_MODULES = [
+  ENTRY_POINTS.command,
+  compiledPathOf('../src/cli/client.js'),
+  compiledPathOf('../src/library/version.js'),
+];
 
 /**
  * A part is only a function, which `requireFrom` runs. `require` returns the function. The launcher defines no `module`, so there
@@ -73,7 +78,7 @@ export function writeParts(parts: readonly Part[], folder: string): void {
 
 /**
  * Groups the modules that `start` imports into two parts, so that a broker does not read a hundred
- * files on startup. Client commands load only the part `shared`, not `start`.
+ * files on startup. Commands without a broker load only the part `shared`, not `start`.
  */
 function groupStartupModules(): CodeSplittingGroup[] {
   const importsByModule = new Map<string, ReadonlySet<string>>();
@@ -83,7 +88,7 @@ function groupStartupModules(): CodeSplittingGroup[] {
   };
 
   const isShared = (id: string, context: ChunkingContext): boolean =>
-    isImportedBy(START_MODULE, id, context) && isImportedBy(CLIENT_MODULE, id, context);
+    isImportedBy(START_MODULE, id, context) && BROKERLESS_MODULES.some((root) => isImportedBy(root, id, context));
   return [
     { name: (id, context) => (isShared(id, context) ? 'shared' : undefined), priority: 1 },
     { name: (id, context) => (isImportedBy(START_MODULE, id, context) ? 'start' : undefined) },

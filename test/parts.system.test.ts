@@ -1,5 +1,5 @@
 /** Tests which parts of the package are loaded on every startup, and which only if the settings need them. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -89,6 +89,26 @@ describe('the parts of the package', function () {
     const users = files.filter((file) => readPart(file).includes(client) && !readPart(client).includes(file));
     expect(users).to.have.members(['command.cjs']);
   });
+
+  for (const args of [
+    ['--version'],
+    ['produce', '--help'],
+    ['consume', '--help'],
+    ['copy', '--help'],
+    ['kafka-topics', '--help'],
+  ]) {
+    it(`leave the broker out of \`blumfeld ${args.join(' ')}\``, () => {
+      const program = `
+        process.argv = ['node', 'blumfeld', ...${JSON.stringify(args)}];
+        import(url.pathToFileURL('build/packaging/launcher.js')).then(({ runCompiled }) => {
+          const parts = runCompiled(path.resolve('${PARTS}'), require);
+          process.on('exit', () => fs.writeSync(2, parts.map(({ filename }) => path.basename(filename)).join(' ')));
+        });`;
+
+      const loadedFiles = spawnSync(process.execPath, ['--eval', program], { encoding: 'utf8' }).stderr.split(/\s/);
+      expect(loadedFiles).to.include('command.cjs').and.not.include(findPart('start'));
+    });
+  }
 
   it('load the state, topic, routes and formats of the schema registry only when a client uses it', async () => {
     const Broker = loadBundledBroker();
