@@ -1,5 +1,5 @@
 /** What the masks have done to one record, and why a record cannot be copied. */
-import { getOrAdd } from '../../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { MaskedField } from './masked-field.ts';
 
@@ -19,6 +19,13 @@ export class TextsByPath extends Map<string, Set<string>> {
   }
 }
 
+/** The same with repeated texts. V8 enters each member of a set into its table of strings. */
+class TextListsByPath extends Map<string, string[]> {
+  add(path: string, text: string): void {
+    if (text !== '') appendToMultiMap(this, path, text.toLowerCase());
+  }
+}
+
 export class MaskingFindings {
   /** The fields of the flags that the record has. */
   readonly matchedFields = new Set<MaskedField>();
@@ -29,7 +36,7 @@ export class MaskingFindings {
   /** The original values within such fields. */
   readonly coveredTexts = new TextsByPath();
   /** The original values that are masked because no `--mask-all-except` keeps them. */
-  readonly otherMaskedTexts = new TextsByPath();
+  readonly otherMaskedTexts = new TextListsByPath();
   /** The values that stay readable, and the names that do although they may be data. */
   readonly readableTexts = new TextsByPath();
   /** The paths of all readable values, also of booleans. */

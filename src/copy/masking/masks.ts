@@ -77,7 +77,8 @@ type AlphabetSelector = (code: number, index: number) => string;
 export class ValueMasker {
   readonly #keyedHash: KeyedHash;
   readonly #maskByText = new Map<string, string>();
-  readonly #maskByDigits = new Map<string, string>();
+  /** The key has a 1 before the digits, so that their zeros count. Texts are slower keys. */
+  readonly #maskByDigits = new Map<number, string>();
   readonly #secretOrderBySize = new Map<number, readonly number[]>();
   readonly #integerLimits: readonly bigint[];
 
@@ -261,7 +262,7 @@ export class ValueMasker {
     const replace = (): string => this.#replaceCharacters(digits, selectDigits);
     return digits.length > MAX_CACHED_DIGITS
       ? replace()
-      : getOrAdd(this.#maskByDigits, digits, replace);
+      : getOrAdd(this.#maskByDigits, 10 ** digits.length + Number(digits), replace);
   }
 
   /**

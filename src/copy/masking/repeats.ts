@@ -146,7 +146,10 @@ function toSearchedText(rawText: string): SearchedText {
   return { text, normalizedText: normalizeSpelling(text) };
 }
 
-function listValues(textsByPath: TextsByPath, minLength = 1): MaskedValue[] {
+function listValues(
+  textsByPath: ReadonlyMap<string, Iterable<string>>,
+  minLength = 1,
+): MaskedValue[] {
   const values: MaskedValue[] = [];
   for (const [path, texts] of textsByPath) {
     for (const text of texts) if (text.length >= minLength) values.push(describeValue(path, text));
