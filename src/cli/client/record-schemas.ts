@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { continueWith, type MaybePromise } from '../../basics/maybe-promise.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
@@ -75,6 +76,12 @@ interface SchemaWithCodec {
 
 type SchemaLookup = Promise<SchemaWithCodec | undefined>;
 
+interface CachedLookup {
+  readonly lookup: SchemaWithCodec | SchemaLookup;
+  /** When to ask again for a schema that the registry does not know. */
+  readonly retryAtMs: number;
+}
+
 export class RecordSchemas {
   /** Why `findSchema` has returned undefined. */
   unknownSchemaReason = 'the schema registry does not have the id';
@@ -85,13 +92,9 @@ export class RecordSchemas {
   #registry: Promise<SchemaRegistry | undefined> | undefined;
   #contexts: Promise<readonly string[]> | undefined;
   #hasReportedAmbiguousId = false;
-  /**
-   * The cached results of `findSchema`. The key is the schema's id or GUID together with the
-   * subject.
-   */
-  readonly #schemasByCacheKey = new Map<string, SchemaWithCodec | SchemaLookup>();
-  /** When to ask again for schemas that the registry does not know. */
-  readonly #retryAtMsByCacheKey = new Map<string, number>();
+  /** The cached results of `findSchema`. A joined key would be hashed anew for each record. */
+  readonly #lookupsBySubject = new Map<string, Map<number | string, CachedLookup>>();
+  readonly #subjectsByTopic = new Map<string, Readonly<Record<RecordPart, string>>>();
   /** The schemas for which a warning has been printed, so that each gets only one. */
   readonly #reportedSchemaIds = new Set<number | string>();
 
@@ -259,7 +262,12 @@ export class RecordSchemas {
     part: RecordPart,
     topicRecord: TopicRecord,
   ): MaybePromise<SchemaWithCodec | undefined> {
-    const lookup = this.findSchema(id, `${topicRecord.topic}-${part}`);
+    const { topic } = topicRecord;
+    const subjects = getOrAdd(this.#subjectsByTopic, topic, () => ({
+      key: `${topic}-key`,
+      value: `${topic}-value`,
+    }));
+    const lookup = this.findSchema(id, subjects[part]);
     if (!(lookup instanceof Promise)) return lookup;
 
     return lookup.then(
@@ -301,21 +309,20 @@ export class RecordSchemas {
    * A schema that has been found before is returned at once.
    */
   findSchema(id: number | string, subject: string): SchemaWithCodec | SchemaLookup {
-    const cacheKey = `${id} ${subject}`;
-    const cachedLookup = this.#schemasByCacheKey.get(cacheKey);
-    if (cachedLookup !== undefined && !(cachedLookup instanceof Promise)) return cachedLookup;
+    const lookupById = getOrAdd(this.#lookupsBySubject, subject, () => new Map());
+    const cached = lookupById.get(id);
+    if (cached !== undefined && !(cached.lookup instanceof Promise)) return cached.lookup;
 
     const now = this.#client.clock.monotonic();
-    if (cachedLookup !== undefined && now < (this.#retryAtMsByCacheKey.get(cacheKey) ?? Infinity)) {
-      return cachedLookup;
-    }
+    if (cached !== undefined && now < cached.retryAtMs) return cached.lookup;
 
-    this.#retryAtMsByCacheKey.set(cacheKey, now + SCHEMA_LOOKUP_RETRY_MS);
     const pendingLookup = this.#load(id, subject).then((resolvedSchema) => {
-      if (resolvedSchema !== undefined) this.#schemasByCacheKey.set(cacheKey, resolvedSchema);
+      if (resolvedSchema !== undefined) {
+        lookupById.set(id, { lookup: resolvedSchema, retryAtMs: Infinity });
+      }
       return resolvedSchema;
     });
-    this.#schemasByCacheKey.set(cacheKey, pendingLookup);
+    lookupById.set(id, { lookup: pendingLookup, retryAtMs: now + SCHEMA_LOOKUP_RETRY_MS });
     return pendingLookup;
   }
 
