@@ -331,6 +331,27 @@ describe('Proving an application', () => {
     expect([sumLag(backlog), backlog.hasLagInNonInputTopics]).to.deep.equal([1, false]);
   });
 
+  it("writes a partition's input that exceeds the limit of a batch, also in a transaction", async () => {
+    const input = Array.from({ length: 30 }, (_unused, index) => ({
+      topic: 'orders',
+      partition: 0,
+      key: Buffer.from(`${index}`),
+      value: Buffer.alloc(100_000),
+    }));
+    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'large');
+
+    try {
+      await trial.produceAbortedInput(input);
+      await trial.produceInput(input);
+      const messages = await trial.broker.messages('orders');
+
+      // The aborted records and their marker come first.
+      expect(messages.map(({ key, offset }) => [key, offset])).to.deep.equal(input.map((_record, i) => [`${i}`, 31 + i]));
+    } finally {
+      await trial.close();
+    }
+  });
+
   it('does not judge a service if too few strikes hit', async () => {
     const setup = { ...setupFor(bill, { idempotent: true }), strikeAtFraction: undefined, strikeCount: 1 };
     const baseline = await recordBaseline(setup, false);

@@ -8,12 +8,15 @@ import { hashKeyToPartition } from '../../client/partitioner.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { produceBatch } from '../../client/writer/produce-request.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { sizeOfRecord } from '../../wire/record-batch-builder.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { TRANSACTION_KEY_TYPE } from '../../wire/special-values.ts';
 import type { InputRecord } from '../setup.ts';
 
 const TRANSACTIONAL_ID = 'blumfeld-prove';
 const TRANSACTION_TIMEOUT_MS = 60_000;
+/** Half of the default of `max.message.bytes`. */
+const MAX_BATCH_BYTES = 512 * 1024;
 
 export interface InputBatch extends TopicPartition {
   readonly leader: number;
@@ -46,6 +49,27 @@ export async function buildInputBatches(
   }
 
   return batches;
+}
+
+/** Splits the records of a partition into batches that the broker accepts. */
+export function splitInputBatch(batch: InputBatch): InputBatch[] {
+  const parts: InputRecord[][] = [];
+  let freeBytes = 0;
+  for (const record of batch.records) {
+    // The deltas are not known yet, so both count as large.
+    const bytes = sizeOfRecord(
+      { ...record, timestamp: 0 },
+      MAX_BATCH_BYTES,
+      Number.MAX_SAFE_INTEGER,
+    );
+    if (bytes > freeBytes) {
+      parts.push([]);
+      freeBytes = MAX_BATCH_BYTES;
+    }
+    parts.at(-1)?.push(record);
+    freeBytes -= bytes;
+  }
+  return parts.map((records) => ({ ...batch, records }));
 }
 
 /**
@@ -99,11 +123,16 @@ export async function produceAbortedTransaction(
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
     });
     throwOnErrorCode('the transaction for the input', 'has not begun', errorCode);
-    return { transactionalId, producerId: Number(producerId), producerEpoch, baseSequence: 0 };
+    return { transactionalId, producerId: Number(producerId), producerEpoch };
   });
 
   for (const batch of batches) {
-    await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));
+    let baseSequence = 0;
+    for (const part of splitInputBatch(batch)) {
+      const state = { ...producerState, baseSequence };
+      await withRetries(() => produceBatch(part, part.records, kafka, state));
+      baseSequence += part.records.length;
+    }
   }
   await abortTransaction(transactionalId, kafka);
 

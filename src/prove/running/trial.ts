@@ -17,7 +17,12 @@ import type { Fault } from '../../lab/faults.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { OutputRecord } from '../comparing/comparison.ts';
 import { type Backlog, measureBacklog } from './backlog.ts';
-import { type InputBatch, buildInputBatches, produceAbortedTransaction } from './input.ts';
+import {
+  type InputBatch,
+  buildInputBatches,
+  produceAbortedTransaction,
+  splitInputBatch,
+} from './input.ts';
 import { type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 import { createEmptyObservations, type SecondInstanceState } from '../events/observed.ts';
 import { Outage } from '../events/outage.ts';
@@ -475,7 +480,7 @@ export class ApplicationTrialRun {
   }
 
   /**
-   * Writes `records` to their topics, in one batch for each partition that `shouldProduce` selects.
+   * Writes `records` to their topics, partition by partition, if `shouldProduce` selects it.
    * Returns the batches in the order in which they were written.
    */
   async produceInput(
@@ -492,7 +497,7 @@ export class ApplicationTrialRun {
     });
 
     const requestId = this.traffic.requests.at(-1)?.id ?? 0;
-    for (const batch of batches) {
+    for (const batch of batches.flatMap(splitInputBatch)) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
       const offset = baseOffset + batch.records.length;
       this.inputEnds.push({ requestId, partitionName: toPartitionKey(batch), offset });
