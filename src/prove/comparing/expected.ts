@@ -29,6 +29,7 @@ import {
   detectVaryingFields,
   listRecordLeafFields,
   MASKED_VALUE,
+  maskFurtherFields,
   maskVaryingFields,
   type FieldPathsByTopic,
   collectValuesByPath,
@@ -217,8 +218,8 @@ export function compareWithExpected(
   const incidentalFields = findHarmlesslyChangedFields(outputs, actualRecords);
   return {
     difference: compareRecords(
-      maskVaryingFields(outputs, incidentalFields),
-      maskVaryingFields(actualRecords, incidentalFields),
+      maskFurtherFields(outputs, incidentalFields),
+      maskFurtherFields(actualRecords, incidentalFields),
     ),
     incidentalFields,
   };

@@ -7,7 +7,7 @@ import { compareRecords, type OutputRecord } from './comparison.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import {
   listRecordLeafFields,
-  maskVaryingFields,
+  maskFurtherFields,
   type FieldPathsByTopic,
   collectValuesByPath,
 } from './varying.ts';
@@ -25,6 +25,7 @@ const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)
  */
 const MIN_SERIAL_ID_COUNT = 8;
 
+/** Both lists are results of `maskVaryingFields`. */
 export function findHarmlesslyChangedFields(
   expected: readonly OutputRecord[],
   actual: readonly OutputRecord[],
@@ -43,8 +44,8 @@ function findPathsExplainingDifference(
   expected: readonly OutputRecord[],
   actual: readonly OutputRecord[],
 ): readonly string[] {
-  const maskPaths = (records: readonly OutputRecord[], paths: readonly string[]): OutputRecord[] =>
-    maskVaryingFields(records, new Map([[topic, new Set(paths)]]));
+  const maskPaths = (records: readonly OutputRecord[], paths: readonly string[]) =>
+    maskFurtherFields(records, new Map([[topic, new Set(paths)]]));
   const scoreDifference = (paths: readonly string[]): number => {
     const difference = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
     // Counts a wrong record twice, because it stands for a lost one and an added one.

@@ -79,7 +79,8 @@ export function detectVaryingFields(
     if (path !== undefined) markVarying(topic, path);
   }
 
-  return { varyingFields, remainingDifference: compareRuns() };
+  if (differingTopics.size > 0) remainingDifference = compareRuns();
+  return { varyingFields, remainingDifference };
 }
 
 /**
@@ -174,6 +175,15 @@ export function maskVaryingFields(
   });
 }
 
+/** For the results of `maskVaryingFields`, whose JSON need not be written again. */
+export const maskFurtherFields = (
+  records: readonly OutputRecord[],
+  fields: FieldPathsByTopic,
+): readonly OutputRecord[] =>
+  [...fields.values()].some((paths) => paths.size > 0)
+    ? maskVaryingFields(records, fields)
+    : records;
+
 function maskText(
   text: string | null,
   rootPath: string,
@@ -183,31 +193,31 @@ function maskText(
   if (paths.has(rootPath)) return MASKED_VALUE;
 
   const content = tryParseJsonObjectOrArray(text);
-  return content === undefined ? text : JSON.stringify(maskJson(content, rootPath, paths));
+  return content === undefined ? text : printMaskedJson(content, rootPath, [...paths]);
 }
 
-function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
-  if (paths.has(path)) return MASKED_VALUE;
+/** `paths` are those that begin with the path of the parent. Most values have none. */
+function printMaskedJson(content: unknown, path: string, paths: readonly string[]): string {
+  if (paths.includes(path)) return JSON.stringify(MASKED_VALUE);
+  if (typeof content !== 'object' || content === null) return JSON.stringify(content);
+
+  const innerPaths = paths.filter((maskedPath) => maskedPath.startsWith(`${path}.`));
   if (Array.isArray(content)) {
-    return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
+    const items = content.map((child) => printMaskedJson(child, `${path}.*`, innerPaths));
+    return `[${items.join()}]`;
   }
-  if (typeof content !== 'object' || content === null) return content;
 
   // Adds a placeholder for each masked field that is missing. Protobuf leaves out a field that has
   // its default value, so a varying field is absent at times.
-  const ignoredFields = [...paths]
-    .filter((maskedPath) => maskedPath.startsWith(`${path}.`))
-    .map((maskedPath) => maskedPath.slice(path.length + 1));
-  const placeholderFields = Object.fromEntries(
-    ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASKED_VALUE]),
-  );
+  const missingFields = innerPaths
+    .map((maskedPath) => maskedPath.slice(path.length + 1))
+    .filter((field) => !/[.*/]/.test(field) && !Object.hasOwn(content, field));
 
-  const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) =>
-    a < b ? -1 : 1,
-  );
-  return Object.fromEntries(
-    fields.map(([field, child]) => [field, maskJson(child, `${path}.${field}`, paths)]),
-  );
+  const members = [...Object.keys(content), ...missingFields].sort().map((field) => {
+    const child = (content as Record<string, unknown>)[field];
+    return `${JSON.stringify(field)}:${printMaskedJson(child, `${path}.${field}`, innerPaths)}`;
+  });
+  return `{${members.join()}}`;
 }
 
 type Leaf = readonly [path: string, value: unknown];

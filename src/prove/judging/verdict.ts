@@ -27,7 +27,7 @@ import {
   hasTestResults,
   describeCommandFailure,
 } from '../reporting/test-output.ts';
-import { maskVaryingFields, mergeFieldPaths } from '../comparing/varying.ts';
+import { maskFurtherFields, mergeFieldPaths } from '../comparing/varying.ts';
 import {
   classifyMissingResults,
   createCallLetterMatcher,
@@ -122,7 +122,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     ? { ...event, requiresAppToReportError: true }
     : event;
   let defects = findDefects(checkedDifference, judgedEvent, expected, strikeCount, notes);
-  const outputs = maskVaryingFields(expected.outputs, incidentalFields);
+  const outputs = maskFurtherFields(expected.outputs, incidentalFields);
   const { lost: lostRecords, unmatchedReason } = excuseByDeadLetters(
     defects.lost,
     judgedEvent.requiresAppToReportError === true ? listDeadLetters(checkedDifference) : [],
