@@ -5,9 +5,8 @@ import { type Files, StorageFailure } from '../../world/files.ts';
 import { existsAsSinglePath } from '../storage/data-dir-option.ts';
 import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
+import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-
-const DIRECTORY_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 /** Reads the settings of a properties file. Throws SettingsError. */
 export function readSettingsFile(files: Files, file: string): SettingsSource {

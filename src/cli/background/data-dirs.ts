@@ -1,8 +1,7 @@
 /** Finds the data directories in settings that are not validated yet. */
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { resolveDirectoryPaths } from '../../broker/storage/data-directories.ts';
-
-export const DIRECTORY_SETTINGS = new Set(['log.dirs', 'log.dir', 'metadata.log.dir']);
+import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 
 /** A project's data lies where its file says, or the other commands would not find its broker. */
 export const withoutDirectorySettings = (source: SettingsSource): SettingsSource => ({

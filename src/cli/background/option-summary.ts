@@ -12,7 +12,7 @@ import type { ClusterCommandOptions } from '../cluster/options.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
 import type { Flags } from '../framework/flags.ts';
 import type { StartOptions } from '../start/options.ts';
-import { DIRECTORY_SETTINGS } from './data-dirs.ts';
+import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 
 export interface OptionSummary {
   /**

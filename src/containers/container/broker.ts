@@ -4,6 +4,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { hasMultipleControllers } from '../../broker/roles.ts';
 import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
+import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { INITIAL_REBALANCE_DELAY_SETTINGS } from '../../config/rebalance-delays.ts';
 import { formatDelayExclusion } from '../../lab/worst-case/selection.ts';
@@ -51,8 +52,6 @@ export interface ServerContext {
   readonly warn: (message: string) => void;
   readonly outcome: RunOutcome;
 }
-
-const DIRECTORY_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 /**
  * Warnings that the variables of the Testcontainers libraries always cause. They go only to the

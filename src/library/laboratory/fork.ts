@@ -1,5 +1,6 @@
 /** Options of a forked broker or cluster, which starts with a copy of the original's data. */
 import { rejectUnknownOptions } from '../../basics/unknown-option.ts';
+import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { Clock } from '../../world/clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
@@ -26,7 +27,7 @@ const CLUSTER_FORK_OPTIONS: readonly string[] = [
 
 const BROKER_FORK_OPTIONS: readonly string[] = ['port', ...CLUSTER_FORK_OPTIONS, 'onFatal'];
 /** Settings that a fork does not inherit: directories and advertised addresses. */
-const UNINHERITED_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'advertised.listeners'];
+const UNINHERITED_SETTINGS = [...DIRECTORY_SETTINGS, 'advertised.listeners'];
 
 export function buildForkStartOptions(
   parentSources: BrokerSources,
