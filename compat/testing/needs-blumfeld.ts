@@ -15,6 +15,10 @@ const OF_BLUMFELD = {
     'clear moves a share group with a member',
   ],
   'their second process waits for the lock of the first': ['waitFor sees a request that arrives'],
+  'they would be skipped only after their groups have members, for whose sessions the next test has to wait': [
+    'clear after many tests with their own groups moves groups whose offsets exceed a batch',
+    'clear after many tests with their own groups lets few offsets wait',
+  ],
   'they measure Blumfeld': ['reset takes less time', 'reset succeeds while a producer is sending'],
 };
 

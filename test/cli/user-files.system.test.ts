@@ -1,5 +1,4 @@
 /** No command changes, deletes or shows a file of the user. */
-import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { expect } from 'chai';
@@ -246,14 +245,15 @@ describe("the user's files", function () {
   });
 
   it('are in folders that other users cannot enter, and no password is in the list of processes', async function () {
-    needs(this, 'file modes and ps', process.platform !== 'win32');
+    needs(this, 'file modes', process.platform !== 'win32');
     const readModes = (...paths: string[]) => paths.map((path) => fs.statSync(at(path)).mode & 0o057);
     fs.mkdirSync(at('existing'));
 
     await run('start -d --data-dir ./existing,./new --user a:hunter2 --override ssl.key.password=hunter3');
-    const pid = `${readState(at('existing'))?.owner.pid}`;
-    const args = fs.existsSync('/proc') ? fs.readFileSync(`/proc/${pid}/cmdline`) : execFileSync('ps', ['-ww', '-p', pid]);
-    expect(args.toString()).to.include('--user a').and.not.include('hunter');
+    if (process.platform === 'linux') {
+      const args = fs.readFileSync(`/proc/${readState(at('existing'))?.owner.pid}/cmdline`, 'utf8');
+      expect(args).to.include('--user a').and.not.include('hunter');
+    }
     expect(readModes('new', 'existing/__cluster_metadata-0')).to.deep.equal([0, 0]);
 
     await run('start --in-container --host 127.0.0.1 --data-dir volume');

@@ -103,6 +103,7 @@ describe("a container's script", () => {
     ['ash', ['busybox', 'ash']],
   ] as const) {
     it(`has the output and the exit code of ${dialect}, or is refused for that shell`, async function () {
+      needsLinux(this, 'its shells are the reference');
       const env = { PATH: process.env['PATH'], ...VARIABLES };
       const runInShell = (input: string) => spawnSync(program, [...args, '-s'], { env, input, encoding: 'utf8' });
       needs(this, program, runInShell('true').status === 0);

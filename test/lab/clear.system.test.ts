@@ -396,9 +396,9 @@ describe('clear of many partitions', () => {
     this.timeout(60_000);
     const partitionCount = 120;
     await using broker = await Broker.start({ port: 0, topics: { orders: partitionCount } });
+    const { clock, partitions } = broker.services;
     for (let partition = 0; partition < partitionCount; partition++) await broker.produce('orders', 'one', { partition });
 
-    const { clock, partitions } = broker.services;
     const countCleared = () => partitions.listActive().filter(({ log }) => log.logStartOffset > 0).length;
     const clearedCounts = new Set<number>();
     const endOfTurn = clock.endOfTurn.bind(clock);
