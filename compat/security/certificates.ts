@@ -49,6 +49,9 @@ export async function makeCertificates(folder: string): Promise<void> {
     '/O=Blumfeld/CN=Test CA',
     '-days',
     '2',
+    // Python refuses a CA without it.
+    '-addext',
+    'keyUsage=critical,keyCertSign',
   ]);
   const store = ['-keystore', `${ca}.jks`, '-storetype', 'JKS', '-storepass', STORE_PASSWORD];
   const trusted = run('keytool', ['-importcert', '-noprompt', '-alias', 'ca', '-file', `${ca}.pem`, ...store]);

@@ -17,8 +17,8 @@ import type { TLSSocket } from 'node:tls';
  */
 const IS_TICKET_COUNT_KNOWN = process.versions.openssl.startsWith('3.');
 
-export const BAD_CERTIFICATE_ALERT = 42;
 export const CERTIFICATE_UNKNOWN_ALERT = 46;
+export const CERTIFICATE_REQUIRED_ALERT = 116;
 
 const TRAFFIC_SECRET_PATTERN = /^SERVER_TRAFFIC_SECRET_0 \S+ ([\da-f]+)/;
 

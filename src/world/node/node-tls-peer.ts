@@ -5,7 +5,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { truncateText } from '../../basics/shortened.ts';
 import type { TlsPeer, TlsServerTerms } from '../network.ts';
-import { BAD_CERTIFICATE_ALERT, CERTIFICATE_UNKNOWN_ALERT } from './node-tls-alert.ts';
+import { CERTIFICATE_REQUIRED_ALERT, CERTIFICATE_UNKNOWN_ALERT } from './node-tls-alert.ts';
 
 /**
  * The reason that is reported for a client without a certificate. It mentions the CA, because Java
@@ -43,7 +43,7 @@ export function findClientCertificateProblem(
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
     return clientAuth === 'required'
-      ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE_ALERT }
+      ? { reason: NO_CERTIFICATE_MESSAGE, alert: CERTIFICATE_REQUIRED_ALERT }
       : undefined;
   }
 

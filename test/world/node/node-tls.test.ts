@@ -175,7 +175,7 @@ describe('NodeNetwork with TLS', () => {
     await listen({ terms: termsWith({ clientAuth: 'required' }) });
     const expired = { notBeforeMs: times.notBeforeMs - DAY_MS, notAfterMs: times.notBeforeMs };
     const cases: [ConnectionOptions, RegExp, RegExp][] = [
-      [{}, /no certificate/, /alert bad certificate/],
+      [{}, /no certificate/, /alert certificate required/],
       [{ maxVersion: 'TLSv1.2' }, /no certificate/, /alert handshake failure/],
       [shown(createCertificate({ subject: [{ CN: 'alice' }], ...times })), /self-signed/, /alert certificate unknown/],
       [
