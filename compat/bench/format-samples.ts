@@ -1,4 +1,4 @@
-/** Two kinds of records, each with its schema in the three formats. The same seed gives the same records. */
+/** Three kinds of records, each with its schema in the three formats. The same seed gives the same records. */
 import { randomOf } from '../../test/support/property.ts';
 
 export const SCHEMA_TYPES = ['JSON', 'AVRO', 'PROTOBUF'] as const;
@@ -157,7 +157,77 @@ const TICKETS: FormatSample = {
   },
 };
 
-export const FORMAT_SAMPLES = { orders: ORDERS, tickets: TICKETS };
+const VISIT_TEXTS = ['sessionId', 'time', 'address', 'url', 'browser', 'language', 'country', 'search'];
+const VISIT_COUNTS = ['status', 'width', 'height', 'loadMs', 'bytes', 'depth'];
+const VISIT_FLAGS = ['isMobile', 'isReturning', 'hasConsent'];
+const BROWSERS = [
+  'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0',
+  'Mozilla/5.0 (iPhone; CPU iPhone OS 18_5 like Mac OS X) AppleWebKit/605.1.15 Mobile/15E148',
+  'Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/138.0.0.0 Safari/537.36',
+];
+const SEARCHES = ['', 'rain coat', 'зонт', '傘 折りたたみ', 'botas de água'];
+
+const giveType = <T>(names: readonly string[], type: T): Record<string, T> =>
+  Object.fromEntries(names.map((name) => [name, type]));
+const VISIT_TYPES = {
+  ...giveType(VISIT_TEXTS, 'string'),
+  ...giveType(VISIT_COUNTS, 'int'),
+  ...giveType(VISIT_FLAGS, 'boolean'),
+  latitude: 'double',
+  longitude: 'double',
+};
+const PROTOBUF_TYPES: Readonly<Record<string, string>> = { int: 'int32', boolean: 'bool' };
+
+/**
+ * About 530 bytes of JSON: a flat record with many fields, long fractions and other scripts. This is the control, so do not
+ * profile it. If you do, replace it.
+ */
+const VISITS: FormatSample = {
+  filter: 'value.status >= 500',
+  jqFilter: 'select(.status >= 500)',
+  readableField: 'value.status',
+  schemas: {
+    JSON: JSON.stringify(
+      jsonObject({
+        ...giveType(VISIT_TEXTS, TEXT),
+        ...giveType(VISIT_COUNTS, INTEGER),
+        ...giveType(VISIT_FLAGS, { type: 'boolean' }),
+        latitude: NUMBER,
+        longitude: NUMBER,
+      }),
+    ),
+    AVRO: JSON.stringify(avroRecord('Visit', VISIT_TYPES)),
+    PROTOBUF: `syntax = "proto3";
+      message Visit {
+        ${Object.entries(VISIT_TYPES)
+          .map(([name, type], index) => `${PROTOBUF_TYPES[type] ?? type} ${name} = ${index + 1};`)
+          .join(' ')}
+      }`,
+  },
+  createRecord: (pick, index) => ({
+    sessionId: createUuid(pick),
+    time: new Date(1_760_000_000_000 + index * 50 + pick(50)).toISOString(),
+    address: `198.51.100.${pick(256)}`,
+    url: `https://shop.example.com/products/${pick(100_000)}?page=${pick(20)}&from=${choose(pick, CITIES)}`,
+    browser: choose(pick, BROWSERS),
+    language: choose(pick, ['en-US', 'de-DE', 'ja-JP', 'pt-BR']),
+    country: choose(pick, ['US', 'DE', 'JP', 'BR', 'KE', 'PL']),
+    search: choose(pick, SEARCHES),
+    status: pick(20) === 0 ? 500 : 200,
+    width: 320 + pick(2240),
+    height: 480 + pick(960),
+    loadMs: pick(5000),
+    bytes: pick(3_000_000),
+    depth: pick(30),
+    isMobile: pick(2) === 0,
+    isReturning: pick(3) === 0,
+    hasConsent: pick(5) > 0,
+    latitude: pick(180_000_000) / 1_000_000 - 90,
+    longitude: pick(360_000_000) / 1_000_000 - 180,
+  }),
+};
+
+export const FORMAT_SAMPLES = { orders: ORDERS, tickets: TICKETS, visits: VISITS };
 
 export function createJsonLines(sample: FormatSample, count: number): string[] {
   const random = randomOf(1);

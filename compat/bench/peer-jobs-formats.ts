@@ -1,4 +1,4 @@
-/** The rows for records with schemas, for `--filter` and for masks. The code was tuned only with the sample `orders`. */
+/** The rows for records with schemas, for `--filter` and for masks. The code was not tuned with the sample `visits`. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
@@ -109,4 +109,5 @@ function listJobs(sampleName: string, sample: FormatSample, largeSize: number): 
 export const FORMAT_JOBS: readonly PeerJob[] = [
   ...listJobs('orders', FORMAT_SAMPLES.orders, 300_000),
   ...listJobs('tickets', FORMAT_SAMPLES.tickets, 100_000),
+  ...listJobs('visits', FORMAT_SAMPLES.visits, 200_000),
 ];
