@@ -10,6 +10,8 @@ const VERSIONS = { createTopics: 7, findCoordinator: 4, initProducerId: 5, produ
 const CONNECTIONS = 64;
 const TIMEOUT_MS = 600_000;
 const VALUE = Buffer.alloc(100, 'x');
+/** The time changes the checksums, and V8 compiles again at the first one that is no small integer. */
+const TIMESTAMP = Date.UTC(2026, 0, 1);
 
 export interface Stage {
   connect(): PlainClient;
@@ -84,7 +86,7 @@ function produceFrame(producer: Producer, topicIds: readonly string[], indexes: 
     producerEpoch,
     baseSequence: producer.baseSequence++,
     transactional: transactionalId !== null,
-    records: [{ key: null, value, timestamp: Date.now() }],
+    records: [{ key: null, value, timestamp: TIMESTAMP }],
   });
   const topicData = topicIds.map((topicId) => ({ topicId, partitionData: indexes.map((index) => ({ index, records })) }));
   return frameOf('produce', { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData });
@@ -145,8 +147,8 @@ export const COUNTED_LOADS: readonly CountedLoad[] = [
   },
   {
     name: 'a Produce to 1,000 partitions',
-    // After 12 requests, the counts still depend on which functions V8 has optimized.
-    warm: 50,
+    // V8 compiles again at the first two entries of the indexes, of which the second comes after about 50 requests.
+    warm: 64,
     counted: 8,
     prepare: async (stage) => {
       const topicIds = await createTopics(stage.connect(), 10, 100);

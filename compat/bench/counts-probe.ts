@@ -19,6 +19,10 @@ const standing = (): [number, number] => {
 };
 process.hrtime = Object.assign(standing, { bigint: () => hrtime.bigint() });
 
+// The lock of the data directory would otherwise be checked at a time that depends on the machine, and V8 would drop its code.
+const startMs = Date.now();
+Date.now = () => startMs;
+
 for (const name of ['setTimeout', 'setInterval'] as const) {
   const start: (run: () => void, delayMs: number, ...args: []) => unknown = globalThis[name];
   const later = (run: () => void, delayMs = 0, ...args: []): unknown =>
