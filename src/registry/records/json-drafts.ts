@@ -18,12 +18,10 @@ import {
   type JsonObject,
 } from '../../basics/json-text.ts';
 import { compileSchemaPattern } from './json-patterns.ts';
-import { MAX_EXACT_DIGITS } from './numbers.ts';
+import { fitsInDouble, MAX_EXACT_DIGITS } from './numbers.ts';
 
 /** The lowest substitute. Doubles of this size still hold a half. */
 const FIRST_SUBSTITUTE = 10 ** MAX_EXACT_DIGITS;
-/** Doubles with a lower exponent have fewer digits. */
-const MIN_EXACT_EXPONENT = -300;
 
 /**
  * Gives the validator a substitute for each number of which JavaScript might lose digits. Equal
@@ -86,13 +84,11 @@ export class NumberSubstitutes {
   };
 }
 
-/** Whether the number is small and short enough to stand for itself, however it is spelt. */
+/** Whether the number is small and exact enough to stand for itself, however it is spelt. */
 function hasExactDouble(number: JsonNumber): boolean {
   if (number.text.length <= MAX_EXACT_DIGITS && !/e/i.test(number.text)) return true;
 
-  const { digits, exponent } = toDecimalWithoutTrailingZeros(number);
-  const digitCount = String(digits).replace('-', '').length;
-  return exponent >= MIN_EXACT_EXPONENT && digitCount + Math.max(exponent, 0) <= MAX_EXACT_DIGITS;
+  return Math.abs(Number(number.text)) < FIRST_SUBSTITUTE && fitsInDouble(number);
 }
 
 function toNumberKey(number: JsonNumber): string {

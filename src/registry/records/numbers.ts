@@ -82,7 +82,9 @@ export function fitsInDouble(number: JsonNumber): boolean {
   const value = Number(number.text);
   if (!Number.isFinite(value)) return false;
   if (number.isInteger) return BigInt(value) === BigInt(number.text);
-  return compareNumbers(number, new JsonNumber(String(value))) === 0;
+
+  const shortestText = String(value);
+  return shortestText === number.text || compareNumbers(number, new JsonNumber(shortestText)) === 0;
 }
 
 /**

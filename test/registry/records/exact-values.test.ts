@@ -280,6 +280,8 @@ describe('values with a JSON schema', () => {
   it('are equal however a number is spelt, on both sides of the digits that a double holds', () => {
     expectSplit('{"const":100}', '1.00000000000000000000e2', '100.00000000000000000001');
     expectSplit('{"const":999999999999999}', '9.99999999999999e14', '1000000000000000');
+    expectSplit('{"const":0.30000000000000004}', '3.00000000000000040e-1', '0.30000000000000005');
+    expectSplit('{"const":0.30000000000000005}', '3.00000000000000050e-1', '0.30000000000000004');
     expectSplit('{"const":1e15}', '1000000000000000', '1000000000000001');
     expectSplit('{"const":0}', '-0.0', '1e-400');
     expectSplit('{"minimum":0.1}', '0.10', '0.09999999999999999999');
