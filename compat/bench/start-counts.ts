@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { numberIn } from './counters.ts';
 
-const TRACE_ROUNDS = 5;
+const ROUND_COUNT = 5;
 
 /**
  * V8 searches random primes for its hashes, which takes between 3 and 8 % of a start's instructions. Unlike most other flags,
@@ -39,22 +39,26 @@ async function traceFiles(main: string): Promise<string[]> {
   return log.split('\n').filter((line) => line.includes(`${dirname(main)}/`) || /start-counts-[^/]+\/data/.test(line));
 }
 
+/** On a busy machine, a timer may add some work. */
+async function findLowestCount(count: () => Promise<number>): Promise<number> {
+  const counts: number[] = [];
+  for (let round = 0; round < ROUND_COUNT; round++) counts.push(await count());
+  return Math.min(...counts);
+}
+
+async function countInstructions(main: string): Promise<number> {
+  const log = await runUnder(
+    (path) => ['valgrind', '--tool=cachegrind', '--cache-sim=no', `--cachegrind-out-file=${path}`],
+    main,
+  );
+  return numberIn(log, /^summary: (\d+)/m, 'Valgrind');
+}
+
 export const START_COUNTS: Readonly<Record<string, (main: string) => Promise<number>>> = {
-  // On a busy machine, a timer may add some calls.
-  'system calls on files': async (main) => {
-    const counts: number[] = [];
-    for (let round = 0; round < TRACE_ROUNDS; round++) counts.push((await traceFiles(main)).length);
-    return Math.min(...counts);
-  },
+  'system calls on files': (main) => findLowestCount(async () => (await traceFiles(main)).length),
   'loaded bytes': async (main) => {
     const reads = (await traceFiles(main)).filter((line) => /^p?read/.test(line) && line.includes(`<${dirname(main)}/`));
     return reads.reduce((sum, line) => sum + Number(/= (\d+)$/.exec(line)?.[1] ?? 0), 0);
   },
-  instructions: async (main) => {
-    const log = await runUnder(
-      (path) => ['valgrind', '--tool=cachegrind', '--cache-sim=no', `--cachegrind-out-file=${path}`],
-      main,
-    );
-    return numberIn(log, /^summary: (\d+)/m, 'Valgrind');
-  },
+  instructions: (main) => findLowestCount(() => countInstructions(main)),
 };
