@@ -179,8 +179,8 @@ const VISIT_TYPES = {
 const PROTOBUF_TYPES: Readonly<Record<string, string>> = { int: 'int32', boolean: 'bool' };
 
 /**
- * About 530 bytes of JSON: a flat record with many fields, long fractions and other scripts. This is the control, so do not
- * profile it. If you do, replace it.
+ * About 520 bytes of JSON: a flat record with many fields, long fractions and other scripts. This is the control, so do not
+ * tune the code with it.
  */
 const VISITS: FormatSample = {
   filter: 'value.status >= 500',

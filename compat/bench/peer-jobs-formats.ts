@@ -1,4 +1,4 @@
-/** The rows for records with schemas, for `--filter` and for masks. The code was not tuned with the sample `visits`. */
+/** The rows for records with schemas, for `--filter` and for masks. The sample `visits` is the control. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
