@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { numberIn } from './counters.ts';
 
-const ROUND_COUNT = 5;
+const TRACE_ROUNDS = 5;
+const VALGRIND_ROUNDS = 3;
 
 /**
  * V8 searches random primes for its hashes, which takes between 3 and 8 % of a start's instructions. Unlike most other flags,
@@ -40,9 +41,9 @@ async function traceFiles(main: string): Promise<string[]> {
 }
 
 /** On a busy machine, a timer may add some work. */
-async function findLowestCount(count: () => Promise<number>): Promise<number> {
+async function findLowestCount(roundCount: number, count: () => Promise<number>): Promise<number> {
   const counts: number[] = [];
-  for (let round = 0; round < ROUND_COUNT; round++) counts.push(await count());
+  for (let round = 0; round < roundCount; round++) counts.push(await count());
   return Math.min(...counts);
 }
 
@@ -55,10 +56,10 @@ async function countInstructions(main: string): Promise<number> {
 }
 
 export const START_COUNTS: Readonly<Record<string, (main: string) => Promise<number>>> = {
-  'system calls on files': (main) => findLowestCount(async () => (await traceFiles(main)).length),
+  'system calls on files': (main) => findLowestCount(TRACE_ROUNDS, async () => (await traceFiles(main)).length),
   'loaded bytes': async (main) => {
     const reads = (await traceFiles(main)).filter((line) => /^p?read/.test(line) && line.includes(`<${dirname(main)}/`));
     return reads.reduce((sum, line) => sum + Number(/= (\d+)$/.exec(line)?.[1] ?? 0), 0);
   },
-  instructions: (main) => findLowestCount(() => countInstructions(main)),
+  instructions: (main) => findLowestCount(VALGRIND_ROUNDS, () => countInstructions(main)),
 };
