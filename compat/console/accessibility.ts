@@ -35,6 +35,11 @@ async function findViolations(page: Page): Promise<readonly string[]> {
     .map(({ id, nodes: [node] }) => `${id}: ${node?.html.slice(0, 160)} ${node?.failureSummary?.replaceAll('\n', ' ')}`);
 }
 
+/** Tables adapt to a new size in the frame after it. */
+async function waitForLayout(page: Page): Promise<void> {
+  await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))');
+}
+
 function selectThemes(size: string): readonly (typeof THEMES)[number][] {
   const onlyTheme = process.env['THEME'];
   if (onlyTheme !== undefined) return size === 'phone' ? [] : THEMES.filter((theme) => theme === onlyTheme);
@@ -53,9 +58,10 @@ async function checkView(page: Page, name: string, show: () => Promise<unknown>)
     const problems: string[] = [];
     for (const [size, viewport] of Object.entries(SIZES)) {
       await page.setViewportSize(viewport);
+      await waitForLayout(page);
       for (const theme of selectThemes(size)) {
         await page.emulateMedia({ colorScheme: theme });
-        await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))');
+        await waitForLayout(page);
         problems.push(...(await findViolations(page)).map((text) => `${size}, ${theme}: ${text}`));
         if (folder !== undefined) await page.screenshot({ path: joined(folder, `${name}-${size}-${theme}.png`) });
       }
