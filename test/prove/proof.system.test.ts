@@ -331,25 +331,71 @@ describe('Proving an application', () => {
     expect([sumLag(backlog), backlog.hasLagInNonInputTopics]).to.deep.equal([1, false]);
   });
 
-  it("writes a partition's input that exceeds the limit of a batch, also in a transaction", async () => {
-    const input = Array.from({ length: 30 }, (_unused, index) => ({
+  const createLargeInput = (valueBytes: number) =>
+    Array.from({ length: 30 }, (_unused, index) => ({
       topic: 'orders',
       partition: 0,
       key: Buffer.from(`${index}`),
-      value: Buffer.alloc(100_000),
+      value: Buffer.alloc(valueBytes),
     }));
-    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'large');
+  const openTrialWith = (settings: Record<string, string>, configs: Record<string, string>) =>
+    ApplicationTrialRun.open(
+      {
+        ...setupFor(bill, { idempotent: true }),
+        startBroker: () =>
+          Broker.start({ port: 0, topics: { orders: { configs } }, settings: { ...KEEP_ALL_RECORDS_SETTINGS, ...settings } }),
+      },
+      'large',
+    );
 
-    try {
-      await trial.produceAbortedInput(input);
-      await trial.produceInput(input);
-      const messages = await trial.broker.messages('orders');
+  for (const [limit, valueBytes, settings, configs] of [
+    ['the default limit of a batch', 100_000, {}, {}],
+    ["the broker's message.max.bytes", 1000, { 'message.max.bytes': '5000' }, {}],
+    ["the topic's max.message.bytes", 1000, {}, { 'max.message.bytes': '2070' }],
+  ] as const)
+    it(`writes a partition's input that exceeds ${limit}, also in a transaction`, async () => {
+      const input = createLargeInput(valueBytes);
+      const trial = await openTrialWith(settings, configs);
 
-      // The aborted records and their marker come first.
-      expect(messages.map(({ key, offset }) => [key, offset])).to.deep.equal(input.map((_record, i) => [`${i}`, 31 + i]));
-    } finally {
-      await trial.close();
-    }
+      try {
+        await trial.produceAbortedInput(input);
+        await trial.produceInput(input);
+        const messages = await trial.broker.messages('orders');
+
+        // The aborted records and their marker come first.
+        expect(messages.map(({ key, offset }) => [key, offset])).to.deep.equal(input.map((_record, i) => [`${i}`, 31 + i]));
+      } finally {
+        await trial.close();
+      }
+    });
+
+  it('names the topic and its limit if one record of the input is too large', async () => {
+    const trial = await openTrialWith({}, { 'max.message.bytes': '500' });
+
+    const error = await trial.produceInput(createLargeInput(1000)).catch((thrown: Error) => thrown);
+    await trial.close();
+
+    // The header of a batch has 61 bytes, and the record 10 besides its value.
+    expect((error as Error).message).to.equal(
+      'a record of the input needs 1071 bytes, but topic orders takes at most 500; raise its max.message.bytes, or leave the record out',
+    );
+  });
+
+  it('judges an event with input that needs several batches', async () => {
+    const input = INPUT.map((record) => ({ ...record, value: Buffer.from(record.value.toString().padEnd(1000)) }));
+    const topics = { orders: { partitions: 2, configs: { 'max.message.bytes': '1500' } }, invoices: 2 };
+    const startBroker = () => Broker.start({ port: 0, topics, settings: KEEP_ALL_RECORDS_SETTINGS });
+
+    const outcomes = await Promise.all(
+      [true, false].map((idempotent) =>
+        outcomeOf('lost-answer', { ...setupFor(bill, { idempotent }), input, startBroker }, true),
+      ),
+    );
+
+    expect(outcomes.map(({ verdict, doubled }) => [verdict, doubled.length])).to.deep.equal([
+      ['survived', 0],
+      ['failed', 1],
+    ]);
   });
 
   it('does not judge a service if too few strikes hit', async () => {

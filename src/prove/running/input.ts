@@ -3,20 +3,22 @@ import { alterConfigs } from '../../admin/configs.ts';
 import { abortTransaction, findPartitionsWithOpenTransaction } from '../../admin/transactions.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
-import type { TopicPartition } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { hashKeyToPartition } from '../../client/partitioner.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { produceBatch } from '../../client/writer/produce-request.ts';
+import { fetchTopicLimits } from '../../client/writer/topic-leaders.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { sizeOfRecord } from '../../wire/record-batch-builder.ts';
+import { BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { TRANSACTION_KEY_TYPE } from '../../wire/special-values.ts';
 import type { InputRecord } from '../setup.ts';
 
 const TRANSACTIONAL_ID = 'blumfeld-prove';
 const TRANSACTION_TIMEOUT_MS = 60_000;
-/** Half of the default of `max.message.bytes`. */
-const MAX_BATCH_BYTES = 512 * 1024;
+/** Applies also if a topic allows more, so that a batch fits into a consumer's usual fetch. */
+const PREFERRED_BATCH_BYTES = 512 * 1024;
 
 export interface InputBatch extends TopicPartition {
   readonly leader: number;
@@ -51,20 +53,37 @@ export async function buildInputBatches(
   return batches;
 }
 
-/** Splits the records of a partition into batches that the broker accepts. */
-export function splitInputBatch(batch: InputBatch): InputBatch[] {
+/** Splits `batches` into ones that their topics accept. Throws if a single record is too large. */
+export async function splitInputBatches(
+  batches: readonly InputBatch[],
+  kafka: Kafka,
+): Promise<InputBatch[]> {
+  const splitBatches: InputBatch[][] = [];
+  for (const [topic, topicBatches] of Map.groupBy(batches, (batch) => batch.topic)) {
+    const { maxBatchBytes } = await fetchTopicLimits(kafka, topic);
+    splitBatches.push(topicBatches.flatMap((batch) => splitBatch(batch, maxBatchBytes)));
+  }
+  return splitBatches.flat();
+}
+
+function splitBatch(batch: InputBatch, maxBatchBytes: number): InputBatch[] {
   const parts: InputRecord[][] = [];
   let freeBytes = 0;
   for (const record of batch.records) {
+    const draft = { ...record, timestamp: 0 };
+    const bytesAlone = BATCH_HEADER_BYTES + sizeOfRecord(draft, 0, 0);
+    if (bytesAlone > maxBatchBytes) {
+      throw new Refusal(
+        'invalid',
+        `a record of the input needs ${bytesAlone} bytes, but topic ${batch.topic} takes at most ${maxBatchBytes}; raise its max.message.bytes, or leave the record out`,
+      );
+    }
+
     // The deltas are not known yet, so both count as large.
-    const bytes = sizeOfRecord(
-      { ...record, timestamp: 0 },
-      MAX_BATCH_BYTES,
-      Number.MAX_SAFE_INTEGER,
-    );
+    const bytes = sizeOfRecord(draft, PREFERRED_BATCH_BYTES, Number.MAX_SAFE_INTEGER);
     if (bytes > freeBytes) {
       parts.push([]);
-      freeBytes = MAX_BATCH_BYTES;
+      freeBytes = Math.min(maxBatchBytes, PREFERRED_BATCH_BYTES) - BATCH_HEADER_BYTES;
     }
     parts.at(-1)?.push(record);
     freeBytes -= bytes;
@@ -111,6 +130,8 @@ export async function produceAbortedTransaction(
   kafka: Kafka,
   withRetries: <T>(step: () => Promise<T>) => Promise<T>,
 ): Promise<void> {
+  const parts = await splitInputBatches(batches, kafka);
+
   const transactionalId = TRANSACTIONAL_ID;
   const producerState = await withRetries(async () => {
     await kafka.sendToAnyBroker('findCoordinator', {
@@ -126,9 +147,9 @@ export async function produceAbortedTransaction(
     return { transactionalId, producerId: Number(producerId), producerEpoch };
   });
 
-  for (const batch of batches) {
+  for (const partitionParts of Map.groupBy(parts, toPartitionKey).values()) {
     let baseSequence = 0;
-    for (const part of splitInputBatch(batch)) {
+    for (const part of partitionParts) {
       const state = { ...producerState, baseSequence };
       await withRetries(() => produceBatch(part, part.records, kafka, state));
       baseSequence += part.records.length;

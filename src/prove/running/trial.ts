@@ -21,7 +21,7 @@ import {
   type InputBatch,
   buildInputBatches,
   produceAbortedTransaction,
-  splitInputBatch,
+  splitInputBatches,
 } from './input.ts';
 import { type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 import { createEmptyObservations, type SecondInstanceState } from '../events/observed.ts';
@@ -489,6 +489,7 @@ export class ApplicationTrialRun {
   ): Promise<readonly InputBatch[]> {
     const batches = (await this.#buildBatches(records)).filter(shouldProduce);
     if (batches.length === 0) return batches;
+    const parts = await splitInputBatches(batches, this.kafka);
 
     this.#writesBeforeInput = this.traffic.writeCount;
     this.inputChunks.push({
@@ -497,7 +498,7 @@ export class ApplicationTrialRun {
     });
 
     const requestId = this.traffic.requests.at(-1)?.id ?? 0;
-    for (const batch of batches.flatMap(splitInputBatch)) {
+    for (const batch of parts) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
       const offset = baseOffset + batch.records.length;
       this.inputEnds.push({ requestId, partitionName: toPartitionKey(batch), offset });
