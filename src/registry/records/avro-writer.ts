@@ -174,7 +174,7 @@ export class AvroWriter {
       } else if (field.default === undefined) {
         throw createErrorAtJsonPath(
           fieldPath,
-          `expected ${describeExpectedValue(field.type)}, because the field has no default`,
+          `the field is missing, and has no default; expected ${describeExpectedValue(field.type)}`,
         );
       } else {
         this.#writeDefault(field, field.default, fieldPath);
@@ -430,8 +430,11 @@ function parseInteger(type: PrimitiveType, json: Json, path: string): number | b
     );
   }
 
-  if (value === undefined || !isInRange(type.kind, value)) {
-    throw createMismatchError(path, describeExpectedValue(type), json);
+  if (value === undefined) throw createMismatchError(path, describeExpectedValue(type), json);
+  if (!isInRange(type.kind, value)) {
+    const bits = type.kind === 'int' ? 32 : 64;
+    const expected = `a whole number that fits into ${bits} bits (${type.kind})`;
+    throw createMismatchError(path, expected, json);
   }
   return value;
 }

@@ -129,8 +129,10 @@ describe('records with an Avro schema', () => {
         return (error as Error).message;
       }
     };
-    expect(problemOf('{}')).to.equal('id: expected a whole number (long), because the field has no default');
-    expect(problemOf('{"id":9223372036854775808}')).to.equal('id: expected a whole number (long), not 9223372036854775808');
+    expect(problemOf('{}')).to.equal('id: the field is missing, and has no default; expected a whole number (long)');
+    expect(problemOf('{"id":9223372036854775808}')).to.equal(
+      'id: expected a whole number that fits into 64 bits (long), not 9223372036854775808',
+    );
     expect(problemOf('{"id":1,"note":5}')).to.equal('note: expected text, not 5');
     expect(problemOf('{"id":1,"lines":[{"cents":1},{"cents":"a"}]}')).to.equal(
       'lines[1].cents: expected a whole number (int), not "a"',
