@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { startClient } from '../support/client-command.ts';
+import { runClient, startClient } from '../support/client-command.ts';
 import { useCommandBroker } from '../support/command-broker.ts';
 
 const sortLines = (text: string): string[] => text.split('\n').slice(0, -1).toSorted();
@@ -48,6 +48,8 @@ describe('blumfeld consume', function () {
 
     it('reports an invalid expression, a misspelt field, and records that it cannot decode', async () => {
       expect((await run('consume shop-plain --filter alice', '', 2)).stderr).to.include(`--filter 'value contains "alice"'`);
+      const unquoted = await runClient(getBroker().bootstrapServers, ['consume', 'shop-plain', '--filter', 'key contains alice']);
+      expect(unquoted.stderr).to.match(/there is no alice at character 14; .* quotation marks, as in "alice"\n$/);
       expect((await run('consume shop-proto --filter value.itemCuont>0')).stderr).to.include('nearest one is value.itemCount');
 
       const { stdout, stderr } = await run('consume shop-plain --value-format int --filter value!=1', '', 1);

@@ -220,7 +220,8 @@ function parseFieldPaths(expression: string) {
   } catch (error) {
     if (!(error instanceof InvalidExpression)) throw error;
 
-    const isPlainText = /^[\p{L}\p{N}_ @.:-]+$/u.test(expression);
+    const isPlainText =
+      /^[\p{L}\p{N}_ @.:-]+$/u.test(expression) && !expression.includes(' contains ');
     const advice = isPlainText
       ? `; to search for this text, write ${formatShellCommand('--filter', `value contains "${expression}"`)}`
       : '';

@@ -190,7 +190,7 @@ class Parser {
     const root = FIELD_ROOTS.find((rootName) => rootName === text);
     if (root === undefined) {
       throw new InvalidExpression(
-        `there is no ${text} at character ${position + 1}; a field begins with ${FIELD_ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks`,
+        `there is no ${text} at character ${position + 1}; a field begins with ${FIELD_ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks, as in "${text}"`,
       );
     }
     return this.#parseFieldPath(root);
