@@ -218,6 +218,12 @@ describe('a broker in the background', function () {
     expect(fs.readdirSync(at('data/a-0'))).to.deep.equal(['mine.txt']);
   });
 
+  it('reports only the deletion if the broker was stopped before', async () => {
+    await (await Broker.start({ port: 0, dataDir: at('data') })).stop();
+
+    expect((await run('stop --delete')).stdout).to.match(/^Deleted the data in .*data\n$/);
+  });
+
   it('neither stops nor deletes the broker of a program', async () => {
     await using broker = await Broker.start({ port: 0, dataDir: at('data') });
     const { stderr } = await run('stop --delete', 1);

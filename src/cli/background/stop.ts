@@ -54,7 +54,8 @@ export const STOP_COMMAND = defineCommand({
     }
 
     const stoppedStates = await stopOccupants(dataDirs, args.values.delete);
-    if (stoppedStates.length === 0) print(await formatNothingRuns(selection));
+    const hasDataToDelete = args.values.delete && dataDirs.some(hasBrokerData);
+    if (stoppedStates.length === 0 && !hasDataToDelete) print(await formatNothingRuns(selection));
     if (!args.values.delete) return 0;
 
     for (const line of await deleteData(dataDirs)) print(line);
