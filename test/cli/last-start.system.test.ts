@@ -22,7 +22,7 @@ describe('a restart', function () {
 
     for (const line of ['start', 'start -d'])
       expect((await run(line, 1)).stderr.split('\n')).to.deep.equal([
-        `blumfeld: this start would lose the login, and the ACLs of the data in ${at('data')}`,
+        `blumfeld: this start would lose the login and the authorizer of the data in ${at('data')}`,
         "Repeat what its last start had: --user admin --override 'ssl.key.password=[hidden]' --override num.partitions=2 --port 0 --no-control",
         `To give that up on purpose, delete ${at('data/blumfeld.last-start')}`,
         '',
@@ -82,7 +82,7 @@ describe('a restart', function () {
     const text = read('out');
 
     const { stderr } = await run('start --override num.partitions=3 --write-settings out', 1);
-    expect(stderr).to.include('out would lose the login, and the ACLs, and the longer retention; repeat');
+    expect(stderr).to.include('out would lose the login, the authorizer and the longer retention; repeat');
     expect(read('out')).to.equal(text);
     await run(`start ${USER} ${FOREVER} --override num.partitions=3 --write-settings out`);
   });
@@ -121,16 +121,16 @@ describe('a restart', function () {
     ['--tls auto', '', 'TLS'],
     [`--tls auto ${USER}`, USER, 'TLS'],
     [`${USER} --user b:c`, '--user b:d', undefined],
-    [USER, '--override listeners=PLAINTEXT://:1', 'the login, and the ACLs'],
-    [`{listeners=PLAINTEXT://:1} ${USER}`, '{listeners=PLAINTEXT://:2}', 'the login, and the ACLs'],
+    [USER, '--override listeners=PLAINTEXT://:1', 'the login and the authorizer'],
+    [`{listeners=PLAINTEXT://:1} ${USER}`, '{listeners=PLAINTEXT://:2}', 'the login and the authorizer'],
     [USER, `${USER} --override authorizer.class.name=`, undefined],
     [USER, `${SASL_FILE} ${AUTHORIZER}`, undefined],
-    [SASL_FILE, '', 'the login, and TLS'],
+    [SASL_FILE, '', 'the login and TLS'],
     [SASL_FILE, '{num.partitions=1}', undefined],
     [`${SASL_FILE} --host localhost`, '{listeners=PLAINTEXT://:1}', undefined],
     ['--tls auto --override ssl.client.auth=required', '--tls auto', 'the login with certificates'],
     [`${USER} ${DENY}`, USER, 'the refusal of what no ACL allows'],
-    [AUTHORIZER, '', 'the ACLs, and the refusal of what no ACL allows'],
+    [AUTHORIZER, '', 'the authorizer and the refusal of what no ACL allows'],
     [AUTHORIZER, '--override authorizer.class.name=', undefined],
     ['--override log.retention.hours=169', '', 'the longer retention'],
     ['--override log.retention.hours=168', '', undefined],
@@ -157,7 +157,7 @@ describe('a restart', function () {
     mkdirSync(at('data'));
     copyFileSync(join(CHECKOUT, 'test/fixtures/last-start.json'), at('data/blumfeld.last-start'));
     const check = (): void => refuseLostProtections(at('data'), describeLine(''));
-    expect(check).to.throw(/the login, and TLS, and the ACLs, and the longer retention of .*\n.*KAFKA_LOG_RETENTION_MS=-1 /);
+    expect(check).to.throw(/the login, TLS, the authorizer and the longer retention of .*\n.*KAFKA_LOG_RETENTION_MS=-1 /);
 
     write('data/blumfeld.last-start', '');
     expect(check).to.not.throw();

@@ -99,7 +99,7 @@ describe('a project with blumfeld.json', function () {
 
     const { stderr } = await run('shop', 'start -d --project none', 1);
     expect(stderr)
-      .to.include('would lose the login, and TLS')
+      .to.include('would lose the login, TLS and the authorizer')
       .and.include(`--project ${at('shop/blumfeld.json')}`);
     describeProject('shop', content);
     await run('shop', 'start -d');

@@ -14,7 +14,7 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 import { formatShownFlags, type GivenFlags } from '../framework/shown-flags.ts';
 import type { AppliedProject } from '../project/applied-project.ts';
 import { warn } from '../framework/warn.ts';
-import { type Protection, PROTECTIONS } from './protections.ts';
+import { describeProtections, type Protection, PROTECTIONS } from './protections.ts';
 
 /** A flag or setting on which a protection depends. */
 interface ProtectionInput {
@@ -150,7 +150,7 @@ export function refuseLostProtections(dataDir: string, start: StartRecord): void
 
   throw new SettingsError(
     [
-      `this start would lose ${losses.map(({ description }) => description).join(', and ')} of the data in ${dataDir}`,
+      `this start would lose ${describeProtections(losses)} of the data in ${dataDir}`,
       `Repeat what its last start had: ${[...variables, ...files, ...last.flags].join(' ')}`,
       `To give that up on purpose, ${remedy}`,
     ].join('\n'),

@@ -3,6 +3,7 @@
  * The settings are not validated yet. An invalid number gives NaN, which is never less than another
  * level, so the broker reports it.
  */
+import { formatListWithConjunction } from '../../basics/shortened.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
@@ -28,6 +29,13 @@ export interface Protection {
   /** A higher level protects more. */
   readonly measure: (setUp: ProtectedSetUp) => number;
 }
+
+export const describeProtections = (protections: readonly Protection[]): string =>
+  formatListWithConjunction(
+    protections.map(({ description }) => description),
+    Infinity,
+    ' and ',
+  );
 
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
 const MINUTE_MS = 60_000;
@@ -61,7 +69,7 @@ export const PROTECTIONS: readonly Protection[] = [
   },
   {
     key: 'acls',
-    description: 'the ACLs',
+    description: 'the authorizer',
     inputPattern: /^(?:--user|authorizer\.class\.name)$/,
     waiver: 'authorizer.class.name=',
     measure: (setUp) => Number(hasAuthorizer(setUp)),

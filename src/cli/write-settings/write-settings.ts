@@ -23,7 +23,7 @@ import {
 import { replaceOutputFile } from '../framework/output-file.ts';
 import type { GivenFlags } from '../framework/shown-flags.ts';
 import type { StartOptions } from '../start/options.ts';
-import { PROTECTIONS } from '../start/protections.ts';
+import { describeProtections, PROTECTIONS } from '../start/protections.ts';
 import { listApacheKafkaDifferences } from './apache-kafka-differences.ts';
 import { completeForApacheKafka } from './apache-kafka-settings.ts';
 import {
@@ -94,7 +94,7 @@ function refuseWeakerSettings(
   if (losses.length === 0) return;
 
   throw new SettingsError(
-    `${file} would lose ${losses.map(({ description }) => description).join(', and ')}; repeat the flags with which it was written, or delete it first`,
+    `${file} would lose ${describeProtections(losses)}; repeat the flags with which it was written, or delete it first`,
   );
 }
 
