@@ -377,7 +377,7 @@ describe('Proving an application', () => {
 
     // The header of a batch has 61 bytes, and the record 10 besides its value.
     expect((error as Error).message).to.equal(
-      'a record of the input needs 1071 bytes, but topic orders takes at most 500; raise its max.message.bytes, or leave the record out',
+      "a record of the input needs 1071 bytes, but topic orders takes at most 500; raise message.max.bytes with --override, or the topic's own max.message.bytes",
     );
   });
 

@@ -75,7 +75,7 @@ function splitBatch(batch: InputBatch, maxBatchBytes: number): InputBatch[] {
     if (bytesAlone > maxBatchBytes) {
       throw new Refusal(
         'invalid',
-        `a record of the input needs ${bytesAlone} bytes, but topic ${batch.topic} takes at most ${maxBatchBytes}; raise its max.message.bytes, or leave the record out`,
+        `a record of the input needs ${bytesAlone} bytes, but topic ${batch.topic} takes at most ${maxBatchBytes}; raise message.max.bytes with --override, or the topic's own max.message.bytes`,
       );
     }
 
