@@ -98,7 +98,7 @@ describe('a broker in the background, after a change', function () {
     const script = `mount -t tmpfs -o size=1m x disk && cp -r data disk && cd disk || exit
       cat /dev/zero > filler 2> /dev/null; "$@" stop --delete && ls`;
     const result = spawnSync('unshare', ['-rm', 'sh', '-c', script, 'sh', process.execPath, MAIN], { cwd: at('') });
-    expect(`${result.stdout.toString()}${result.stderr.toString()}`).to.match(/\nDeleted the data in \S+\nfiller\n$/);
+    expect(`${result.stdout.toString()}${result.stderr.toString()}`).to.match(/^Deleted the data in \S+\nfiller\n$/);
   });
 
   it('is still stopping for other commands while its data is deleted', async () => {
