@@ -21,6 +21,7 @@ suite() {
     picking) pick WORD first second third; echo "$WORD" >> build/started ;;
     release) [ ! -e build/no-packages ] || exit 1 ;;
     form) echo "$COMPAT_PART" >> build/started ;;
+    test) [ ! -e build/abort ] || { cat build/abort; exit 1; } ;;
     test-system) [ ! -e build/red ] || exit 1 ;;
     tests) node "$MOCHA" --no-config --require "$RECORDER" build/test/first.test.js; return ;;
     hanging) [ -e build/hung ] || { echo 'so far'; touch build/hung; sleep 100; } ;;
@@ -125,6 +126,22 @@ describe('compat/run release', function () {
 
     gitIn(root)('commit', '--allow-empty', '-m', 'later');
     expect(run('release').output).to.include('.ci/run has not passed on this commit');
+  });
+
+  it("finds V8's message and the aborted file again at the end of a failed .ci/run", () => {
+    const lines = [
+      '# Fatal error in , line 0',
+      '# Check failed: a condition.',
+      ' 1: 0x942cf1 [node]',
+      'failed in a.test.js: a title',
+    ];
+    append('build/abort', lines.join('\n'));
+    append('compat/plan.txt', 'suite ci small early -');
+    commitPlan('small all -');
+
+    const { status, stdout } = spawnSync('.ci/run', { ...buildOptions(), encoding: 'utf8' });
+    expect(status).to.equal(1);
+    expect(stdout.slice(stdout.indexOf('== compat/make test-system')).split('\n')).to.include.members(lines);
   });
 
   it('fails if its runs on one commit take more than 75 minutes together, and then begins anew', () => {
