@@ -126,6 +126,7 @@ describe('groups in the control interface', () => {
     { name: 'the beginning', to: 'earliest', expected: ['0', '0'] },
     { name: 'the end', to: 'latest', expected: ['4', '0'] },
     { name: 'an offset', to: { offset: 2 }, expected: ['2', '0'] },
+    { name: 'offset 0', to: { offset: 0 }, expected: ['0', '0'] },
     { name: 'an offset beyond the end', to: { offset: 99 }, expected: ['4', '0'] },
     { name: 'a time', to: { timeMs: TIME + 1500 }, expected: ['2', '0'] },
     { name: 'a time after the last record', to: { timeMs: TIME + 9000 }, expected: ['4', '0'] },
