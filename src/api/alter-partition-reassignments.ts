@@ -6,14 +6,28 @@
  *   registered.
  * - If the replicas are null, the reassignment is cancelled. If there is no reassignment, the error
  *   is NO_REASSIGNMENT_IN_PROGRESS.
- * - timeoutMs has no effect.
+ * - If timeoutMs is 0 or less, the request expires (`shared/expired-requests.ts`).
  */
+import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { hasExpiredOnArrival } from './shared/expired-requests.ts';
 
 export const alterPartitionReassignments: Handler<'alterPartitionReassignments'> = async (
   request,
   context,
-) => ({
-  throttleTimeMs: 0,
-  ...(await context.controller.submit('alterPartitionReassignments', request, context)),
-});
+) => {
+  if (hasExpiredOnArrival(request, context) && request.topics.length > 0) {
+    return buildErrorResponse(
+      'alterPartitionReassignments',
+      request,
+      ErrorCode.REQUEST_TIMED_OUT,
+      context.apiVersion,
+    );
+  }
+
+  return {
+    throttleTimeMs: 0,
+    ...(await context.controller.submit('alterPartitionReassignments', request, context)),
+  };
+};

@@ -5,13 +5,26 @@
  *
  * - If partitions exceed the client's quota (KIP-599), they are refused from version 3 on. In
  *   earlier versions, they are created and the client is throttled.
- * - timeoutMs has no effect.
+ * - If timeoutMs is 0 or less, the request expires (`shared/expired-requests.ts`).
  */
+import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { hasExpiredOnArrival, hasUnrepeatedKey } from './shared/expired-requests.ts';
 
 const STRICT_QUOTA_FROM_VERSION = 3;
 
 export const createPartitions: Handler<'createPartitions'> = async (request, context) => {
+  const names = request.topics.map(({ name }) => name);
+  if (hasExpiredOnArrival(request, context) && hasUnrepeatedKey(names)) {
+    return buildErrorResponse(
+      'createPartitions',
+      request,
+      ErrorCode.REQUEST_TIMED_OUT,
+      context.apiVersion,
+    );
+  }
+
   const mutationQuota = context.quotaCharge?.createMutationQuota({
     isStrict: context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
   });

@@ -8,13 +8,26 @@
  *   version 7).
  * - If topics exceed the client's quota (KIP-599), they are refused from version 6 on. In earlier
  *   versions, they are created and the client is throttled.
- * - timeoutMs has no effect.
+ * - If timeoutMs is 0 or less, the request expires (`shared/expired-requests.ts`).
  */
-import type { Handler } from './context.ts';
+import { ErrorCode } from '../wire/generated/errors.ts';
+import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
+import type { Handler, Request } from './context.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { hasExpiredOnArrival, hasUnrepeatedKey } from './shared/expired-requests.ts';
 
 const STRICT_QUOTA_FROM_VERSION = 6;
 
 export const createTopics: Handler<'createTopics'> = async (request, context) => {
+  if (hasExpiredOnArrival(request, context) && hasTopicForController(request)) {
+    return buildErrorResponse(
+      'createTopics',
+      request,
+      ErrorCode.REQUEST_TIMED_OUT,
+      context.apiVersion,
+    );
+  }
+
   const mutationQuota = context.quotaCharge?.createMutationQuota({
     isStrict: context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
   });
@@ -30,3 +43,8 @@ export const createTopics: Handler<'createTopics'> = async (request, context) =>
   const { acceptFirstCreations } = await import('./shared/first-creation.ts');
   return { throttleTimeMs, topics: acceptFirstCreations(topics, request, rules, context) };
 };
+
+function hasTopicForController({ topics }: Request<'createTopics'>): boolean {
+  const names = topics.map(({ name }) => name);
+  return hasUnrepeatedKey(names.filter((name) => name !== CLUSTER_METADATA_TOPIC));
+}

@@ -6,18 +6,29 @@
  *   before version 3.
  * - If topics exceed the client's quota (KIP-599), they are refused from version 5 on. In earlier
  *   versions, they are deleted and the client is throttled.
- * - The response keeps the order of the request, while Apache Kafka shuffles it. timeoutMs has no
- *   effect.
+ * - The response keeps the order of the request, while Apache Kafka shuffles it.
+ * - If timeoutMs is 0 or less, the request expires (`shared/expired-requests.ts`).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Handler, Request, Response } from './context.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { hasDeletionExpired } from './shared/expired-requests.ts';
 
 const STRICT_QUOTA_FROM_VERSION = 5;
 
 export const deleteTopics: Handler<'deleteTopics'> = async (request, context) => {
   if (!context.configs.boolean('delete.topic.enable')) {
     return buildDeletionDisabledResponse(request, context.apiVersion);
+  }
+
+  if (hasDeletionExpired(request, context)) {
+    return buildErrorResponse(
+      'deleteTopics',
+      request,
+      ErrorCode.REQUEST_TIMED_OUT,
+      context.apiVersion,
+    );
   }
 
   const mutationQuota = context.quotaCharge?.createMutationQuota({

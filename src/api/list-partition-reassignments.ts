@@ -2,7 +2,7 @@
  * ListPartitionReassignments, version 0 (KIP-455): returns the partitions that are being moved to
  * other brokers, for all topics or for the requested topics.
  *
- * timeoutMs has no effect.
+ * timeoutMs has no effect, except in the first releases with KRaft (`older/timeouts.ts`).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Response } from './context.ts';

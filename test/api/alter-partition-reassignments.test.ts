@@ -21,7 +21,7 @@ describe('AlterPartitionReassignments', () => {
         { partitionIndex: 1, replicas: [2] },
         { partitionIndex: 1, replicas: null },
       ];
-      const answer = await ask('alterPartitionReassignments', version, { timeoutMs: 0, topics: [{ name: 'a', partitions }] });
+      const answer = await ask('alterPartitionReassignments', version, { timeoutMs: 1000, topics: [{ name: 'a', partitions }] });
       expect(answer).to.deep.equal({
         throttleTimeMs: 0,
         allowReplicationFactorChange: true,

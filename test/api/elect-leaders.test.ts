@@ -16,7 +16,7 @@ describe('ElectLeaders', () => {
 
   for (const version of versionsOf('electLeaders')) {
     it(`returns ELECTION_NOT_NEEDED for partitions that have a leader, in version ${version}`, async () => {
-      const named = await ask('electLeaders', version, { topicPartitions: [{ topic: 'a', partitions: [1] }], timeoutMs: 0 });
+      const named = await ask('electLeaders', version, { topicPartitions: [{ topic: 'a', partitions: [1] }], timeoutMs: 1000 });
       expect(named).to.deep.equal({
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
@@ -33,7 +33,7 @@ describe('ElectLeaders', () => {
           },
         ],
       });
-      const all = await ask('electLeaders', version, { topicPartitions: null, timeoutMs: 0 });
+      const all = await ask('electLeaders', version, { topicPartitions: null, timeoutMs: 1000 });
       expect(all.replicaElectionResults).to.deep.include({ topic: 'a', partitionResult: [] });
     });
   }

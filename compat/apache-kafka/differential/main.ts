@@ -19,6 +19,7 @@ import { QUORUM_CASES } from './cases/quorum.ts';
 import { QUOTA_CASES } from './cases/quotas.ts';
 import { RECORD_CASES } from './cases/records.ts';
 import { SHARE_GROUP_CASES } from './cases/share-groups.ts';
+import { TIMEOUT_CASES } from './cases/timeouts.ts';
 import { TOPIC_CASES } from './cases/topics.ts';
 import { TRANSACTION_CASES } from './cases/transactions.ts';
 import { faultsOfCase, runCase } from './outcome.ts';
@@ -33,6 +34,7 @@ import { warmUp } from './warm-up.ts';
 const CASES: readonly Case[] = [
   ...FRAME_CASES,
   ...TOPIC_CASES,
+  ...TIMEOUT_CASES,
   ...CONFIG_CASES,
   ...LOGGER_CASES,
   ...RECORD_CASES,

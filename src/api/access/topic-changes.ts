@@ -8,9 +8,10 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import { hasDeletionExpired, hasExpiredOnArrival } from '../shared/expired-requests.ts';
 import type { AuthorizationGuard, Response } from './access.ts';
 
-const { TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
+const { REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { TOPIC } = ResourceType;
 
 interface NamedTopic {
@@ -48,7 +49,10 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
 
   const topics = withoutTopics(request.topics, deniedTopics);
   return access.handleAndTransform({ ...request, topics }, (response) => {
-    const failure = response.topics.find(isRequestLevelError);
+    const failure = findRequestLevelError(
+      response.topics,
+      hasExpiredOnArrival(request, access.context),
+    );
     if (failure !== undefined) {
       return access.buildErrorResponse(
         request,
@@ -72,11 +76,20 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
 };
 
 /**
- * Whether the error of one topic stands for the whole request. Such an error replaces all other
- * results in the response, including authorization errors.
+ * Finds a topic whose error stands for the whole request. Such an error replaces all other results
+ * in the response, including authorization errors. With ZooKeeper, single topics time out.
  */
-const isRequestLevelError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
-  errorCode === ErrorCode.POLICY_VIOLATION || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
+function findRequestLevelError<T extends { readonly errorCode?: number }>(
+  results: readonly T[],
+  hasRequestExpired: boolean,
+): T | undefined {
+  return results.find(
+    ({ errorCode }) =>
+      errorCode === ErrorCode.POLICY_VIOLATION ||
+      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR ||
+      (errorCode === REQUEST_TIMED_OUT && hasRequestExpired),
+  );
+}
 
 function withoutConfigs({
   name,
@@ -103,7 +116,10 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
   const topics = withoutTopics(request.topics, denied);
 
   return access.handleAndTransform({ ...request, topics }, (response) => {
-    const failure = response.results.find(isRequestLevelError);
+    const failure = findRequestLevelError(
+      response.results,
+      hasExpiredOnArrival(request, access.context),
+    );
     if (failure !== undefined) {
       return access.buildErrorResponse(
         request,
@@ -127,6 +143,9 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
 export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, access) => {
   const { image, settings, olderRelease } = access.context;
   if (!settings.boolean('delete.topic.enable')) return access.handle(request);
+  if (hasDeletionExpired(request, access.context)) {
+    return access.buildErrorResponse(request, REQUEST_TIMED_OUT);
+  }
   if (access.isAllowedOnCluster(AclOperation.DELETE, 'optionalPermission')) {
     return access.handle(request);
   }

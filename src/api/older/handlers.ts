@@ -25,7 +25,7 @@ import {
 } from './messages.ts';
 import { createOlderOffsetHandlers } from './offsets.ts';
 import { handleOlderProduce, withoutInvalidRecordError } from './produce.ts';
-import { withErrorIfTimeoutIsZero } from './timeouts.ts';
+import { withErrorIfTimeoutIsZero, withExpiringReassignmentList } from './timeouts.ts';
 import {
   adaptAlterConfigsToRelease,
   adaptCreateTopicsToRelease,
@@ -41,6 +41,11 @@ export function buildOlderReleaseHandlers(
     : currentHandlers;
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
 
+  let { listPartitionReassignments } = handlers;
+  if (listPartitionReassignments && release.behaviourFlags.expiresReassignmentLists) {
+    listPartitionReassignments = withExpiringReassignmentList(listPartitionReassignments);
+  }
+
   return {
     ...(release.behaviourFlags.servesOldestVersions
       ? withPreKafka4Behaviour(handlers, release)
@@ -50,6 +55,7 @@ export function buildOlderReleaseHandlers(
     describeConfigs: describeConfigs && adaptDescribeConfigsToRelease(describeConfigs, release),
     incrementalAlterConfigs:
       incrementalAlterConfigs && adaptAlterConfigsToRelease(incrementalAlterConfigs, release),
+    listPartitionReassignments,
   };
 }
 

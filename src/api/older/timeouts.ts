@@ -1,10 +1,8 @@
-/**
- * Imitates CreateTopics, DeleteTopics and CreatePartitions with a timeoutMs of 0 or less. Brokers
- * with ZooKeeper do not wait for the controller then: they return REQUEST_TIMED_OUT, although the
- * change is made.
- */
+/** Imitates what older releases do with a timeoutMs of 0 or less. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY } from '../context.ts';
+import { buildErrorResponse } from '../refusals/table.ts';
+import { hasExpiredOnArrival } from '../shared/expired-requests.ts';
 
 /** The field of each response that contains the results. */
 const RESULTS_FIELD_BY_API = {
@@ -17,6 +15,10 @@ interface TopicResult {
   readonly errorCode: number;
 }
 
+/**
+ * Brokers with ZooKeeper do not wait for the controller: they return REQUEST_TIMED_OUT, although
+ * the change is made.
+ */
 export function withErrorIfTimeoutIsZero<N extends keyof typeof RESULTS_FIELD_BY_API>(
   name: N,
   handler: Handler<N> | null,
@@ -38,5 +40,21 @@ export function withErrorIfTimeoutIsZero<N extends keyof typeof RESULTS_FIELD_BY
         result.errorCode === ErrorCode.NONE ? { ...result, errorCode } : result,
       ),
     };
+  };
+}
+
+export function withExpiringReassignmentList(
+  handler: Handler<'listPartitionReassignments'>,
+): Handler<'listPartitionReassignments'> {
+  return (request, context) => {
+    const isEmpty = request.topics?.length === 0;
+    if (isEmpty || !hasExpiredOnArrival(request, context)) return handler(request, context);
+
+    return buildErrorResponse(
+      'listPartitionReassignments',
+      request,
+      ErrorCode.REQUEST_TIMED_OUT,
+      context.apiVersion,
+    );
   };
 }

@@ -23,6 +23,7 @@ import {
   type Request,
   type Response,
 } from '../context.ts';
+import { hasExpiredOnArrival } from '../shared/expired-requests.ts';
 import { validateOlderConfigValue, toCurrentReleaseConfigs, type OlderConfigs } from './configs.ts';
 
 type NewTopic = Request<'createTopics'>['topics'][number];
@@ -40,6 +41,9 @@ export function adaptCreateTopicsToRelease(
   release: OlderRelease,
 ): Handler<'createTopics'> {
   return async (request, context) => {
+    // The controller validates nothing of an expired request.
+    if (hasExpiredOnArrival(request, context)) return handler(request, context);
+
     const errorResults: CreateTopicResult[] = [];
     const isRepeated = createDuplicateCheck(request.topics, ({ name }) => name);
     const topics = request.topics.flatMap((topic) => {

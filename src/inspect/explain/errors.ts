@@ -60,7 +60,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   REQUEST_TIMED_OUT: [
     'The broker could not finish a request in time',
-    'Check that the other replicas and the controller run, or raise request.timeout.ms',
+    'Check that the other replicas and the controller run, or raise request.timeout.ms. A request that changes topics always fails if its own timeout is 0, as with operation_timeout=0',
   ],
   BROKER_NOT_AVAILABLE: ['A request needs a broker that does not run', 'Start that broker'],
   REPLICA_NOT_AVAILABLE: ['A replica of the partition is offline', AUTO_RETRY_REMEDY],

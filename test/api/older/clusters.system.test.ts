@@ -190,3 +190,29 @@ describe('The messages of SaslAuthenticate', () => {
     });
   }
 });
+
+describe('A cluster that gets a timeout of 0', () => {
+  const { NONE, REQUEST_TIMED_OUT, TOPIC_ALREADY_EXISTS } = ErrorCode;
+  /** The errors of CreateTopics without time, and of the same request with time. */
+  const RESULTS_BY_RELEASE = [
+    [undefined, [REQUEST_TIMED_OUT, NONE]],
+    ['kafka:3.9-kraft', [REQUEST_TIMED_OUT, NONE]],
+    ['kafka:3.9', [REQUEST_TIMED_OUT, TOPIC_ALREADY_EXISTS]],
+  ] as const;
+
+  for (const [like, expectedErrors] of RESULTS_BY_RELEASE) {
+    it(`creates the topic only with ZooKeeper, like ${like ?? 'the newest release'}`, async () => {
+      const cluster = await Cluster.start({ brokers: 2, ...(like && { like }) });
+      const client = clientOf(cluster.bootstrapServers.split(',')[1] ?? '');
+      try {
+        const topics = [{ name: TOPIC, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+        const create = async (timeoutMs: number) =>
+          (await client.call('createTopics', { topics, timeoutMs }, 7, 'test')).topics[0]?.errorCode;
+        expect([await create(0), await create(10_000)]).to.deep.equal(expectedErrors);
+      } finally {
+        client.close();
+        await cluster.stop();
+      }
+    });
+  }
+});

@@ -432,9 +432,9 @@ describe('A broker like an older release', () => {
     await start('kafka:3.9');
   });
 
-  it('does not wait for a topic if the request has no timeout and the release uses ZooKeeper', async () => {
+  it('treats a timeout of 0 for a new topic as the release does', async () => {
     const errors = [];
-    for (const like of ['kafka:2.8', 'kafka:2.8-kraft']) {
+    for (const like of ['kafka:2.8', 'kafka:2.8-kraft', 'kafka:3.0-kraft']) {
       await start(like);
       const topic = { name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
       const create = async (timeoutMs: number) =>
@@ -448,8 +448,20 @@ describe('A broker like an older release', () => {
     expect(errors).to.deep.equal([
       [REQUEST_TIMED_OUT, TOPIC_ALREADY_EXISTS],
       [NONE, TOPIC_ALREADY_EXISTS],
+      [REQUEST_TIMED_OUT, NONE],
     ]);
   });
+
+  for (const [like, errorCode] of [
+    ['kafka:3.2', ErrorCode.NONE],
+    ['kafka:3.2-kraft', ErrorCode.REQUEST_TIMED_OUT],
+    ['kafka:3.3-kraft', ErrorCode.NONE],
+  ] as const) {
+    it(`answers ListPartitionReassignments with a timeout of 0 like ${like}`, async () => {
+      await start(like);
+      expect(await call('listPartitionReassignments', 0, { topics: null, timeoutMs: 0 })).to.include({ errorCode });
+    });
+  }
 
   it('returns no id for a topic that is only validated, if the release uses ZooKeeper', async () => {
     await start('kafka:2.8');
