@@ -39,7 +39,6 @@ import {
 } from './laboratory/control.ts';
 import type { ControlConfig, ControlServer } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
-import { usesKafkaDefaults } from './kafka-defaults.ts';
 import type { BrokerSources } from './options.ts';
 import { createTopics, withOneReplicaWhereAllowed } from '../broker/topics.ts';
 import { createTestClock } from './laboratory/time.ts';
@@ -255,7 +254,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const buildSettings = (extraSources: readonly SettingsSource[]): Settings => {
         const securitySources = autoSecurity === undefined ? [] : [autoSecurity.source];
         const newSettings = new Settings([...sources, ...securitySources, ...extraSources], {
-          kafkaDefaults: usesKafkaDefaults(options),
+          kafkaDefaults: options.kafkaDefaults === true,
           like: options.like,
         });
         newSettings.imitatedBrokers = imitation?.brokers;

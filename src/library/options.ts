@@ -75,8 +75,6 @@ export interface BrokerOptions {
    * transactions then need three brokers.
    */
   readonly kafkaDefaults?: boolean;
-  /** @deprecated Use `kafkaDefaults`, which means the same. */
-  readonly likeProduction?: boolean;
   /**
    * `true` takes each step as late as Apache Kafka may, so that races show. A number up to 10
    * multiplies the delays, and a text such as `'-coordinators'` [selects
@@ -309,7 +307,6 @@ export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, Opti
     isSecret: true,
   }),
   kafkaDefaults: markBlumfeldOnly(allowNull(booleanValidator)),
-  likeProduction: markBlumfeldOnly(allowNull(booleanValidator)),
   worstCase: allowNull({
     description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}, or names of delays such as '-coordinators'`,
     isValid: (value) =>

@@ -8,7 +8,7 @@ describe('An internal topic that needs more brokers', () => {
     const warnings: string[] = [];
     const silent = (): void => undefined;
     const log = { error: silent, warn: (sentence: string) => void warnings.push(sentence), info: silent, debug: silent };
-    await using broker = await Broker.start({ port: 0, likeProduction: true, log });
+    await using broker = await Broker.start({ port: 0, kafkaDefaults: true, log });
     const client = new PlainClient({ host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) });
     for (let retry = 0; retry < 3; retry++) await client.call('findCoordinator', { key: 'billing', keyType: 0 }, 3, 'test');
     client.close();

@@ -15,7 +15,6 @@ const PAINT = {
     colour: valueFlag('NAME', 'the colour', { defaultDescription: 'as before' }),
     coats: valueFlag('N', 'number of coats', { parse: createIntegerParser(1, 3), default: '2' }),
     'leave-out-window': repeatableFlag('NUMBER', 'window to leave out', { parse: createIntegerParser() }),
-    old: booleanFlag('has no effect', { isHidden: true }),
   },
 };
 
@@ -24,9 +23,9 @@ describe('the declaration of a command', () => {
 
   it('gives each flag a value of its type', () => {
     const values: { dry: boolean; colour: string | undefined; coats: number } = parsed().values;
-    expect(values).to.deep.equal({ dry: false, colour: undefined, coats: 2, 'leave-out-window': [], old: false });
-    const all = parsed(...'--colour red door --colour= --dry --leave-out-window 4 hall --leave-out-window=1 --old'.split(' '));
-    expect(all.values).to.deep.equal({ dry: true, colour: '', coats: 2, 'leave-out-window': [4, 1], old: true });
+    expect(values).to.deep.equal({ dry: false, colour: undefined, coats: 2, 'leave-out-window': [] });
+    const all = parsed(...'--colour red door --colour= --dry --leave-out-window 4 hall --leave-out-window=1'.split(' '));
+    expect(all.values).to.deep.equal({ dry: true, colour: '', coats: 2, 'leave-out-window': [4, 1] });
     expect(all.positionals).to.deep.equal(['door', 'hall']);
   });
 
@@ -42,7 +41,7 @@ describe('the declaration of a command', () => {
     );
   });
 
-  it('is printed as help, without Markdown and hidden flags', () => {
+  it('is printed as help, without Markdown', () => {
     expect(formatCommandHelp('paint', PAINT).split('\n')).to.deep.equal([
       '  blumfeld paint wall|door ROOM paints a ROOM',
       '      --dry                     door: waits until the paint is dry',

@@ -219,9 +219,9 @@ describe('the exit code of blumfeld check', function () {
     });
   }
 
-  it('needs no principal for a production without ACLs, and accepts --strict', async () => {
+  it('needs no principal for a production without ACLs', async () => {
     const open = { acls: [], settings: { 'allow.everyone.if.no.acl.found': true } };
-    expect((await check({ topics: TOPICS }, "await write('invoices')", ['--strict'])).code).to.equal(0);
+    expect((await check({ topics: TOPICS }, "await write('invoices')", [])).code).to.equal(0);
     expect((await check({ topics: TOPICS, ...open }, "await write('invoices')", [])).code).to.equal(0);
   });
 

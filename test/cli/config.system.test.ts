@@ -8,7 +8,7 @@ describe('blumfeld config', function () {
   let broker: Broker;
 
   before(async () => {
-    broker = await Broker.start({ port: 0, topics: { orders: 1 }, likeProduction: true });
+    broker = await Broker.start({ port: 0, topics: { orders: 1 }, kafkaDefaults: true });
   });
 
   after(() => broker.stop());

@@ -7,8 +7,7 @@ const DESCRIBE_DELAY = ['config', 'describe', 'broker', '1', 'group.initial.reba
 describe("Apache Kafka's defaults", () => {
   for (const [options, delayMs] of [
     [{ kafkaDefaults: true }, 3000],
-    [{ likeProduction: true }, 3000],
-    [{ kafkaDefaults: false, likeProduction: true }, 0],
+    [{ kafkaDefaults: false }, 0],
   ] as const) {
     it(`give a rebalance delay of ${delayMs} ms with ${JSON.stringify(options)}`, async () => {
       await using broker = await Broker.start({ port: 0, ...options });
@@ -17,7 +16,7 @@ describe("Apache Kafka's defaults", () => {
     });
   }
 
-  for (const flags of ['--kafka-defaults', '--like-production --brokers 1']) {
+  for (const flags of ['--kafka-defaults', '--kafka-defaults --brokers 1']) {
     it(`apply with ${flags}`, async () => {
       const command = [process.execPath, 'build/bin/main.cjs', ...DESCRIBE_DELAY];
       const { stdout } = await runClient('', ['run', ...flags.split(' '), '--', ...command]);

@@ -251,7 +251,7 @@ describe('blumfeld.json', () => {
   it('has a JSON Schema with each option of Broker.start that JSON can hold', () => {
     const schema = JSON.parse(formatProjectJsonSchema()) as { properties: object };
     const lackingNames = Object.keys(BROKER_OPTION_VALIDATORS).filter((name) => !(name in schema.properties));
-    expect(lackingNames).to.have.members(['likeProduction', 'clock', 'world', 'log', 'onFatal', 'onTransactionStep']);
+    expect(lackingNames).to.have.members(['clock', 'world', 'log', 'onFatal', 'onTransactionStep']);
 
     const validate = new Ajv({ strict: false }).compile(schema);
     expect(validate({ ...FULL, check: { testOnly: ['a'] } })).to.equal(true);

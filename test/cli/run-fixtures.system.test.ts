@@ -50,7 +50,7 @@ describe('blumfeld run, for fixtures,', function () {
   });
 
   it('names the flags that did not reach the tests', async () => {
-    const { stderr } = await run('--topic', 'orders', '--like-production', '--worst-case', ...START_LIBRARY_BROKER);
-    expect(stderr).to.match(/^blumfeld: --like-production, --topic had no effect, .*\n$/);
+    const { stderr } = await run('--topic', 'orders', '--kafka-defaults', '--worst-case', ...START_LIBRARY_BROKER);
+    expect(stderr).to.match(/^blumfeld: --kafka-defaults, --topic had no effect, .*\n$/);
   });
 });

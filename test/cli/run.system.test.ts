@@ -127,7 +127,7 @@ admin.connect().then(async () => {
   console.log(resources[0].configEntries.map(({ configValue }) => configValue).toSorted().join());
   await admin.disconnect();
 });`;
-    const { stdout } = await run('--like', 'kafka:1.1', '--like-production', '--', process.execPath, '-e', shown);
+    const { stdout } = await run('--like', 'kafka:1.1', '--kafka-defaults', '--', process.execPath, '-e', shown);
     expect(stdout).to.equal('1000012,3000\n');
   });
 

@@ -120,7 +120,7 @@ describe('blumfeld start', () => {
       file,
       `node.id=5\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs=${folder}/x,${folder}/y\nnum.partitions=2\nnum.io.threads=9\n`,
     );
-    const child = runCommand(['start', file, '--override', 'num.partitions=4', '--like-production'], {
+    const child = runCommand(['start', file, '--override', 'num.partitions=4', '--kafka-defaults'], {
       KAFKA_NUM_PARTITIONS: '3',
       KAFKA_CREATE_TOPICS: 'made',
       KAFKA_HEAP_OPTS: '-Xmx1g',

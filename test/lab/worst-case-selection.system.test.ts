@@ -387,7 +387,7 @@ describe('The worst case is not milder than the default:', () => {
   ] as const)
     it(`with ${worstCase}, a rebalance delay of ${profileMs ?? 'Apache Kafka'} becomes ${expectedMs}`, async () => {
       const settings = { 'group.initial.rebalance.delay.ms': profileMs };
-      const options = profileMs === undefined ? { likeProduction: true } : { like: writeProfile({ settings }) };
+      const options = profileMs === undefined ? { kafkaDefaults: true } : { like: writeProfile({ settings }) };
       await using broker = await Broker.start({ port: 0, worstCase, ...options });
       expect(await rebalanceDelayOf(broker.bootstrapServers)).to.equal(expectedMs);
     });

@@ -28,7 +28,7 @@ const WRONG: readonly (readonly [unknown, string])[] = [
   [{ settings: { 'log.retention.ms': null } }, 'log.retention.ms of settings takes a text, a number, true or false, not null'],
   [{ tls: true }, "tls of Broker.start takes 'auto'; certificates of your own belong in settings"],
   [{ users: { alice: 7 } }, "users of Broker.start takes an object of names and passwords, such as { alice: 'secret' }"],
-  [{ likeProduction: 'yes' }, 'likeProduction of Broker.start takes true or false, not "yes"'],
+  [{ kafkaDefaults: 'yes' }, 'kafkaDefaults of Broker.start takes true or false, not "yes"'],
   [{ clock: 'fake' }, "clock of Broker.start takes 'virtual', { virtual: new Date('2030-01-01') } or"],
   [{ clock: { virtual: new Date('then') } }, "clock of Broker.start takes 'virtual'"],
   [{ log: () => undefined }, 'log of Broker.start takes an object with the functions error, warn, info, debug, not a function'],
@@ -53,7 +53,7 @@ describe('The options of Broker.start', () => {
   });
 
   it('can be null if the first release accepted that, and can contain -1 as counts of a topic', async () => {
-    const none = { topics: null, settings: null, likeProduction: null, clock: null, log: null, logLevel: null, clusterId: null };
+    const none = { topics: null, settings: null, kafkaDefaults: null, clock: null, log: null, logLevel: null, clusterId: null };
     await (await Broker.start({ port: 0, ...none, onFatal: null } as unknown as BrokerOptions)).stop();
     const topics = { orders: { partitions: -1, replicationFactor: -1 } };
     await (await Broker.start({ port: 0, topics })).stop();
@@ -65,7 +65,7 @@ describe('The options of Broker.start', () => {
 
   it("start a virtual clock at the current time, which clients' timestamps need, or at a given time", async () => {
     const before = Date.now();
-    await using broker = await Broker.start({ port: 0, clock: 'virtual', topics: { orders: 1 }, likeProduction: true });
+    await using broker = await Broker.start({ port: 0, clock: 'virtual', topics: { orders: 1 }, kafkaDefaults: true });
     expect(broker.time.now()).to.be.within(before, Date.now());
     const producer = client(broker).producer();
     await producer.connect();

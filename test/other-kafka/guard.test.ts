@@ -141,7 +141,7 @@ describe('the guard of BLUMFELD_KAFKA', () => {
       { tls: 'auto' },
       { users: { alice: 'secret' } },
       { like: 'kafka:2.8' },
-      { likeProduction: true },
+      { kafkaDefaults: true },
       { clock: 'virtual' },
       { port: 1 },
     ];

@@ -17,9 +17,7 @@ function commentsOf(path: string, name: string): ReadonlyMap<string, string> {
 }
 
 export function withOptions(document: string): string {
-  const rows = [...commentsOf('src/library/options.ts', 'BrokerOptions')]
-    .filter(([, about]) => !about.startsWith('@deprecated'))
-    .map(([name, about]) => `| \`${name}\` | ${about} |`);
+  const rows = [...commentsOf('src/library/options.ts', 'BrokerOptions')].map(([name, about]) => `| \`${name}\` | ${about} |`);
   return withPart(document, 'options', ['| option | value |', '|---|---|', ...rows].join('\n'));
 }
 

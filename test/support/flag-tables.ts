@@ -2,7 +2,7 @@
 import { CLIENT_FLAGS } from '../../src/cli/client/command.ts';
 import type { Command } from '../../src/cli/framework/command.ts';
 import type { Flag } from '../../src/cli/framework/flags.ts';
-import { formatFlagDefault, formatFlagDescription, formatFlagUsage, listVisibleFlags } from '../../src/cli/framework/help.ts';
+import { formatFlagDefault, formatFlagDescription, formatFlagUsage } from '../../src/cli/framework/help.ts';
 import { withPart } from './generated-part.ts';
 
 type Commands = ReadonlyMap<string, Command>;
@@ -22,9 +22,9 @@ function table(rows: readonly Row[]): string {
 export function withCommandFlags(document: string, commands: Commands): string {
   const common = '[as for all commands for any cluster](#flags-of-the-commands-for-any-cluster)';
   const described = new Map<Flag, string>(Object.values(CLIENT_FLAGS).map((flag) => [flag, common]));
-  let text = withPart(document, 'common flags', table(listVisibleFlags(CLIENT_FLAGS).map(rowOf)));
+  let text = withPart(document, 'common flags', table(Object.entries(CLIENT_FLAGS).map(rowOf)));
   for (const [name, command] of commands) {
-    const places = Map.groupBy(listVisibleFlags(command.flags), ([, flag]) => described.get(flag) ?? '');
+    const places = Map.groupBy(Object.entries(command.flags), ([, flag]) => described.get(flag) ?? '');
     const own = places.get('') ?? [];
     const shared = [...places]
       .filter(([place]) => place !== '')

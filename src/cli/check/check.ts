@@ -59,7 +59,6 @@ const CHECK_FLAGS = {
     "which topic, group or transactional id of production [a name in the tests](check.md#the-tests-own-names) stands for, as in `test-sink=reports`, `'weather-*=weather'` or `'test-*=*'`",
     { parse: parseTestName },
   ),
-  strict: booleanFlag('has no effect', { isHidden: true }),
   principal: valueFlag(
     'NAME',
     "the application's principal in the ACLs of the profile, such as `User:billing`",
@@ -161,9 +160,9 @@ async function loadProduction(like: string | undefined, values: FlagValues<typeo
   }
 
   const hasNames = values['test-only'].length > 0 || values['test-name'].length > 0;
-  if (values.principal === undefined && !hasNames && !values.strict) return undefined;
+  if (values.principal === undefined && !hasNames) return undefined;
   throw new Error(
-    '--principal, --test-name, --test-only and --strict need a profile; name its file with --like',
+    '--principal, --test-name and --test-only need a profile; name its file with --like',
   );
 }
 

@@ -149,7 +149,7 @@ function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonl
     const problem = (error as Error).message.split(/\.?\n|\. /)[0] ?? '';
     const [, unknownFlag = ''] = /^Unknown option '([^'=]*)/.exec(problem) ?? [];
 
-    const flagNames = Object.keys(syntax.flags).filter((name) => !syntax.flags[name]?.isHidden);
+    const flagNames = Object.keys(syntax.flags);
     const suggestion =
       syntax.suggestForUnknownFlag?.(command, unknownFlag, flagNames) ??
       findClosestFlag(unknownFlag, flagNames);

@@ -1,6 +1,5 @@
 /** `blumfeld completion`: prints a script that completes commands and flags in a shell. */
 import type { CommandSyntax } from './arguments.ts';
-import { listVisibleFlags } from './help.ts';
 import { listSupportedOptions, STORAGE_FLAGS, TOOL_FLAGS } from '../kafka-tools/tool-flags.ts';
 
 const SHELLS = ['bash', 'zsh'];
@@ -41,7 +40,7 @@ function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): 
   const commands = [...syntaxByCommand].map(([command, { positionalChoices = [], flags }]) => ({
     command,
     positionalChoices,
-    flags: [...listVisibleFlags(flags).map(([name]) => `--${name}`), '--help'],
+    flags: [...Object.keys(flags).map((name) => `--${name}`), '--help'],
   }));
   return [...commands, ...tools];
 }

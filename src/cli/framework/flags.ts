@@ -21,8 +21,6 @@ interface FlagDetails {
   readonly notWith?: readonly string[];
   /** One letter, which stands for the flag after a single dash. */
   readonly short?: string;
-  /** The flag is accepted, but not listed. */
-  readonly isHidden?: boolean;
   /** For an output file: whether it is written before or after the inputs are read. */
   readonly writesFile?: 'before-reading' | 'after-reading';
   /**

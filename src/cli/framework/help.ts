@@ -1,13 +1,10 @@
 /** Writes help texts from the declarations of the commands. */
 import type { CommandSyntax } from './arguments.ts';
-import type { Flag, Flags } from './flags.ts';
+import type { Flag } from './flags.ts';
 
 /** The indentation of the descriptions of commands and flags. */
 const INDENT = ' '.repeat(32);
 const MAX_LINE_WIDTH = 130;
-
-export const listVisibleFlags = (flags: Flags): [string, Flag][] =>
-  Object.entries(flags).filter(([, flag]) => flag.isHidden !== true);
 
 export function formatFlagUsage(name: string, flag: Flag): string {
   const { valuePlaceholder, optionalValuePlaceholder } = flag;
@@ -78,11 +75,11 @@ const formatNote = ({ note }: CommandSyntax): string =>
 
 export function formatCommandHelp(name: string, command: CommandSyntax): string {
   const { flags, commonFlags = [] } = command;
-  const visibleFlags = listVisibleFlags(flags);
+  const entries = Object.entries(flags);
   const commonEntries = commonFlags
-    .flatMap((commonName) => visibleFlags.filter(([flagName]) => flagName === commonName))
+    .flatMap((commonName) => entries.filter(([flagName]) => flagName === commonName))
     .map(formatFlagEntry);
-  const otherEntries = visibleFlags
+  const otherEntries = entries
     .filter(([flagName]) => !commonFlags.includes(flagName))
     .map(formatFlagEntry);
 

@@ -418,7 +418,6 @@ function createTopLevelShape(file: string) {
     if (key === 'host') {
       return 'a file that comes with a clone cannot open the network; pass --host';
     }
-    if (key === 'likeProduction') return 'write kafkaDefaults';
     return Object.hasOwn(BROKER_OPTION_VALIDATORS, key)
       ? 'only a program can pass this option to Broker.start; remove it'
       : describeUnknownKey(key, [...shapes.keys()]);

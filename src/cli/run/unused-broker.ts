@@ -15,7 +15,6 @@ const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
   'controllers',
   'kafka-defaults',
-  'like-production',
   'override',
   'schema',
   'tls',

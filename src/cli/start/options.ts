@@ -80,7 +80,6 @@ export const BROKER_FLAGS = {
   'kafka-defaults': booleanFlag(
     "uses Apache Kafka's defaults instead of [those for development](settings.md); groups and transactions then need three brokers",
   ),
-  'like-production': booleanFlag('another name of `--kafka-defaults`', { isHidden: true }),
   ...SECURITY_FLAGS,
 };
 
@@ -169,7 +168,7 @@ export function parseNodeOptions(
     });
 
   return {
-    kafkaDefaults: values['kafka-defaults'] || values['like-production'],
+    kafkaDefaults: values['kafka-defaults'],
     ...(imitatedSystem === '' ? {} : { like: imitatedSystem }),
     ...resolveWorstCaseOption(worstCaseFlag, environment),
     requests: values.requests === true,

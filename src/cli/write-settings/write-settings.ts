@@ -4,7 +4,6 @@ import { formatProperties } from '../../broker/settings/properties.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { usesKafkaDefaults } from '../../library/kafka-defaults.ts';
 import { listSettingsSources, loadOlderRelease } from '../../library/settings-sources.ts';
 import {
   buildOptionOverrides,
@@ -44,7 +43,7 @@ const WRITTEN_FLAGS = [
   'user',
   'write-settings',
 ];
-const DEFAULTS_FLAGS = ['like', 'kafka-defaults', 'like-production'];
+const DEFAULTS_FLAGS = ['like', 'kafka-defaults'];
 
 /**
  * Writes the file, and returns the warnings to print. Rejects with SettingsError if the settings
@@ -153,7 +152,7 @@ async function buildApacheKafkaFile(options: StartOptions, files: Files) {
   const values = mergeSources(sources);
 
   const settings = new Settings(sources, {
-    kafkaDefaults: usesKafkaDefaults(options),
+    kafkaDefaults: options.kafkaDefaults === true,
     like: options.like,
   });
   const pathWithComma = settings.list('log.dirs').find((path) => path.includes(','));

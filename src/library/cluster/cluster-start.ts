@@ -69,7 +69,6 @@ import { resolveClockOption } from '../laboratory/clock-option.ts';
 import { SlowStopReporter } from '../../broker/slow-stop.ts';
 import { createLoggers } from '../setup.ts';
 import { createLogger, type Logger } from '../../server/logger.ts';
-import { usesKafkaDefaults } from '../kafka-defaults.ts';
 import type { BrokerSources } from '../options.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
@@ -174,7 +173,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     threads: createWorkerThreads(),
   };
 
-  const sessionTimeoutMs = usesKafkaDefaults(sharedSources) ? undefined : SESSION_TIMEOUT_MS;
+  const sessionTimeoutMs = sharedSources.kafkaDefaults ? undefined : SESSION_TIMEOUT_MS;
   const defaults = {
     origin: 'default',
     values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),

@@ -8,7 +8,6 @@ import type { Clock } from '../../world/clock.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTimeTimerFallback } from '../../world/with-real-time.ts';
-import { usesKafkaDefaults } from '../kafka-defaults.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { isVirtualClockOption } from './clock-option.ts';
@@ -79,7 +78,7 @@ function buildRebalanceSettings(
   scale: number,
 ): ReadonlyMap<string, string> {
   const kafkaDefaultMs = DELAYS.rebalance.maxWaitMs;
-  const defaultMs = usesKafkaDefaults(options) ? kafkaDefaultMs : 0;
+  const defaultMs = options.kafkaDefaults ? kafkaDefaultMs : 0;
   const delayMs = Math.round(kafkaDefaultMs * scale);
 
   const shorterSettings = INITIAL_REBALANCE_DELAY_SETTINGS.filter(

@@ -8,22 +8,22 @@ describe('The options of a fork', () => {
   const first = parseBrokerOptions({
     port: 9999,
     dataDir: '/data',
-    likeProduction: true,
+    kafkaDefaults: true,
     onFatal: () => void told.push('first'),
     onTransactionStep: () => void told.push('step'),
     settings: { 'log.retention.ms': 1000, 'advertised.listeners': 'PLAINTEXT://broker.example:9999' },
   });
 
   it('are inherited from the original broker, except for directories, addresses and callbacks', () => {
-    const { port, dataDir, likeProduction, onFatal, onTransactionStep, sources } = buildForkStartOptions(
+    const { port, dataDir, kafkaDefaults, onFatal, onTransactionStep, sources } = buildForkStartOptions(
       first,
       new NodeClock(),
       {},
     );
-    expect({ port, dataDir, likeProduction, onFatal, onTransactionStep }).to.deep.equal({
+    expect({ port, dataDir, kafkaDefaults, onFatal, onTransactionStep }).to.deep.equal({
       port: 0,
       dataDir: undefined,
-      likeProduction: true,
+      kafkaDefaults: true,
       onFatal: undefined,
       onTransactionStep: undefined,
     });

@@ -65,7 +65,6 @@ class Blumfeld:
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
         worst_case: bool | float | str | None = None,
-        like_production: bool = False,
     ) -> None:
         """
         `topics` exist from the start and after each `reset`: `"orders"`, `["orders", "payments"]`, or `{"orders": 3}`
@@ -84,12 +83,11 @@ class Blumfeld:
         `reset`. Files end in `.avsc`, `.proto` or `.json`.
 
         `kafka_defaults` selects Apache Kafka's defaults instead of the defaults for development. Groups and
-        transactions then need three brokers. `like_production` is its former name.
+        transactions then need three brokers.
 
         `data_dir` keeps the data after the end of the broker; by default, the data is temporary. `requests` records
         requests from the start.
         """
-        kafka_defaults = kafka_defaults or like_production
         self._options = Options(
             topics, settings, users, tls, kafka_defaults, data_dir, requests, like, schemas, worst_case
         )

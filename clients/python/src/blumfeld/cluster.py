@@ -40,14 +40,12 @@ class Cluster(Blumfeld):
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
         worst_case: bool | float | str | None = None,
-        like_production: bool = False,
     ) -> None:
         """
         With three controllers, the cluster survives the loss of any one node.
 
         The other options are those of `Blumfeld`. `settings` apply to all nodes.
         """
-        kafka_defaults = kafka_defaults or like_production
         self._options = Options(
             topics, settings, users, tls, kafka_defaults, data_dir, requests, like, schemas, worst_case
         )

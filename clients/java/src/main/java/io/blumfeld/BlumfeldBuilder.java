@@ -157,11 +157,6 @@ public final class BlumfeldBuilder {
         return flags("--kafka-defaults");
     }
 
-    /** The former name of {@link #kafkaDefaults}. */
-    public BlumfeldBuilder likeProduction() {
-        return kafkaDefaults();
-    }
-
     /**
      * Takes each step as late as Apache Kafka may, so that races show. By default, the variable
      * {@code BLUMFELD_WORST_CASE} decides.
