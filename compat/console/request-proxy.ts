@@ -4,6 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { FrameReader } from '../../src/wire/frame.ts';
 import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { readRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 
@@ -79,7 +80,7 @@ function requestIn(frame: Buffer): SeenRequest {
   const [name, api] = BY_KEY.get(key) ?? [];
   if (name === undefined || api === undefined) throw new Error(`a request has the unknown API key ${key}`);
   const reader = new Reader(Buffer.from(frame));
-  readRequestHeader(reader, version >= api.flexibleFrom ? 2 : 1);
+  readRequestHeader(reader, getRequestHeaderVersion(api.key, version));
   return { api: name, request: api.readRequest(reader, version), bytes: frame.length };
 }
 

@@ -12,6 +12,7 @@ import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { HANDLERS } from '../../src/api/table.ts';
 import { APIS, type Api, type ApiName } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { getServedApi } from '../../src/wire/header.ts';
 import { Writer } from '../../src/wire/writer.ts';
@@ -73,7 +74,7 @@ function targets(like: string | undefined): Target[] {
 function contentOf({ api, schema }: Target, version: number, grammar: Grammar, correlationId: number): Buffer | undefined {
   const w = new Writer();
   const header = { requestApiKey: api.key, requestApiVersion: version, correlationId, clientId: 'fuzz' };
-  writeRequestHeader(w, header, version >= api.flexibleFrom ? 2 : 1);
+  writeRequestHeader(w, header, getRequestHeaderVersion(api.key, version));
   try {
     api.writeRequest(w, grammar.request(schema, version), version);
   } catch (error) {

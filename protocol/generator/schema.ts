@@ -13,9 +13,14 @@ export interface Field {
   fields?: Field[];
 }
 
+/** The version of the header for each range of a message's versions, such as `{ "0-11": 1, "12+": 2 }`. */
+export type HeaderVersions = Readonly<Record<string, number>>;
+
 export interface Side {
   versions?: string;
   flexible?: string;
+  /** Only for requests and responses. If it is missing, the flexible versions decide. */
+  headerVersions?: HeaderVersions;
   fields: Field[];
   structs?: { name: string; versions?: string; fields: Field[] }[];
 }

@@ -27,6 +27,7 @@ export interface KafkaDefinition {
   readonly listeners?: readonly string[];
   readonly validVersions: string;
   readonly flexibleVersions?: string;
+  readonly headerVersions?: Readonly<Record<string, string>>;
   readonly latestVersionUnstable?: boolean;
   readonly fields?: readonly KafkaField[];
   readonly commonStructs?: readonly {
@@ -79,7 +80,11 @@ function defaultOf(type: string, raw: unknown): unknown {
 }
 
 function sideOf(raw: KafkaDefinition): Side {
-  const side: Side = { fields: (raw.fields ?? []).map(fieldOf) };
+  const headerEntries = Object.entries(raw.headerVersions ?? {}).map(([versions, header]) => [versions, Number(header)] as const);
+  const side: Side = {
+    ...(headerEntries.length > 0 && { headerVersions: Object.fromEntries(headerEntries) }),
+    fields: (raw.fields ?? []).map(fieldOf),
+  };
   if (raw.commonStructs !== undefined && raw.commonStructs.length > 0) {
     side.structs = raw.commonStructs.map(({ name, versions, fields }) => ({ name, versions, fields: fields.map(fieldOf) }));
   }

@@ -54,6 +54,6 @@ function membersOf(
 }
 
 function summary(value: Json): string {
-  if (!isObject(value)) return JSON.stringify(value);
+  if (!isObject(value) || !('name' in value)) return JSON.stringify(value);
   return `${String(value['type'] ?? 'struct')} in ${String(value['versions'])}`;
 }

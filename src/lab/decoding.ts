@@ -4,7 +4,7 @@
  */
 import { readChunkBytes } from './own-broker.ts';
 import { APIS, type Api } from '../wire/generated/apis.ts';
-import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../wire/header.ts';
+import { getResponseBodyPosition, type ParsedRequestHeader } from '../wire/header.ts';
 import { Reader } from '../wire/reader.ts';
 import { Writer } from '../wire/writer.ts';
 import type { Chunk } from '../world/files.ts';
@@ -58,12 +58,3 @@ export function decodeResponseBytes(header: ParsedRequestHeader, frame: Buffer):
   reader.position = getResponseBodyPosition(header.servedApi.api, header.apiVersion);
   return getApiCodec(header).readResponse(reader, header.apiVersion) as unknown as Struct;
 }
-
-/**
- * The body of a response follows the size, the correlation id, and in flexible headers the tagged
- * fields, which are always empty.
- */
-export const getResponseBodyPosition = (
-  { key, flexibleFrom }: { readonly key: number; readonly flexibleFrom: number },
-  version: number,
-): number => (version >= flexibleFrom && key !== API_VERSIONS_KEY ? 9 : 8);

@@ -11,8 +11,9 @@ import type { RemoteBrokerClient, RemoteBrokerApi } from '../host/coordinators.t
 import { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
+import { getRequestHeaderVersion } from '../wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';
-import { parseRequestHeader, getServedApi } from '../wire/header.ts';
+import { parseRequestHeader, getResponseBodyPosition, getServedApi } from '../wire/header.ts';
 import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
 import { Reader } from '../wire/reader.ts';
 import { type ProtocolError, Refusal } from '../wire/refusal.ts';
@@ -45,8 +46,6 @@ export interface LocalBroker {
 const CLIENT_ID = 'blumfeld-control';
 const WILDCARD_HOST_PATTERN = /^[0.:]*$/;
 const LOOPBACK_HOST = '127.0.0.1';
-/** Length of the size and the correlation id at the beginning of a response. */
-const RESPONSE_PREFIX_BYTES = 8;
 
 export function createInProcessClient(localBroker: LocalBroker): Kafka {
   const { services, remoteBrokers } = localBroker;
@@ -230,7 +229,6 @@ export function createRequestSender(
     const apiEntry = getServedApi(api.key);
     if (apiEntry === undefined) throw new Error(`${name} is not served`);
     const apiVersion = selectVersion(name, apiEntry.maxVersion);
-    const isFlexible = apiVersion >= api.flexibleFrom;
 
     const writer = new Writer();
     const header = {
@@ -239,13 +237,11 @@ export function createRequestSender(
       correlationId: 0,
       clientId: CLIENT_ID,
     };
-    writeRequestHeader(writer, header, isFlexible ? 2 : 1);
+    writeRequestHeader(writer, header, getRequestHeaderVersion(api.key, apiVersion));
     api.writeRequest(writer, request, apiVersion);
 
     const responseFrame = await sendFrame(writer.concat());
-    const reader = new Reader(responseFrame.subarray(RESPONSE_PREFIX_BYTES));
-    // Skip the number of tagged fields in the response header.
-    if (isFlexible) reader.uvarint();
+    const reader = new Reader(responseFrame.subarray(getResponseBodyPosition(api, apiVersion)));
     return api.readResponse(reader, apiVersion);
   };
 }

@@ -16,6 +16,7 @@ import {
   encodeResponseFrame,
   type ServedApis,
   getServedApi,
+  getResponseBodyPosition,
 } from '../wire/header.ts';
 import { MissingLogin, ProtocolViolation } from '../wire/protocol-violation.ts';
 import { Reader } from '../wire/reader.ts';
@@ -87,7 +88,7 @@ export class Authenticator {
 
     const onResponse = (response: ResponseChunks): AuthenticationStepResult => {
       // After an error, the client may try again, usually with a lower version.
-      this.#isApiVersionsAllowed = readErrorCode(response) !== ErrorCode.NONE;
+      this.#isApiVersionsAllowed = readErrorCode(header, response) !== ErrorCode.NONE;
       return { response };
     };
 
@@ -140,7 +141,7 @@ export class Authenticator {
   }
 
   #buildStepResult(
-    { servedApi, apiVersion }: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     response: ResponseChunks,
   ): AuthenticationStepResult {
     const { failureMode, failureReason } = this.authentication;
@@ -154,8 +155,7 @@ export class Authenticator {
 
     // The authentication has not failed, but an interceptor, such as an injected fault, may have
     // replaced the response by an error.
-    const isFlexible = apiVersion >= servedApi.api.flexibleFrom;
-    if (readErrorCode(response, isFlexible) !== ErrorCode.NONE) {
+    if (readErrorCode(header, response) !== ErrorCode.NONE) {
       return buildDelayedFailure('the response was an error', response);
     }
     return { response };
@@ -186,9 +186,9 @@ const buildDelayedFailure = (
   failure: { reason, isDelayed: true },
 });
 
-/**
- * Reads the error code of an encoded response. It follows the size, the correlation id, and the
- * tagged fields of a flexible header.
- */
-const readErrorCode = (response: ResponseChunks = [], isFlexible = false): number =>
-  (response[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);
+/** Reads the error code of an encoded response, which is the first field of its body. */
+const readErrorCode = (
+  { servedApi, apiVersion }: ParsedRequestHeader,
+  response: ResponseChunks = [],
+): number =>
+  (response[0] as Buffer).readInt16BE(getResponseBodyPosition(servedApi.api, apiVersion));

@@ -1,11 +1,7 @@
-/**
- * Request headers and response frames. The header version depends on the API and its version.
- * Requests have version 2 if flexible, else 1; responses 1 if flexible, else 0. Responses of
- * ApiVersions always have version 0, because a client must be able to read them before it knows the
- * broker's versions (KIP-511).
- */
+/** Request headers and response frames. The schema of an API gives the versions of its headers. */
 import type { Chunk } from '../world/files.ts';
 import type { ApiName } from './generated/apis.ts';
+import { getRequestHeaderVersion, getResponseHeaderVersion } from './generated/header-versions.ts';
 import { type AdvertisedRange, BROKER_APIS } from './generated/release.ts';
 import { readRequestHeader } from './generated/request-header.ts';
 import { SERVER_APIS, type ServerApi } from './generated/server-apis.ts';
@@ -95,8 +91,7 @@ export function parseRequestHeader(
     throw new ProtocolViolation(`unknown API key ${key}, version ${apiVersion}`, clientId ?? '');
   }
 
-  const headerVersion = apiVersion >= servedApi.api.flexibleFrom ? 2 : 1;
-  const header = readRequestHeader(body, headerVersion);
+  const header = readRequestHeader(body, getRequestHeaderVersion(key, apiVersion));
   return {
     servedApi,
     apiVersion,
@@ -106,7 +101,6 @@ export function parseRequestHeader(
   };
 }
 
-/** Key of ApiVersions, the only API whose response header never changes. */
 export const API_VERSIONS_KEY: number = SERVER_APIS.apiVersions.key;
 
 export function encodeResponseFrame<N extends ApiName>(
@@ -119,7 +113,7 @@ export function encodeResponseFrame<N extends ApiName>(
   // The size is filled in once it is known.
   writer.int32(0);
   writer.int32(correlationId);
-  const hasTaggedFields = apiVersion >= api.flexibleFrom && api.key !== API_VERSIONS_KEY;
+  const hasTaggedFields = getResponseHeaderVersion(api.key, apiVersion) > 0;
   if (hasTaggedFields) writer.uvarint(0);
   api.writeResponse(writer, body, apiVersion);
 
@@ -128,6 +122,15 @@ export function encodeResponseFrame<N extends ApiName>(
   (chunks[0] as Buffer).writeInt32BE(size, 0);
   return writer.hasError ? attachFailedResponse(chunks, body) : chunks;
 }
+
+/**
+ * In a frame of `encodeResponseFrame`, the body follows the size, the correlation id, and in a
+ * flexible header the tagged fields, which are always empty.
+ */
+export const getResponseBodyPosition = (
+  { key }: { readonly key: number },
+  apiVersion: number,
+): number => (getResponseHeaderVersion(key, apiVersion) > 0 ? 9 : 8);
 
 /**
  * A response frame. If it has an error code, it also carries the response object, so that code that

@@ -3,6 +3,7 @@
  * that it can detect errors in the broker's code.
  */
 import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion, getResponseHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';
@@ -120,7 +121,7 @@ export class Link {
     w.int32(0);
     const correlationId = this.correlationId++;
     const header = { requestApiKey: api.key, requestApiVersion: apiVersion, correlationId, clientId: this.name };
-    writeRequestHeader(w, header, apiVersion >= api.flexibleFrom ? 2 : 1);
+    writeRequestHeader(w, header, getRequestHeaderVersion(api.key, apiVersion));
     api.writeRequest(w, body, apiVersion);
     this.world.trace.log(this.world.scheduler.nowMs, `${this.name} sends ${name} v${apiVersion}`);
     this.write(w.concat());
@@ -178,7 +179,7 @@ export class Link {
     );
 
     const api = APIS[name] as Api<N>;
-    if (apiVersion >= api.flexibleFrom && name !== 'apiVersions') reader.uvarint();
+    if (getResponseHeaderVersion(api.key, apiVersion) > 0) reader.uvarint();
     const answer = api.readResponse(reader, apiVersion);
     demand(reader.remaining === 0, () => `${reader.remaining} extra bytes after the response to ${name} v${apiVersion}`);
     return answer;

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { FrameReader } from '../../src/wire/frame.ts';
 import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { readRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { encodeResponseFrame } from '../../src/wire/header.ts';
 import { Reader } from '../../src/wire/reader.ts';
@@ -64,7 +65,7 @@ function own(content: Buffer, answers: Answers): Buffer | undefined {
   if (api === undefined || answer === undefined) return undefined;
   const apiVersion = content.readInt16BE(2);
   const body = new Reader(content);
-  const { correlationId } = readRequestHeader(body, apiVersion >= api.flexibleFrom ? 2 : 1);
+  const { correlationId } = readRequestHeader(body, getRequestHeaderVersion(api.key, apiVersion));
   const response = answer(api.readRequest(body, apiVersion));
   return response && Buffer.concat(encodeResponseFrame(api, apiVersion, correlationId, response as never) as Buffer[]);
 }

@@ -4,6 +4,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { APIS, type Api, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion, getResponseHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';
@@ -80,7 +81,7 @@ export class PlainClient {
     for (const draft of drafts) {
       const w = new Writer();
       const header = { requestApiKey: api.key, requestApiVersion: version, correlationId: this.nextCorrelationId++, clientId };
-      writeRequestHeader(w, header, version >= api.flexibleFrom ? 2 : 1);
+      writeRequestHeader(w, header, getRequestHeaderVersion(api.key, version));
       api.writeRequest(w, draft, version);
       this.sendFrame(w.concat());
     }
@@ -88,7 +89,7 @@ export class PlainClient {
       const r = new Reader(await this.next());
       const answered = r.int32();
       if (answered !== first + i) throw new NoAnswer(`answer to ${answered} where ${first + i} was asked`);
-      if (version >= api.flexibleFrom && name !== 'apiVersions') r.uvarint();
+      if (getResponseHeaderVersion(api.key, version) > 0) r.uvarint();
       yield api.readResponse(r, version);
     }
   }

@@ -1,5 +1,6 @@
 /** Encodes request frames, and decodes response frames. */
 import { APIS, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
+import { getRequestHeaderVersion, getResponseHeaderVersion } from '../../src/wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';
@@ -16,7 +17,7 @@ export function requestFrame<N extends ApiName>(
   const api = APIS[name];
   const w = new Writer();
   const header = { requestApiKey: api.key, requestApiVersion: version, correlationId, clientId };
-  writeRequestHeader(w, header, version >= api.flexibleFrom ? 2 : 1);
+  writeRequestHeader(w, header, getRequestHeaderVersion(api.key, version));
   api.writeRequest(w, body, version);
   const message = Buffer.concat([w.concat(), Buffer.alloc(padding)]);
   const size = Buffer.alloc(4);
@@ -40,6 +41,6 @@ export const correlationIdsIn = (bytes: Buffer): number[] => framesIn(bytes).map
 /** Decodes the body of a response frame. */
 export function responseIn<N extends ApiName>(name: N, version: number, frame: Buffer): ApiTypes[N]['response'] {
   const api = APIS[name];
-  const tagged = version >= api.flexibleFrom && name !== 'apiVersions';
+  const tagged = getResponseHeaderVersion(api.key, version) > 0;
   return api.readResponse(new Reader(frame, tagged ? 5 : 4), version);
 }

@@ -28,6 +28,7 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import {
+  getResponseBodyPosition,
   getResponseIfHasError,
   parseRequestHeader,
   type ParsedRequestHeader,
@@ -248,9 +249,8 @@ async function forwardRequest(
   const sizePrefix = Buffer.alloc(4);
   sizePrefix.writeInt32BE(response.length);
   if (!APIS_WITHOUT_LEADING_THROTTLE_TIME.has(name)) {
-    // The throttle time follows the correlation id and, in flexible versions, the empty tagged
-    // fields of the header.
-    const throttleTimePosition = header.apiVersion >= api.flexibleFrom ? 5 : 4;
+    const throttleTimePosition =
+      getResponseBodyPosition(api, header.apiVersion) - sizePrefix.length;
     connection.mute(response.readInt32BE(throttleTimePosition));
   }
   if (!TOPIC_ADMIN_APIS.has(name)) return [sizePrefix, response];

@@ -7,6 +7,10 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { FrameReader } from '../../wire/frame.ts';
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import {
+  getRequestHeaderVersion,
+  getResponseHeaderVersion,
+} from '../../wire/generated/header-versions.ts';
 import { writeRequestHeader } from '../../wire/generated/request-header.ts';
 import { readResponseHeader } from '../../wire/generated/response-header.ts';
 import { ImpossibleSize } from '../../wire/protocol-violation.ts';
@@ -247,7 +251,7 @@ export class BrokerConnection {
       correlationId,
       clientId: this.#options.clientId,
     };
-    writeRequestHeader(writer, header, version >= api.flexibleFrom ? 2 : 1);
+    writeRequestHeader(writer, header, getRequestHeaderVersion(api.key, version));
     api.writeRequest(writer, request, version);
 
     const chunks = writer.chunks() as Buffer[];
@@ -362,14 +366,11 @@ function decodeResponse<N extends ApiName>(
   frame: Buffer,
 ): ApiResponse<N> {
   const reader = new Reader(frame);
-  const isApiVersions = api.key === API_VERSIONS_KEY;
-  // An ApiVersions response never has a flexible header, so that clients of any age can read it.
-  const hasFlexibleHeader = version >= api.flexibleFrom && !isApiVersions;
-  readResponseHeader(reader, hasFlexibleHeader ? 1 : 0);
+  readResponseHeader(reader, getResponseHeaderVersion(api.key, version));
 
   // Brokers respond in version 0 if they do not support the version of an ApiVersions request.
   const isVersionUnsupported =
-    isApiVersions &&
+    api.key === API_VERSIONS_KEY &&
     new Reader(frame.subarray(SIZE_PREFIX_BYTES)).int16() === ErrorCode.UNSUPPORTED_VERSION;
   return api.readResponse(reader, isVersionUnsupported ? 0 : version);
 }
