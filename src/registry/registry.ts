@@ -10,7 +10,6 @@ import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';
 import type { CompatibilityLevel } from './entities.ts';
 import type { SchemaFormat } from './formats/format.ts';
-import type { NonMatchingVersionCache } from './schemas/matching.ts';
 import { SchemaParser } from './schemas/parsing.ts';
 import {
   type RegistryChange,
@@ -107,18 +106,14 @@ export class Registry {
   async register(registration: Registration): Promise<RegisteredVersion> {
     // Looks for an existing version first, without queueing behind other changes, because
     // serializers mostly register schemas that exist already.
-    const nonMatchingVersions: NonMatchingVersionCache = new Map();
     const existingVersion = await findExistingRegistration(
       await this.readState(),
       registration,
       this.parser,
-      nonMatchingVersions,
     );
     if (existingVersion !== undefined) return existingVersion;
 
-    return this.applyChange((state) =>
-      planRegistration(state, registration, this.parser, nonMatchingVersions),
-    );
+    return this.applyChange((state) => planRegistration(state, registration, this.parser));
   }
 
   close(): void {

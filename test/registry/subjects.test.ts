@@ -153,17 +153,43 @@ describe('the schema registry', () => {
     expect(recordCount() - firstCount).to.equal(1 + 3);
   });
 
-  it('compares a new schema only once with each version', async () => {
-    for (const schema of ['a', 'a b?', 'a b? c?']) await registry.register('orders', schema);
-    const { parser } = registry.registry;
-    const areSame = parser.areSame.bind(parser);
-    let count = 0;
-    parser.areSame = (...schemas) => {
-      count++;
-      return areSame(...schemas);
-    };
-    await registry.register('orders', 'a b? c? d?');
-    expect(count).to.equal(3);
+  for (const [kind, fields, references] of [
+    ['without references', 'a', []],
+    ['with a reference', '@shared', [{ name: 'shared', subject: 'shared', version: 1 }]],
+  ] as const) {
+    it(`reads no more earlier versions for the 30th version than for the 3rd, ${kind}`, async () => {
+      await registry.register('shared', 'a');
+      const { parser } = registry.registry;
+      const toParserInput = parser.toParserInput.bind(parser);
+      let readCount = 0;
+      parser.toParserInput = (...input) => {
+        readCount++;
+        return toParserInput(...input);
+      };
+
+      const readCounts = [];
+      for (let version = 1; version <= 30; version++) {
+        readCount = 0;
+        await registry.register('orders', `${fields} f${version}?`, { references });
+        readCounts.push(readCount);
+      }
+      expect(readCounts[29]).to.equal(readCounts[2]);
+    });
+  }
+
+  it('finds a schema with inlined references after an import has replaced the referenced version', async () => {
+    const lookUp = (schema: string) => registry.codeOf('POST /subjects/orders', { schema });
+    await valueOf('PUT /mode', { mode: 'IMPORT' });
+    await registry.register('shared', 'a', { id: 1, version: 1 });
+    await registry.register('orders', '@shared', {
+      id: 2,
+      version: 1,
+      references: [{ name: 'shared', subject: 'shared', version: 1 }],
+    });
+    expect([await lookUp('a'), await lookUp('b')]).to.deep.equal([200, 40403]);
+
+    await registry.register('shared', 'b', { id: 3, version: 1 });
+    expect([await lookUp('a'), await lookUp('b')]).to.deep.equal([40403, 200]);
   });
 
   it('finds a GUID as long as one of its ids exists', async () => {

@@ -66,25 +66,14 @@ export function findExistingSchemaId(
 }
 
 /**
- * Whether a client's schema is the stored one. The client may have inlined the referenced schemas,
- * or omitted the version number in the metadata.
+ * Whether all but the schema's text fits the stored version. The client may have inlined the
+ * referenced schemas, or omitted the version number in the metadata.
  */
-async function isSameSchema(
-  candidate: CandidateSchema,
-  version: SchemaVersion,
-  parser: SchemaParser,
-  state: RegistryState,
-): Promise<boolean> {
-  const { content, schema, guid } = candidate;
-  if (guid === version.guid) return true;
-  if (content.schemaType !== version.schemaType) return false;
-  if (!hasSameReferences(content.references, version.references)) return false;
-  if (!areEqual(content.ruleSet, version.ruleSet) || !hasSameMetadata(content, version)) {
-    return false;
-  }
-
-  return parser.areSame(schema, parser.toParserInput(state, version));
-}
+const hasSameAttributes = (content: SchemaContent, version: SchemaVersion): boolean =>
+  content.schemaType === version.schemaType &&
+  hasSameReferences(content.references, version.references) &&
+  areEqual(content.ruleSet, version.ruleSet) &&
+  hasSameMetadata(content, version);
 
 const hasSameReferences = (
   requestReferences: readonly SchemaReference[],
@@ -108,12 +97,6 @@ function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersi
 }
 
 /**
- * Maps a version to the GUID of a schema that it does not match. A registration searches the
- * versions twice, and this cache saves the second comparison.
- */
-export type NonMatchingVersionCache = Map<SchemaVersion, string>;
-
-/**
  * Returns the first of `versions` with the candidate's GUID, or else the first with an equivalent
  * schema.
  */
@@ -122,15 +105,18 @@ export async function findMatchingVersion(
   versions: readonly SchemaVersion[],
   parser: SchemaParser,
   state: RegistryState,
-  mismatchCache: NonMatchingVersionCache = new Map(),
 ): Promise<SchemaVersion | undefined> {
   const exactMatch = versions.find(({ guid }) => guid === candidate.guid);
-  if (exactMatch !== undefined) return exactMatch;
+  if (exactMatch !== undefined || versions.length === 0) return exactMatch;
 
+  const identity = await parser.computeIdentity(candidate.schema);
   for (const version of versions) {
-    if (mismatchCache.get(version) === candidate.guid) continue;
-    if (await isSameSchema(candidate, version, parser, state)) return version;
-    mismatchCache.set(version, candidate.guid);
+    const knownIdentity = parser.getKnownIdentity(state, version);
+    if (knownIdentity !== undefined && knownIdentity !== identity) continue;
+    if (!hasSameAttributes(candidate.content, version)) continue;
+
+    const versionIdentity = knownIdentity ?? (await parser.computeVersionIdentity(state, version));
+    if (versionIdentity === identity) return version;
   }
   return undefined;
 }

@@ -52,10 +52,17 @@ interface ParserOptions {
   readonly threads?: Threads | undefined;
 }
 
+interface KnownIdentity {
+  readonly identity: string;
+  readonly referenceGeneration: number;
+}
+
 export class SchemaParser {
   readonly #inlineWorker: SchemaWorker;
   readonly #thread: WorkThread<SchemaWork, SchemaOutcome> | undefined;
   readonly #clock: Clock;
+  /** Without it, each registration would parse all earlier versions of its subject again. */
+  readonly #identityByVersion = new WeakMap<SchemaVersion, KnownIdentity>();
 
   constructor({ formats, clock, threads }: ParserOptions) {
     this.#inlineWorker = new SchemaWorker(formats);
@@ -116,10 +123,27 @@ export class SchemaParser {
     return this.#run({ kind: 'formatted', schema, format });
   }
 
-  /** Whether two texts describe the same schema, including referenced schemas. */
-  async areSame(schema: SchemaSource, otherSchema: SchemaSource): Promise<boolean> {
+  /** Returns a hash that is equal for all texts of one schema, including referenced schemas. */
+  computeIdentity(schema: SchemaSource): Promise<string> {
+    return this.#run({ kind: 'identity', schema });
+  }
+
+  /** Like `computeIdentity`, and keeps the result for `getKnownIdentity`. */
+  async computeVersionIdentity(state: RegistryState, version: SchemaVersion): Promise<string> {
+    const { referenceGeneration } = state;
+    const schema = this.toParserInput(state, version);
+
     await this.#yieldToEventLoop();
-    return this.#run({ kind: 'areSame', schema, otherSchema });
+    const identity = await this.computeIdentity(schema);
+    this.#identityByVersion.set(version, { identity, referenceGeneration });
+    return identity;
+  }
+
+  /** Undefined if the identity was never computed, or if a referenced schema may have changed. */
+  getKnownIdentity(state: RegistryState, version: SchemaVersion): string | undefined {
+    const known = this.#identityByVersion.get(version);
+    const isCurrent = known?.referenceGeneration === state.referenceGeneration;
+    return isCurrent ? known.identity : undefined;
   }
 
   /**
@@ -174,7 +198,7 @@ export class SchemaParser {
 
 function measureWork(work: SchemaWork): number {
   if (work.kind === 'compare') return work.reader.length + work.writer.length;
-  return work.schema.length + (work.kind === 'areSame' ? work.otherSchema.length : 0);
+  return work.schema.length;
 }
 
 function buildSource(

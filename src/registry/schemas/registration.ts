@@ -19,7 +19,6 @@ import { findSubjectIncompatibilities } from './compatibility.ts';
 import {
   type CandidateSchema,
   buildCandidateSchema,
-  type NonMatchingVersionCache,
   findExistingSchemaId,
   findMatchingVersion,
 } from './matching.ts';
@@ -72,7 +71,6 @@ export async function findExistingRegistration(
   state: RegistryState,
   registration: Registration,
   parser: SchemaParser,
-  mismatchCache: NonMatchingVersionCache,
 ): Promise<SchemaVersion | undefined> {
   const { subject, content, id, version, shouldNormalize } = registration;
   if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) {
@@ -91,13 +89,7 @@ export async function findExistingRegistration(
     parsedSchema,
     shouldNormalize,
   );
-  const match = await findMatchingVersion(
-    candidate,
-    versionsToSearch,
-    parser,
-    state,
-    mismatchCache,
-  );
+  const match = await findMatchingVersion(candidate, versionsToSearch, parser, state);
   if (match === undefined || (id !== undefined && id !== match.id)) return undefined;
 
   if (version <= 0) return match;
@@ -117,7 +109,6 @@ export async function planRegistration(
   state: RegistryState,
   registration: Registration,
   parser: SchemaParser,
-  mismatchCache: NonMatchingVersionCache,
 ): Promise<RegistryChange<RegisteredVersion>> {
   const { subject, shouldNormalize } = registration;
   const mode = requireModeAllowingRegistration(state, subject, registration.id !== undefined);
@@ -146,13 +137,7 @@ export async function planRegistration(
 
   const existingId = findExistingSchemaId(state, subject, candidate);
   if (registration.version === 0) {
-    const match = await findMatchingVersion(
-      candidate,
-      liveVersions.toReversed(),
-      parser,
-      state,
-      mismatchCache,
-    );
+    const match = await findMatchingVersion(candidate, liveVersions.toReversed(), parser, state);
     if (match !== undefined && (registration.id === undefined || registration.id === match.id)) {
       return { records: [], result: match };
     }

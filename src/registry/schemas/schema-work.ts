@@ -3,6 +3,7 @@
  * used schemas, because a registration needs the parsed schema several times, and the next
  * registration compares its schema with this one.
  */
+import { createHash } from 'node:crypto';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
   type ComparisonOptions,
@@ -27,9 +28,8 @@ export interface SchemaSource {
 }
 
 export type SchemaWork =
-  | { readonly kind: 'text' | 'normalized'; readonly schema: SchemaSource }
+  | { readonly kind: 'text' | 'normalized' | 'identity'; readonly schema: SchemaSource }
   | { readonly kind: 'formatted'; readonly schema: SchemaSource; readonly format: string }
-  | { readonly kind: 'areSame'; readonly schema: SchemaSource; readonly otherSchema: SchemaSource }
   | {
       readonly kind: 'compare';
       readonly reader: SchemaSource;
@@ -41,7 +41,7 @@ export interface SchemaWorkResults {
   readonly text: string;
   readonly normalized: string;
   readonly formatted: string | undefined;
-  readonly areSame: boolean;
+  readonly identity: string;
   readonly compare: readonly string[];
 }
 
@@ -107,11 +107,11 @@ export class SchemaWorker {
         return this.#parseCached(work.schema).toNormalizedText();
       case 'formatted':
         return this.#parseCached(work.schema).toFormat(work.format);
-      case 'areSame':
-        return (
-          this.#parseCached(work.schema).toIdentityKey() ===
-          this.#parseCached(work.otherSchema).toIdentityKey()
-        );
+      case 'identity': {
+        const identityKey = this.#parseCached(work.schema).toIdentityKey();
+        // UTF-8 would turn all lone surrogates into one character.
+        return createHash('sha256').update(identityKey, 'utf16le').digest('base64');
+      }
       case 'compare': {
         const { reader, writer, options } = work;
         return this.#requireFormat(reader.type).findIncompatibilities(

@@ -60,6 +60,8 @@ export class RegistryState {
    * applies.
    */
   readonly defaults: RegistryConfig;
+  /** Incremented when a version is replaced or removed while another version refers to it. */
+  referenceGeneration = 0;
   readonly #versionsBySubject = new Map<string, SubjectVersions>();
   readonly #idsByContext = new Map<string, SchemaIdIndex>();
   readonly #configByScope = new Map<string, RegistryConfig>();
@@ -199,6 +201,8 @@ export class RegistryState {
   /** Removes a version from all indexes. `isRemovedForGood`: false if another value replaces it. */
   #remove(version: SchemaVersion, isRemovedForGood: boolean): void {
     const { subject, version: versionNumber } = version;
+    if (this.listReferrers(subject, versionNumber).length > 0) this.referenceGeneration++;
+
     this.#getOrCreateIds(getSubjectContext(subject)).remove(version);
     for (const reference of version.references) {
       const versionKey = toVersionKey(subject, reference);
