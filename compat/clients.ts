@@ -17,7 +17,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { listFolder } from '../packaging/folders.ts';
-import { resolveWorstCaseOption } from '../src/library/laboratory/worst-case-option.ts';
+import { parseBrokerOptions } from '../src/library/options.ts';
 import { removeFolder, temporaryFolder } from './temporary-folder.ts';
 import { startBlumfeld } from './brokers.ts';
 import { endsWithThis } from '../test/support/own-children.ts';
@@ -36,7 +36,7 @@ const LONGEST_SECONDS = 480;
 /** Without this setting, the broker looks for timed-out transactions only every ten seconds. */
 const OVERRIDES = ['transaction.abort.timed.out.transaction.cleanup.interval.ms=500'];
 
-const isWorstCase = resolveWorstCaseOption(undefined, process.env).worstCase !== undefined;
+const isWorstCase = parseBrokerOptions({}).worstCase !== undefined;
 /** A default Blumfeld has applied a change when it confirms it. With all other brokers, the programs wait for the change. */
 const appliesAtOnce = process.env['BOOTSTRAP'] === undefined && !isWorstCase;
 const scenarios = Object.keys(JSON.parse(readFileSync('compat/scenarios.json', 'utf8')) as Record<string, string>);

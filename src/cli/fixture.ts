@@ -9,6 +9,7 @@
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
+import { findOrigin } from '../library/description/description.ts';
 import { openExternalKafkaFixture } from '../library/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { formatProcessName } from '../world/node/node-claimant.ts';
@@ -42,9 +43,9 @@ export async function runFixtureCommand([
       args,
     );
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
-    if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
+    if (!options.description.values.temporary) throw new NeedsBlumfeld('the option dataDir');
 
-    if (options.like !== undefined && parsedArgs.values.like === undefined) {
+    if (findOrigin(options.description, 'like')?.kind === 'variable') {
       throw new SettingsError(
         'BLUMFELD_LIKE needs Blumfeld, but BLUMFELD_KAFKA selects another Kafka, so all tests would be skipped; unset one of them',
       );

@@ -2,7 +2,8 @@
  * Resolves the option `like`: a Kafka release to imitate, or the path of a profile, which describes
  * a real cluster. The code for profiles is loaded only for a path.
  */
-import type { BrokerSources } from './options.ts';
+import type { LoadedProfile } from '../broker/like/imitation.ts';
+import type { BrokerOptions } from './broker-options.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
 
@@ -24,7 +25,10 @@ export const isProfilePath = (like: string | undefined): like is string =>
  * SettingsError.
  */
 export async function withLoadedClusterProfile<
-  Options extends Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry' | 'clock'>,
+  Options extends Pick<BrokerOptions, 'like' | 'clock'> & {
+    readonly imitation?: LoadedProfile | undefined;
+    readonly schemaRegistry?: OwnRegistryConfig;
+  },
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   if (!isProfilePath(options.like)) return options;
 

@@ -74,7 +74,7 @@ describe('a broker in the background', function () {
 
     const { stderr } = await run(`start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter3 --log-level info`, 1);
     expect(stderr).to.include(
-      'differ: --log-level (running: warn, now: info), num.partitions (running: set, now: not set), --user ann (another value);',
+      'differ: --user ann (another value), --log-level (running: warn, now: info), num.partitions (running: set, now: not set);',
     );
     expect(stderr + read('data/blumfeld.state') + read('data/blumfeld.log')).to.not.include('hunter');
     for (const name of ['state', 'log']) expect(fs.statSync(at(`data/blumfeld.${name}`)).mode & 0o777).to.equal(0o600);

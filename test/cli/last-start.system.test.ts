@@ -2,9 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { parseArguments } from '../../src/cli/framework/arguments.ts';
-import { describeStart, recordStart, refuseLostProtections } from '../../src/cli/start/last-start.ts';
-import { parseStartOptions, START_FLAGS } from '../../src/cli/start/options.ts';
+import { describeStart, recordStart, refuseLostProtections } from '../../src/library/description/last-start.ts';
+import { parseStartWords } from '../support/described-start.ts';
 import { CHECKOUT } from '../support/locations.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
 
@@ -57,12 +56,8 @@ describe('a restart', function () {
       });
 
   it('is advised with an equals sign where the flag needs one', () => {
-    const givenFlags = Object.entries(START_FLAGS).flatMap(([name, flag]) =>
-      'optionalValuePlaceholder' in flag ? { name, value: 'a' } : [],
-    );
-    const { flags } = describeStart({ givenFlags, sources: [], files: [] });
-    expect(flags).to.include('--for-containers=a');
-    expect(flags.filter((flag) => !flag.endsWith('=a'))).to.deep.equal([]);
+    const { flags } = describeLine('--for-containers=kafka:1 --worst-case=leader --port 1');
+    expect(flags).to.deep.equal(['--for-containers=kafka:1', '--worst-case=leader', '--port 1']);
   });
 
   it('of a container may lack a variable', async () => {
@@ -107,12 +102,11 @@ describe('a restart', function () {
         return at('server.properties');
       });
 
-    const parsed = parseArguments('start', { usage: '', description: '', flags: START_FLAGS }, args);
-    const { sources } = parseStartOptions(
-      parsed,
-      Object.fromEntries(variables.map((word) => word.split('=') as [string, string])),
+    const options = parseStartWords(args, Object.fromEntries(variables.map((word) => word.split('=') as [string, string])));
+    return describeStart(
+      options,
+      args.find((word) => word.endsWith('.properties')),
     );
-    return describeStart({ givenFlags: parsed.givenFlags, sources, files: parsed.positionals });
   }
 
   const SASL_FILE = '{listeners=A://:1;listener.security.protocol.map=A:SASL_SSL}';
@@ -147,7 +141,7 @@ describe('a restart', function () {
     ['--override offsets.retention.minutes=99999', '', 'the longer retention of committed offsets'],
   ] as const)
     it(`after "${first}" with "${second}" ${loss === undefined ? 'is allowed' : `would lose ${loss}`}`, async () => {
-      await recordStart(at(''), describeLine(first));
+      await recordStart(at(''), describeLine(first), () => undefined);
       const check = (): void => refuseLostProtections(at(''), describeLine(second));
       if (loss === undefined) expect(check).to.not.throw();
       else expect(check).to.throw(`would lose ${loss} of the data`);

@@ -1,6 +1,7 @@
 /** The commands that start brokers with a profile. */
 import { dirname } from 'node:path';
 import { expect } from 'chai';
+import { mergeSources } from '../../src/library/description/description.ts';
 import { applyProfileForProof } from '../../src/cli/prove/profile.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { PRODUCTION, profileWriter, SHOWN, shownBy } from '../support/profiles.ts';
@@ -54,7 +55,7 @@ describe('--like FILE', () => {
   it('prove keeps the partitions and the configs of the profile', async () => {
     const like = fileOf({ topics: { orders: { partitions: 6, configs: { 'retention.ms': 1 } } } });
     const ofInput = { name: 'orders', partitions: 1, replicationFactor: -1, configs: {} };
-    const { imitation, topics } = await applyProfileForProof({ like, sources: [], topics: [ofInput] }, []);
+    const { imitation, topics } = await applyProfileForProof({ like, sources: [], topics: [ofInput] }, mergeSources('prove', []));
     expect(imitation?.mergeTopics(topics).map(({ createError: _errorOf, ...topic }) => topic)).to.deep.equal([
       { ...ofInput, partitions: 6, configs: { 'retention.ms': '1' } },
     ]);

@@ -5,7 +5,6 @@ import { expect } from 'chai';
 import { CHECK_COMMAND } from '../../src/cli/check/check.ts';
 import { parseArguments } from '../../src/cli/framework/arguments.ts';
 import type { Command } from '../../src/cli/framework/command.ts';
-import { withProjectForStart, withProjectForTests } from '../../src/cli/project/arguments.ts';
 import { PROJECT_SETTINGS } from '../../src/cli/project/configs.ts';
 import { formatProjectJsonSchema } from '../../src/cli/project/format.ts';
 import { listInternalTopics } from '../../src/cli/project/internal-topics.ts';
@@ -13,7 +12,9 @@ import { climbFolders } from '../../src/cli/project/location.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { RUN_COMMAND } from '../../src/cli/run/run.ts';
 import { START_COMMAND } from '../../src/cli/start/start.ts';
-import { BROKER_OPTION_VALIDATORS } from '../../src/library/options.ts';
+import { describeProject } from '../../src/cli/project/description.ts';
+import { listOptions, type Project, readFlags } from '../../src/library/description/description.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { needs } from '../support/skips.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
 
@@ -41,30 +42,41 @@ describe('blumfeld.json', () => {
     write('outside/secret.json', '{}');
   });
 
-  /** Returns what the command takes from a file with this content, as flags and settings. */
+  /** Returns what the command takes from a file with this content, each option with its value. */
   function apply(content: object | string, line = 'start') {
     write(FILE, typeof content === 'string' ? content : JSON.stringify(content, undefined, 2));
     const [name, ...words] = line.split(' ') as [keyof typeof COMMANDS, ...string[]];
     const command: Command = COMMANDS[name];
-    const args = parseArguments(name, command, words);
-    const { project } =
-      name === 'start'
-        ? withProjectForStart(at(FILE), command.flags, args)
-        : withProjectForTests(at(FILE), name, command.flags, args);
+    const machine = { environment: {}, files: new NodeFiles(), warn: () => undefined };
+    const flags = readFlags(name, parseArguments(name, command, words).givenFlags, machine);
+    const { entries, project } = describeProject(at(FILE), name, flags, machine);
 
-    const flags = project.flags.map((flag) => `--${flag.name} ${flag.value ?? ''}`.trim().replace(at(''), ''));
-    const settings = Array.from(project.settings.values, (entry) => entry.join('='));
-    return { taken: [...flags, ...settings], project };
+    const format = (value: unknown): string =>
+      typeof value === 'object' && value !== null ? Object.values(value).map(format).join(':') : String(value);
+    const taken = entries
+      .filter(({ origin }) => origin.kind !== 'flag')
+      .map(({ option, value }) => `${option} ${format(value)}`.replace(at(''), ''));
+    return { taken, project: project as Project };
   }
 
   describe('gives', () => {
-    const ORDERS = '--topic orders:3:-1:';
-    const CUSTOMERS = '--topic customers:-1:3:cleanup.policy=compact,delete';
-    const SCHEMA = '--schema orders-value=/repository/order.avsc';
-    const SETTINGS = ['message.max.bytes=5000000', 'min.insync.replicas=2', 'log.cleaner.backoff.ms=100'];
-    const KAFKA = ['--brokers 3', ORDERS, CUSTOMERS, SCHEMA, ...SETTINGS];
-    const ONE_BROKER = KAFKA.slice(1).map((text) => text.replace('-1:3', '-1:1').replace('replicas=2', 'replicas=1'));
-    const PORTS = ['--port 9094', '--for-containers kafka:29092', '--schema-registry 8085', '--control 9085'];
+    const ORDERS = 'topics orders:3:-1:';
+    const CUSTOMERS = 'topics customers:-1:3:compact,delete';
+    const SCHEMA = 'schemas orders-value:/repository/order.avsc';
+    const SETTINGS = [
+      'settings message.max.bytes:5000000',
+      'settings min.insync.replicas:2',
+      'settings log.cleaner.backoff.ms:100',
+    ];
+    const KAFKA = ['brokers 3', ORDERS, CUSTOMERS, SCHEMA, ...SETTINGS];
+    const ONE_BROKER = KAFKA.slice(1).map((text) => text.replace('-1:3', '-1:1').replace('replicas:2', 'replicas:1'));
+    const PORTS = [
+      'port 9094',
+      'forContainers kafka:29092',
+      'schemaRegistry 8085',
+      'control 9085',
+      'dataDir /repository/app/var/kafka',
+    ];
 
     const CASES: [content: object, line: string, taken: string[]][] = [
       [FULL, 'start', [...KAFKA, ...PORTS]],
@@ -72,26 +84,32 @@ describe('blumfeld.json', () => {
       [FULL, 'run', KAFKA],
       [FULL, 'check', KAFKA],
       [FULL, 'run --testcontainers', []],
-      [{ port: 1, control: 2, topics: { a: 1, b: 2 } }, 'start --port 3 --no-control --topic a:5', ['--topic b:2:-1:']],
+      [{ port: 1, control: 2, topics: { a: 1, b: 2 } }, 'start --port 3 --no-control --topic a:5', ['topics b:2:-1:']],
       [{ port: 1 }, 'start --override listeners=PLAINTEXT://localhost:2', []],
       [{ settings: { 'log.retention.ms': 1 } }, 'start --override log.retention.hours=2', []],
       [{ users: { mallory: 'x' } }, 'start --user alice:y', []],
-      [{ control: false, schemaRegistry: true, requests: false, like: null }, 'start', ['--no-control', '--schema-registry 0']],
-      [{ forContainers: true, port: 1 }, 'start --write-settings out', ['--port 1']],
+      [
+        { control: false, schemaRegistry: true, requests: false, like: null },
+        'start',
+        ['control false', 'schemaRegistry 0', 'requests false'],
+      ],
+      [{ forContainers: true, port: 1 }, 'start --write-settings out', ['port 1']],
       [{ brokers: 1 }, 'run', []],
+      [{ users: { alice: '@../../outside/secret.json' } }, 'start', ['users alice:@../../outside/secret.json']],
+      [{ schemas: { 'a=/etc/a.json': '../order.avsc' } }, 'start', ['schemas a=/etc/a.json:/repository/order.avsc']],
       [{ worstCase: 0 }, 'check', []],
       [
         { run: { port: 9092, env: ['KAFKA_A', 'KAFKA_B'] }, check: { port: 9093 } },
         'run',
-        ['--port 9092', '--env KAFKA_A', '--env KAFKA_B'],
+        ['port 9092', 'env KAFKA_A', 'env KAFKA_B'],
       ],
       [
         { run: { port: 9092, env: 'KAFKA_A' }, check: { port: 9093, testOnly: ['t-*'] } },
         'check',
-        ['--port 9093', '--env KAFKA_A', '--test-only t-*'],
+        ['port 9093', 'env KAFKA_A', 'testOnly t-*'],
       ],
       [{ run: { port: 9092, env: 'KAFKA_A' } }, 'prove', []],
-      [{ run: { port: 9092, report: 'build/kafka.json' } }, 'run --port 1', ['--report /repository/app/build/kafka.json']],
+      [{ run: { port: 9092, report: 'build/kafka.json' } }, 'run --port 1', ['report /repository/app/build/kafka.json']],
     ];
     for (const [content, line, taken] of CASES) {
       it(`${line} its share of ${JSON.stringify(content).slice(0, 70)}`, () => {
@@ -103,17 +121,17 @@ describe('blumfeld.json', () => {
       const schemas = { subjects: {} };
       write('repository/app/production.json', JSON.stringify({ brokers: 2, topics: { orders: 1 }, schemas }));
       expect(apply({ ...FULL, like: 'kafka:3.9', check: { like: 'production.json' } }, 'check').taken).to.have.members([
-        '--like /repository/app/production.json',
-        '--brokers 2',
-        '--topic orders',
-        '--topic customers',
-        'log.cleaner.backoff.ms=100',
+        'like /repository/app/production.json',
+        'brokers 2',
+        'topics orders:-1:-1:',
+        'topics customers:-1:-1:',
+        'settings log.cleaner.backoff.ms:100',
       ]);
     });
 
     it('all digits of a long number, between comments and trailing commas', () => {
       const text = '// Kafka\r\n{ "settings": { /* forever */ "log.retention.ms": 9223372036854775807, }, }';
-      expect(apply(`\ufeff${text}`).taken).to.deep.equal(['log.retention.ms=9223372036854775807']);
+      expect(apply(`\ufeff${text}`).taken).to.deep.equal(['settings log.retention.ms:9223372036854775807']);
     });
   });
 
@@ -127,7 +145,7 @@ describe('blumfeld.json', () => {
       [[], '1:1: write an object, not a list'],
       [{ topic: {} }, '2:3: topic: this key is unknown; did you mean topics?'],
       [{ port: 65536 }, '2:3: port: port of blumfeld.json takes a number from 0 to 65535, not 65536'],
-      [{ brokers: 0 }, '2:3: brokers: write a whole number from 1 to 99'],
+      [{ brokers: 0 }, '2:3: brokers: brokers of blumfeld.json takes a whole number from 1 to 99'],
       [{ worstCase: 'nothing' }, '2:3: worstCase: '],
       [{ topics: { a: 0 } }, '3:5: topics.a: partitions of topic a takes a whole number above 0'],
       [{ topics: { a: 2 ** 31 } }, '3:5: topics.a: '],
@@ -151,13 +169,14 @@ describe('blumfeld.json', () => {
       // It cannot open the network, or name another machine.
       [{ host: '0.0.0.0' }, `2:3: host: ${CLONE}`],
       [{ control: { host: '0.0.0.0' } }, '3:5: control.host: control has no option host'],
-      [{ control: { schemaRegistry: 'http://broker..invalid' } }, `3:5: control.schemaRegistry: ${CLONE}`],
-      [{ control: { schemaRegistryCa: 'ca.pem' } }, `3:5: control.schemaRegistryCa: ${CLONE}`],
+      [{ control: { schemaRegistry: 'http://broker..invalid' } }, `2:3: control: ${CLONE}`],
+      [{ control: { schemaRegistryCa: 'ca.pem' } }, `2:3: control: ${CLONE}`],
       [{ schemaRegistry: 'http://broker..invalid' }, '2:3: schemaRegistry: '],
       [{ run: { schemaRegistry: 'http://broker..invalid' } }, '3:5: run.schemaRegistry: write a number'],
       [{ forContainers: 'kafka.example.com:9092' }, '2:3: forContainers: write the name of a service'],
       [{ forContainers: '3221225985:9092' }, '2:3: forContainers: '],
-      [{ run: { forContainers: '192.0.2.1:9092' } }, '3:5: run.forContainers: write the name of a service'],
+      [{ run: { forContainers: '192.0.2.1:9092' } }, '3:5: run.forContainers: --for-containers=192.0.2.1:9092 is no address'],
+      [{ run: { forContainers: 'kafka.example.com:9092' } }, '3:5: run.forContainers: write the name of a service'],
       ...['listeners', 'advertised.listeners', 'listener.security.protocol.map', 'controller.quorum.voters'].map((name) =>
         setting(name),
       ),
@@ -178,8 +197,6 @@ describe('blumfeld.json', () => {
       [{ settings: { 'authorizer.class.name': ' ' } }, '3:5: settings.authorizer.class.name: an empty value would turn off'],
       [{ settings: { 'broker.rack': '${env:SECRET}' } }, '3:5: settings.broker.rack: write the value itself'],
       [{ settings: { 'broker.rack': 'a\nlisteners=PLAINTEXT://:1' } }, '3:5: settings.broker.rack: write the value itself'],
-      [{ users: { alice: '@../../outside/secret.json' } }, '3:5: users.alice: write a name without a colon'],
-      [{ users: { 'alice:@../../outside/secret.json': 'x' } }, 'write a name without a colon'],
       [{ users: { alice: "'\nPATH=." } }, '3:5: users.alice: remove the line break'],
       [{ run: { user: 'alice:@secret' } }, '3:5: run.user: write it in users'],
       [{ run: { override: 'listeners=PLAINTEXT://:1' } }, '3:5: run.override: write it in settings'],
@@ -197,13 +214,12 @@ describe('blumfeld.json', () => {
       [{ schemas: { a: '..\\..\\outside\\secret.json' } }, 'leads out of the project'],
       [{ schemas: { a: '../.git/config' } }, 'leads out of the project'],
       [{ schemas: { a: '/etc/a.json' } }, '3:5: schemas.a: write a path that starts at this file'],
-      [{ schemas: { 'a=/etc/a.json': '../order.avsc' } }, 'write a subject without an equals sign'],
       [{ schemas: { a: 'missing.avsc' } }, '3:5: schemas.a: there is no file'],
       [{ like: '../../outside/secret.json' }, '2:3: like: ../../outside/secret.json leads out'],
-      [{ check: { like: '~/a.json' } }, '3:5: check.like: write a path that starts at this file'],
-      [{ run: { report: '../report.json' } }, '3:5: run.report: ../report.json is not among the files below'],
-      [{ run: { report: 'package.json' } }, '3:5: run.report: package.json is no place for a report'],
-      [{ run: { report: '.envrc' } }, '3:5: run.report: .envrc is no place for a report'],
+      [{ check: { like: '~/a.json' } }, '3:5: check.like: write a path that starts at this file', 'check'],
+      [{ run: { report: '../report.json' } }, '3:5: run.report: ../report.json is not among the files below', 'run'],
+      [{ run: { report: 'package.json' } }, '3:5: run.report: package.json is no place for a report', 'run'],
+      [{ run: { report: '.envrc' } }, '3:5: run.report: .envrc is no place for a report', 'run'],
     ];
     for (const [content, message, line] of CASES) {
       it(JSON.stringify(content), () => {
@@ -233,7 +249,9 @@ describe('blumfeld.json', () => {
         needs(this, 'symbolic links', process.platform !== 'win32');
         write(`repository/app/${link}/../.keep`);
         symlinkSync(at(target), at(`repository/app/${link}`));
-        expect(() => apply(content).project.resolveDataDir('data')).to.throw(/is a symbolic link|leads out of the project/);
+        expect(() => apply(content, 'run' in content ? 'run' : 'start').project.resolveDataDir('data')).to.throw(
+          /is a symbolic link|leads out of the project/,
+        );
       });
     }
   });
@@ -250,7 +268,9 @@ describe('blumfeld.json', () => {
 
   it('has a JSON Schema with each option of Broker.start that JSON can hold', () => {
     const schema = JSON.parse(formatProjectJsonSchema()) as { properties: object };
-    const lackingNames = Object.keys(BROKER_OPTION_VALIDATORS).filter((name) => !(name in schema.properties));
+    const lackingNames = listOptions('Broker.start')
+      .map(([name]) => name)
+      .filter((name) => !(name in schema.properties));
     expect(lackingNames).to.have.members(['clock', 'world', 'log', 'onFatal', 'onTransactionStep']);
 
     const validate = new Ajv({ strict: false }).compile(schema);

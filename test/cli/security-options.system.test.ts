@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { parseSecurityOptions } from '../../src/cli/start/security-options.ts';
+import { parseStartWords } from '../support/described-start.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 describe('--tls and --user', () => {
@@ -7,8 +7,11 @@ describe('--tls and --user', () => {
   files.makeDirectory('/run');
   files.writeFile('/run/bob', '@hunter:2\n');
 
-  const options = (user: readonly string[], environment = {}, tls?: string): unknown =>
-    parseSecurityOptions({ user, tls }, environment, files);
+  function options(userTexts: readonly string[], environment = {}, tlsText?: string): unknown {
+    const words = [...userTexts.flatMap((text) => ['--user', text]), ...(tlsText ? ['--tls', tlsText] : [])];
+    const { tls, users } = parseStartWords(words, environment, files);
+    return { tls, users };
+  }
 
   it('accept a password in the argument, a file or an environment variable', () => {
     const users = { alice: 'a:b', bob: '@hunter:2', 'carol@example.org': 'c' };
@@ -17,7 +20,7 @@ describe('--tls and --user', () => {
       tls: 'auto',
       users,
     });
-    expect(options([])).to.deep.equal({});
+    expect(options([])).to.deep.equal({ tls: undefined, users: undefined });
   });
 
   const wrong: Record<string, readonly [readonly string[], string]> = {

@@ -16,7 +16,7 @@ import { readResetPlan } from '../../src/cli/kafka-tools/reset-plan.ts';
 import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { createBasicAuthenticator } from '../../src/cli/schema-registry/login.ts';
-import { parseSecurityOptions } from '../../src/cli/start/security-options.ts';
+import { parseStartWords } from '../support/described-start.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { readRegistryCa } from '../../src/library/laboratory/registry-config.ts';
 import { readProfile } from '../../src/profile/profile-file.ts';
@@ -88,7 +88,7 @@ describe('Text that a user has saved', () => {
 
   /** Each reader returns something that contains the word. */
   const READERS: Record<string, [content: string, read: (file: string) => unknown]> = {
-    '--user NAME:@FILE': [WORD, (file) => parseSecurityOptions({ tls: undefined, user: [`alice:@${file}`] }, {}, files)],
+    '--user NAME:@FILE': [WORD, (file) => parseStartWords(['--user', `alice:@${file}`], {}, files).users],
     "a separate registry's users": [`alice: ${WORD},admin\r`, logInAtRegistry],
     FileConfigProvider: [`secret=${WORD}`, (file) => resolveProvider('FileConfigProvider', `${file}:secret`)],
     DirectoryConfigProvider: [WORD, () => resolveProvider('DirectoryConfigProvider', `${folder}:saved.avsc`)],
@@ -176,7 +176,7 @@ describe('Text that a user has saved', () => {
   it('gives the same password with each line end', () => {
     for (const lineEnd of ['', '\n', '\r\n', '\r', '\r\n\r\n']) {
       const user = [`alice:@${saveFile(Buffer.from(WORD + lineEnd))}`];
-      expect(parseSecurityOptions({ tls: undefined, user }, {}, files).users).to.deep.equal({ alice: WORD });
+      expect(parseStartWords(['--user', ...user], {}, files).users).to.deep.equal({ alice: WORD });
     }
   });
 });

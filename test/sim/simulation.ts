@@ -1,6 +1,7 @@
 /** Turns a seed into a workload, a layout of nodes, settings, and the faults that may happen. */
 import { formatDelaySelection, OPTIONAL_DELAYS, USUAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
-import { resolveWorstCaseOption } from '../../src/library/laboratory/worst-case-option.ts';
+import { resolveWorstCase } from '../../src/library/description/broker-sources.ts';
+import { parseBrokerOptions } from '../../src/library/options.ts';
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { CALM } from './calm.ts';
 import { withClientLimits } from './client-limits.ts';
@@ -95,7 +96,8 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     ...(random.oneIn(4) && { 'log.flush.scheduler.interval.ms': '500' }),
     ...(seed % EARLY_PRODUCER_CHECK_EVERY === 0 && { 'producer.id.expiration.check.interval.ms': '1000' }),
   };
-  const { worstCase = seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0 } = resolveWorstCaseOption(undefined, process.env);
+  const givenDelays = resolveWorstCase(parseBrokerOptions({}).description.values);
+  const worstCase = givenDelays ?? (seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0);
   const isTemporary = seed % TEMPORARY_EVERY === 0;
   setPoisonReleasedBuffers(true);
   try {

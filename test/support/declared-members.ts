@@ -17,7 +17,9 @@ function commentsOf(path: string, name: string): ReadonlyMap<string, string> {
 }
 
 export function withOptions(document: string): string {
-  const rows = [...commentsOf('src/library/options.ts', 'BrokerOptions')].map(([name, about]) => `| \`${name}\` | ${about} |`);
+  const rows = [...commentsOf('src/library/broker-options.ts', 'BrokerOptions')].map(
+    ([name, about]) => `| \`${name}\` | ${about} |`,
+  );
   return withPart(document, 'options', ['| option | value |', '|---|---|', ...rows].join('\n'));
 }
 

@@ -7,7 +7,6 @@ import { isFileManagerFile } from '../../basics/file-manager-files.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatVersionLine } from '../../library/version.ts';
 import { createIgnoredDirectory, GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
-import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { createLogger } from '../../server/logger.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { startBackgroundTask } from '../../world/node/node-background-task.ts';
@@ -20,11 +19,14 @@ import {
 } from '../../world/node/node-detached.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { DETACHED_ARGS_VARIABLE } from '../client-commands.ts';
-import { formatShownFlags, type GivenFlags } from '../framework/shown-flags.ts';
 import { onShutdownSignals } from '../framework/signals.ts';
 import { warn } from '../framework/warn.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
-import { compareTopics } from '../project/for-start.ts';
+import {
+  type Description,
+  formatShownFlag,
+  getDeclaration,
+} from '../../library/description/description.ts';
+import { compareTopics } from '../project/topic-comparison.ts';
 import {
   formatReadyMessage,
   type ReadyMessageInfo,
@@ -49,7 +51,6 @@ import {
 } from './occupant.ts';
 import type { OptionSummary } from './option-summary.ts';
 import { areProgramFilesReplaced } from './program-files.ts';
-import { listDataDirs } from './data-dirs.ts';
 import { formatStopCommand, listDefaultDataDirs } from './selection.ts';
 import type { ProcessState, ReadyState } from './state-file.ts';
 
@@ -66,19 +67,11 @@ const DEFAULT_CONTROL_PORT = '9080';
 const STATE_CHECK_INTERVAL_MS = 2000;
 const SLOW_WAIT_MS = 3000;
 
-const CONFLICT_BY_FLAG: Readonly<Record<string, string>> = {
-  temporary:
-    'blumfeld stop finds a broker by its data directory; leave it out, and end with blumfeld stop --delete',
-  'stop-at-eof': 'a detached process has no standard input; leave one of them out',
-  'write-settings': 'that flag starts no broker; leave one of them out',
-};
-
 interface DetachRequest extends OptionSummary {
   readonly kind: ProcessState['kind'];
   /** The data directories of the broker or cluster. The log file is written to the first one. */
   readonly dataDirs: readonly string[];
-  readonly givenFlags: GivenFlags;
-  readonly project: AppliedProject | undefined;
+  readonly description: Description;
 }
 
 const files = new NodeFiles();
@@ -98,10 +91,10 @@ export async function detach(request: DetachRequest): Promise<number | string> {
     return logFile;
   }
 
-  for (const { name } of request.givenFlags) {
-    const conflict = CONFLICT_BY_FLAG[name];
+  for (const { option, origin } of request.description.entries) {
+    const conflict = getDeclaration(option).detachConflict;
     if (conflict !== undefined) {
-      throw new Error(`--detach does not work with --${name}: ${conflict}`);
+      throw new Error(`--detach does not work with ${origin.name}: ${conflict}`);
     }
   }
   await refuseOtherKindOfProject(request);
@@ -109,7 +102,12 @@ export async function detach(request: DetachRequest): Promise<number | string> {
 }
 
 /** A broker and a cluster have different default directories, so each would start beside the other. */
-async function refuseOtherKindOfProject({ kind, dataDirs, project }: DetachRequest): Promise<void> {
+async function refuseOtherKindOfProject({
+  kind,
+  dataDirs,
+  description,
+}: DetachRequest): Promise<void> {
+  const { project } = description;
   if (project === undefined) return;
   const defaultDirs = await listDefaultDataDirs(project.file);
   if (!defaultDirs.some((path) => dataDirs.includes(path))) return;
@@ -123,12 +121,6 @@ async function refuseOtherKindOfProject({ kind, dataDirs, project }: DetachReque
     );
   }
 }
-
-export const detachBroker = (
-  sources: readonly SettingsSource[],
-  request: Omit<DetachRequest, 'kind' | 'dataDirs'>,
-): Promise<number | string> =>
-  detach({ ...request, kind: 'broker', dataDirs: listDataDirs(sources) });
 
 /**
  * Calls `stop` once the state files of this process are gone, as after `rm -rf data`. Without them,
@@ -198,7 +190,7 @@ async function reportRunning(
     );
   }
 
-  await compareTopics(request.project, dataDir, ready);
+  await compareTopics(request.description, dataDir, ready);
 
   const differences = listDifferences(ready, request);
   const hasOtherDirs =
@@ -312,18 +304,16 @@ async function launchUnlessOtherDoes(request: DetachRequest): Promise<number | u
   }
 }
 
-async function launch(
-  { kind, givenFlags, project }: DetachRequest,
-  dataDir: string,
-): Promise<number> {
+async function launch({ kind, description }: DetachRequest, dataDir: string): Promise<number> {
   const hadData = hasBrokerData(dataDir);
   const logFile = getLogPath(dataDir);
 
   // Every user can list the arguments of a process, but not its environment. So the arguments only
   // describe the process, and it takes the real ones from a variable.
   const args = process.argv.slice(2);
+  const flags = description.entries.filter(({ origin }) => origin.kind === 'flag');
   const child = spawnDetached(
-    [...args.slice(0, 1), ...formatShownFlags(givenFlags)],
+    [...args.slice(0, 1), ...flags.map(formatShownFlag)],
     { ...process.env, [LOG_VARIABLE]: logFile, [DETACHED_ARGS_VARIABLE]: JSON.stringify(args) },
     logFile,
     MAX_LOG_BYTES,
@@ -350,7 +340,7 @@ async function launch(
       state.owner.pid === child.pid
     ) {
       printReadyMessage(state.ready.message, state);
-      if (hadData) await compareTopics(project, dataDir, state.ready);
+      if (hadData) await compareTopics(description, dataDir, state.ready);
       return 0;
     }
     await waitForNextPoll();

@@ -1,18 +1,21 @@
 /**
- * Summarizes the parsed options of a broker or cluster, so that `--detach` can compare them with
- * those of a running one. Parsed options are the same for all spellings, orders and variables.
+ * Summarizes the description of a broker or cluster, so that `--detach` can compare it with that of
+ * a running one. The summary is the same for all spellings, orders and sources.
  */
-import { resolve } from 'node:path';
-import { parseTopicSpec } from '../../broker/settings/environment.ts';
+import { basename } from 'node:path';
 import { isKnownSetting, withoutListenerPrefix } from '../../broker/settings/settings.ts';
-import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
-import { isProfilePath } from '../../library/like-option.ts';
-import { crc32c } from '../../wire/crc32c.ts';
-import type { ClusterCommandOptions } from '../cluster/options.ts';
-import type { ParsedArguments } from '../framework/arguments.ts';
-import type { Flags } from '../framework/flags.ts';
-import type { StartOptions } from '../start/options.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
+import { resolveWorstCase } from '../../library/description/broker-sources.ts';
+import {
+  getDeclaration,
+  getFlagName,
+  hasTrait,
+  listOptions,
+  type OptionName,
+} from '../../library/description/description.ts';
+import type { DescribedSources } from '../../library/options.ts';
+import { crc32c } from '../../wire/crc32c.ts';
 
 export interface OptionSummary {
   /**
@@ -34,85 +37,15 @@ const DEFAULT_RELEASE = 'kafka:4.4';
  */
 const OTHER_SETTING_PATTERN = /^org\.apache\.kafka\.|^log\.message\.timestamp\.difference\./;
 
-const VARIABLE_BY_FLAG: Readonly<Record<string, string>> = {
-  like: 'BLUMFELD_LIKE',
-  'worst-case': 'BLUMFELD_WORST_CASE',
-  'schema-registry': 'BLUMFELD_SCHEMA_REGISTRY',
-  'schema-registry-ca': 'BLUMFELD_SCHEMA_REGISTRY_CA',
-};
-
-/**
- * Options that are not compared here: they do not change what the broker does, or they only
- * identify the broker.
- */
-const IGNORED_NAMES = new Set(['clock', 'dataDir', 'warnings', 'clusterNodePropertiesFile']);
-
-const LABEL_BY_NAME: Readonly<Record<string, string>> = {
-  isInContainer: '--in-container',
-  clusterId: 'CLUSTER_ID',
-  formatting: 'STORAGE_FORMAT_ARGS',
-};
-
-type CommandArguments = Pick<ParsedArguments<Flags>, 'values' | 'project'>;
-
 /** The port of the first listener. */
-export function getFirstPort({ port, sources }: Pick<StartOptions, 'port' | 'sources'>): number {
+export function getFirstPort({
+  port,
+  sources,
+}: Pick<DescribedSources, 'port' | 'sources'>): number {
   const listeners = sources
     .findLast(({ values }) => values.has('listeners'))
     ?.values.get('listeners');
   return port ?? Number(/:(\d+)\s*(?:,|$)/.exec(listeners ?? '')?.[1] ?? DEFAULT_PORT);
-}
-
-export function summarizeStartOptions(
-  { sources, ...options }: StartOptions,
-  args: CommandArguments,
-): OptionSummary {
-  const settings = new Map<string, string>();
-  const variables = listFlagVariables(args);
-  for (const { origin, values, written } of sources) {
-    if (origin === '--host') continue;
-
-    for (const [name, value] of values) {
-      // Keep an unknown `--override` in the summary. It is an error, and a second `--detach` must
-      // not report success for it.
-      const isMistake = origin === '--override' && !isKnownSetting(name);
-      if (!isMistake && !hasEffect(name)) continue;
-
-      settings.set(name, value);
-      const variable =
-        origin === args.project?.file ? args.project.placeByLabel.get(name) : written?.get(name);
-      if (variable === undefined) variables.delete(name);
-      else variables.set(name, variable);
-    }
-  }
-  for (const { name, mayHaveFewerReplicas } of options.topics) {
-    if (mayHaveFewerReplicas) variables.set(`--topic ${name}`, `${name} in KAFKA_CREATE_TOPICS`);
-  }
-
-  const hasImpliedHost = sources.some(({ origin }) => origin === '--host');
-  return {
-    options: summarizeOptions(settings, {
-      ...options,
-      host: args.values['host'] ?? (hasImpliedHost ? 'localhost' : undefined),
-      port: getFirstPort({ ...options, sources }),
-      readyFile: options.readyFile && resolve(options.readyFile),
-    }),
-    variables: Object.fromEntries(variables),
-  };
-}
-
-export function summarizeClusterOptions(
-  { overrides, nodeOptions, topics, ...options }: ClusterCommandOptions,
-  args: CommandArguments,
-): OptionSummary {
-  return {
-    options: summarizeOptions(new Map([...overrides].filter(([name]) => hasEffect(name))), {
-      ...options,
-      ...nodeOptions,
-      topics: topics.map((text) => parseTopicSpec(text, '--topic')),
-    }),
-    variables: Object.fromEntries(listFlagVariables(args)),
-  };
 }
 
 function hasEffect(name: string): boolean {
@@ -122,21 +55,6 @@ function hasEffect(name: string): boolean {
     : definition.effectIndex !== undefined;
 }
 
-/** Maps each option that comes from a variable or from `blumfeld.json` to the name of that place. */
-const listFlagVariables = ({ values, project }: CommandArguments): Map<string, string> =>
-  new Map([
-    ...Object.entries(VARIABLE_BY_FLAG)
-      .filter(([flag, variable]) => values[flag] === undefined && process.env[variable])
-      .map(([flag, variable]) => [`--${flag}`, variable] as const),
-    ...(project?.placeByLabel ?? []),
-  ]);
-
-type CommonOptions = Pick<StartOptions, 'topics'> & {
-  readonly [Name in 'users' | 'like' | 'control' | 'schemaRegistry']?:
-    | StartOptions[Name]
-    | undefined;
-};
-
 /**
  * Only a 32-bit checksum is stored of a value that may be secret. It shows a change, but is too short
  * to contain a password.
@@ -144,61 +62,85 @@ type CommonOptions = Pick<StartOptions, 'topics'> & {
 export const computeOptionChecksum = (value: unknown): number =>
   crc32c(Buffer.from(JSON.stringify(value)));
 
-function summarizeOptions(
-  settings: ReadonlyMap<string, string>,
+function getLabel(option: OptionName, value: unknown): string {
+  const { flag, variable = option, nameOf } = getDeclaration(option);
+  const label = flag === undefined ? variable : `--${getFlagName(option)}`;
+  return nameOf === undefined ? label : `${label} ${nameOf(value)}`;
+}
+
+export function summarizeStartOptions(options: DescribedSources): OptionSummary {
+  const { sources, description, clusterId, formatting } = options;
+  const hasHost = sources.some(({ origin }) => origin === '--host');
+  const host = description.values.host ?? (hasHost ? 'localhost' : undefined);
+  const summary = summarizeOptions(options, {
+    host,
+    port: getFirstPort(options),
+    brokers: undefined,
+    clusterId,
+  });
+  return {
+    ...summary,
+    options: { ...summary.options, ...(formatting && { STORAGE_FORMAT_ARGS: 0 }) },
+  };
+}
+
+/** `effectiveValues` replace those of the description, so that a flag with its default counts as not given. */
+export function summarizeOptions(
   {
+    description,
+    sources,
     topics,
-    users,
-    like,
-    control,
     schemaRegistry,
-    ...others
-  }: CommonOptions & Record<string, unknown>,
-): OptionSummary['options'] {
-  const summary: Record<string, string | number> = {};
-  const addHidden = (label: string, value: unknown): void => {
-    if (value !== undefined) summary[label] = computeOptionChecksum(value);
+  }: Pick<DescribedSources, 'description' | 'sources' | 'topics' | 'schemaRegistry'>,
+  effectiveValues: { readonly [Name in OptionName]?: unknown } = {},
+): OptionSummary {
+  const { values, entries, project } = description;
+  const comparedValues = {
+    ...values,
+    topics,
+    like: values.like ?? DEFAULT_RELEASE,
+    worstCase: resolveWorstCase(values),
+    noControl: values.noControl ?? values.control === false,
+    schemaRegistry: values.schemaRegistry ?? schemaRegistry?.port,
+    ...effectiveValues,
   };
-  const add = (label: string, value: unknown): void => {
-    if (value === true) summary[label] = 'on';
-    else if (typeof value === 'string' || typeof value === 'number') summary[label] = `${value}`;
-    else if (typeof value === 'function') summary[label] = 0;
-    else if (value !== false) addHidden(label, value);
-  };
 
-  for (const [name, value] of Object.entries(others)) {
-    if (IGNORED_NAMES.has(name)) continue;
-    const flag = `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
-    add(LABEL_BY_NAME[name] ?? flag, value);
-  }
+  const options: Record<string, string | number> = {};
+  for (const [option, { nameOf, toCompared }] of listOptions()) {
+    if (hasTrait(option, 'uncompared') || comparedValues[option] === undefined) continue;
 
-  for (const [name, value] of settings) {
-    if (!DIRECTORY_SETTINGS.has(name)) addHidden(name, value.trim());
-  }
-  for (const { name, partitions, replicationFactor, configs } of topics) {
-    addHidden(`--topic ${name}`, [
-      partitions,
-      replicationFactor,
-      Object.entries(configs)
-        .map((entry) => entry.join('='))
-        .toSorted(),
-    ]);
-  }
-  for (const [name, password] of Object.entries(users ?? {})) addHidden(`--user ${name}`, password);
-  for (const [subject, file] of Object.entries(schemaRegistry?.schemas ?? {})) {
-    add(`--schema ${subject}`, typeof file === 'string' ? resolve(file) : file);
+    for (const item of nameOf ? (comparedValues[option] as unknown[]) : [comparedValues[option]]) {
+      const value = toCompared === undefined ? item : toCompared(item);
+      if (value === undefined || value === false) continue;
+
+      const isShown = typeof value !== 'object' && option !== 'users';
+      const text = value === true ? 'on' : `${value as string}`;
+      options[getLabel(option, item)] = isShown ? text : computeOptionChecksum(value);
+    }
   }
 
-  add(
-    '--like',
-    like !== undefined && isProfilePath(like) ? resolve(like) : (like ?? DEFAULT_RELEASE),
+  const variables = new Map(
+    entries
+      .filter(({ option, origin }) => origin.kind !== 'flag' && !hasTrait(option, 'uncompared'))
+      .map(({ option, value, origin }) => [getLabel(option, value), origin.name]),
   );
-  add('--no-control', control === undefined);
-  add('--control', control?.port);
-  add('--control-host', control?.names?.toSorted().join() || undefined);
-  add('--schema-registry', schemaRegistry?.port);
-  add('--schema-registry-ca', control?.schemaRegistryCa && resolve(control.schemaRegistryCa));
-  addHidden('--schema-registry', control?.schemaRegistry);
-  addHidden('BLUMFELD_CONTROL_TOKEN', control?.token);
-  return summary;
+  for (const { name, mayHaveFewerReplicas } of topics) {
+    if (mayHaveFewerReplicas) variables.set(`--topic ${name}`, `${name} in KAFKA_CREATE_TOPICS`);
+  }
+
+  for (const { origin, values: settings, written } of sources) {
+    for (const [name, value] of origin === '--host' ? [] : settings) {
+      // Keep an unknown `--override` in the summary. It is an error, and a second `--detach` must
+      // not report success for it.
+      const isMistake = origin === '--override' && !isKnownSetting(name);
+      if (DIRECTORY_SETTINGS.has(name) || !(isMistake || hasEffect(name))) continue;
+
+      options[name] = computeOptionChecksum(value.trim());
+      const place =
+        origin === project?.file ? `${name} in ${basename(origin)}` : written?.get(name);
+      if (place === undefined) variables.delete(name);
+      else variables.set(name, place);
+    }
+  }
+  return { options, variables: Object.fromEntries(variables) };
 }

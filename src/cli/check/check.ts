@@ -11,24 +11,20 @@ import { toTestNamesPath } from '../../broker/like/checked-profile.ts';
 import { loadProfile, withoutInitialRebalanceDelays } from '../../broker/like/imitation.ts';
 import { splitCommaList } from '../../config/list.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
-import {
-  type DelaySelection,
-  formatDelaySelection,
-  parseDelaySelection,
-} from '../../lab/worst-case/selection.ts';
+import { resolveWorstCase } from '../../library/description/broker-sources.ts';
+import { findOrigin, type OptionValues } from '../../library/description/description.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { defineCommand } from '../framework/command.ts';
-import { booleanFlag, type FlagValues, repeatableFlag, valueFlag } from '../framework/flags.ts';
-import { addProjectForTests } from '../project/for-tests.ts';
+import { createOptionFlags, describeCommand } from '../start/described-command.ts';
 import {
   type EndedRun,
   finishSummaries,
   printContainerFailures,
   printWarnings,
 } from '../run/ending.ts';
-import { RUN_FLAGS, splitAtCommand } from '../run/options.ts';
+import { splitAtCommand } from '../run/options.ts';
 import { writeReportFile } from '../run/report-file.ts';
 import { formatFullReport, formatJsonReport, listScreenLines } from '../run/report-text.ts';
 import { buildRunReport, type RunReport } from '../run/report.ts';
@@ -42,40 +38,12 @@ import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
 import { buildVerdict, type Verdict } from './verdict.ts';
 
-/**
- * The default for `--worst-case`: all delays except those of a coordinator's first use. In
- * production, the coordinators have long been running.
- */
-const DEFAULT_DELAYS = '-coordinators';
-
-const CHECK_FLAGS = {
-  'test-only': repeatableFlag(
-    'PATTERN',
-    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text, `orders:WRITE` for one right, and `group:reader-*` only for groups',
-    { parse: (text) => splitCommaList(text) },
-  ),
-  'test-name': repeatableFlag(
-    'TEST=PRODUCTION',
-    "which topic, group or transactional id of production [a name in the tests](check.md#the-tests-own-names) stands for, as in `test-sink=reports`, `'weather-*=weather'` or `'test-*=*'`",
-    { parse: parseTestName },
-  ),
-  principal: valueFlag(
-    'NAME',
-    "the application's principal in the ACLs of the profile, such as `User:billing`",
-    {
-      parse: parsePrincipal,
-      defaultDescription: 'the login of each client',
-    },
-  ),
-  ...RUN_FLAGS,
-};
-
 export const CHECK_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
   description:
     'runs tests with the delays of a real cluster, and then lists the topics and rights that they used and the cluster of `--like` lacks',
   note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if there is no verdict, for example because no client came.',
-  flags: CHECK_FLAGS,
+  flags: createOptionFlags('check'),
   commonFlags: [
     'like',
     'test-only',
@@ -91,31 +59,34 @@ export const CHECK_COMMAND = defineCommand({
     line: `blumfeld: ${getErrorMessage(error)}`,
     exitCode: EXIT_CODE_BY_RESULT.unchecked,
   }),
-  async run(typedArgs, name) {
-    const args = await addProjectForTests('check', CHECK_FLAGS, typedArgs);
-    const { values } = args;
-    const like = (values.like ?? process.env['BLUMFELD_LIKE']) || undefined;
-    const production = await loadProduction(like, values);
-    const testOnlyPatterns = values['test-only'].flat();
-    const testNames = resolveTestNames(values['test-name'], production?.profile, testOnlyPatterns);
+  async run(args, name) {
+    const description = await describeCommand('check', args);
+    const { values } = description;
+    const { like } = values;
+    const production = await loadProduction(values);
+    const testOnlyPatterns = values.testOnly.flatMap((text) => splitCommaList(text));
+    const testNames = resolveTestNames(
+      values.testName.map(parseTestName),
+      production?.profile,
+      testOnlyPatterns,
+    );
 
     const directories = createRunDirectories(process.env['BLUMFELD_REPORT_DIR'], true);
-    const givenDelays = values['worst-case'] ?? parseDelaysVariable();
-    const delays = givenDelays ?? parseDelaySelection(DEFAULT_DELAYS);
-    const runValues = {
-      ...values,
-      like:
-        like && production
-          ? writeCheckedProfile(like, production, testNames.mappings, directories, isOn(delays))
-          : values.like,
-      'worst-case': delays,
-    };
+    const hasDelays = resolveWorstCase(values) !== undefined;
+    const checkedLike =
+      like && production
+        ? writeCheckedProfile(like, production, testNames.mappings, directories, hasDelays)
+        : like;
+    const checked = { ...description, values: { ...values, like: checkedLike } };
 
     // Unless the user has asked for the rebalance delay, the brokers that replace the tests' Kafka
     // containers keep the initial rebalance delay of those containers, because the timeouts of the
     // tests are sized for it.
-    const hasGivenRebalanceDelay = isOn(givenDelays) && givenDelays?.delays.has('rebalance');
-    const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories, {
+    const hasGivenRebalanceDelay =
+      hasDelays &&
+      findOrigin(description, 'worstCase') !== undefined &&
+      values.worstCase?.delays.has('rebalance');
+    const endedRun = await runCommandWithKafka(checked, args.positionals, name, directories, {
       keepsRebalanceDelayOfContainers: !hasGivenRebalanceDelay,
     });
     if (!endedRun.hasCommandStarted) return EXIT_CODE_BY_RESULT.unchecked;
@@ -139,28 +110,14 @@ export const CHECK_COMMAND = defineCommand({
   },
 });
 
-function parseDelaysVariable(): DelaySelection | undefined {
-  const text = process.env['BLUMFELD_WORST_CASE']?.trim();
-  return text ? parseDelaySelection(text, 'BLUMFELD_WORST_CASE') : undefined;
-}
-
-const isOn = (delays: DelaySelection | undefined): boolean =>
-  delays !== undefined && formatDelaySelection(delays) !== '0';
-
-function parsePrincipal(text: string): string {
-  const principal = text.trim();
-  if (principal === '') throw new Error('--principal is empty; write a name such as User:billing');
-  return principal.includes(':') ? principal : `User:${principal}`;
-}
-
-async function loadProduction(like: string | undefined, values: FlagValues<typeof CHECK_FLAGS>) {
+async function loadProduction({ like, principal, testOnly, testName }: OptionValues) {
   if (isProfilePath(like)) {
     const { profile } = await loadProfile(like, { keepsInitialRebalanceDelay: true });
-    return describeProduction(profile, values.principal);
+    return describeProduction(profile, principal);
   }
 
-  const hasNames = values['test-only'].length > 0 || values['test-name'].length > 0;
-  if (values.principal === undefined && !hasNames) return undefined;
+  const hasNames = testOnly.length > 0 || testName.length > 0;
+  if (principal === undefined && !hasNames) return undefined;
   throw new Error(
     '--principal, --test-name and --test-only need a profile; name its file with --like',
   );

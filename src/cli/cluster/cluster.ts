@@ -4,38 +4,38 @@
  */
 import { getNodeFolderName, isController } from '../../library/cluster/cluster-settings.ts';
 import { refuseForeignEntries } from '../../broker/storage/foreign-entries.ts';
-import { isProfilePath } from '../../library/like-option.ts';
 import { SecurityProtocol, type SecurityProtocolName } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
-import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
+import { type ClusterCommandOptions, type DescribedCluster, toClusterOptions } from './options.ts';
 import { ClusterProcesses } from './processes.ts';
 import { waitForAbandonedPort } from '../background/abandoned-port.ts';
-import { DETACH_FLAGS } from '../background/detach-flag.ts';
-import { type OptionSummary, summarizeClusterOptions } from '../background/option-summary.ts';
+import { type OptionSummary, summarizeOptions } from '../background/option-summary.ts';
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 import { defineCommand } from '../framework/command.ts';
-import { type ParsedArguments, readFlagValues } from '../framework/arguments.ts';
-import type { Flags } from '../framework/flags.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
-import { addProjectForStart, compareTopics } from '../project/for-start.ts';
+import { warn } from '../framework/warn.ts';
+import { compareTopics } from '../project/topic-comparison.ts';
+import {
+  type Description,
+  findOrigin,
+  getDeclaration,
+  getFlagName,
+  mergeSources,
+} from '../../library/description/description.ts';
 import {
   describeStart,
   recordStart,
   refuseLostProtections,
-  type StartRecord,
-} from '../start/last-start.ts';
-import { parseSettingFlags } from '../start/options.ts';
+} from '../../library/description/last-start.ts';
+import { createOptionFlags, describeCommand } from '../start/described-command.ts';
 import { onStdinEnd, onShutdownSignals } from '../framework/signals.ts';
 import {
   formatReadyMessage,
   parseOpenAccess,
   type ReadyMessageInfo,
 } from '../start/ready-message.ts';
-
-const FLAGS = { ...DETACH_FLAGS, ...CLUSTER_FLAGS };
 
 export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
@@ -52,65 +52,54 @@ export const CLUSTER_COMMAND = defineCommand({
     'topic',
     'like',
   ],
-  flags: FLAGS,
-  run: async (args) => startCluster(await addProjectForStart(FLAGS, args)),
+  flags: createOptionFlags('cluster'),
+  run: async (args) => startCluster(await describeCommand('cluster', args), args.positionals),
 });
 
 /** Runs the cluster that `blumfeld start` was asked for with `--brokers` or by the project's file. */
-export function runClusterForStart(args: ParsedArguments<Flags>): Promise<number> {
-  const { givenFlags, project } = args;
-  const brokerFlag = givenFlags.find(({ name }) => !(name in FLAGS));
-  if (brokerFlag !== undefined) {
-    throw new IneffectiveFlag(brokerFlag.name, 'on a cluster; leave it out, or write --brokers 1');
+export function runClusterForStart(
+  { entries, project }: Description,
+  positionals: readonly string[],
+): Promise<number> {
+  const brokerEntry = entries.find(
+    ({ option }) => !getDeclaration(option).takers.includes('cluster'),
+  );
+  if (brokerEntry !== undefined) {
+    throw new IneffectiveFlag(
+      getFlagName(brokerEntry.option),
+      'on a cluster; leave it out, or write --brokers 1',
+    );
   }
 
-  const values = readFlagValues(FLAGS, [...(project?.flags ?? []), ...givenFlags]);
-  return startCluster({ ...args, values });
+  return startCluster(mergeSources('cluster', [entries], project), positionals);
 }
 
-async function startCluster(args: ParsedArguments<typeof FLAGS>): Promise<number> {
-  const options = await parseClusterOptions(args);
-  const summary = summarizeClusterOptions(options, args);
-  if (args.values['data-dir'] === undefined) {
+async function startCluster(
+  description: Description,
+  positionals: readonly string[],
+): Promise<number> {
+  if (positionals.length > 0) {
+    throw new Error(
+      `What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`,
+    );
+  }
+
+  const options = await toClusterOptions(description);
+  const summary = summarizeOptions(options.compared);
+  if (findOrigin(description, 'dataDir')?.kind !== 'flag') {
     refuseForeignEntries(new NodeFiles(), options.dataDir);
   }
   await waitForAbandonedPort(options.port);
-
-  const startRecord = describeClusterStart(options, args);
-  if (!args.values.detach) return runCluster(options, summary, startRecord, args.project);
+  if (!description.values.detach) return runCluster(options, summary);
 
   const { detach } = await import('../background/detach.ts');
   const outcome = await detach({
     kind: 'cluster',
     dataDirs: [options.dataDir],
+    description,
     ...summary,
-    givenFlags: args.givenFlags,
-    project: args.project,
   });
-  return typeof outcome === 'number'
-    ? outcome
-    : runCluster(options, summary, startRecord, args.project, outcome);
-}
-
-function describeClusterStart(
-  { overrides, profileSettings = new Map(), nodeOptions: { like } }: ClusterCommandOptions,
-  { values, givenFlags, project }: ParsedArguments<typeof CLUSTER_FLAGS>,
-): StartRecord {
-  // `overrides` has the settings of the profile and of the flags, but not their origins.
-  const flagSources = [project?.settings ?? [], parseSettingFlags(values)].flat();
-  const profile = isProfilePath(like) ? like : undefined;
-  const profileValues = [...overrides].filter(
-    ([name]) => !flagSources.some((source) => source.values.has(name)),
-  );
-
-  const origin = profile ?? '';
-  return describeStart({
-    givenFlags,
-    project,
-    sources: [{ origin, values: new Map(profileValues) }, ...flagSources],
-    profileSettings: { origin, values: profileSettings },
-    files: [profile],
-  });
+  return typeof outcome === 'number' ? outcome : runCluster(options, summary, outcome);
 }
 
 /**
@@ -118,12 +107,13 @@ function describeClusterStart(
  * `logFile` is undefined unless this process is detached.
  */
 async function runCluster(
-  options: ClusterCommandOptions,
+  options: DescribedCluster,
   summary: OptionSummary,
-  startRecord: StartRecord,
-  project: AppliedProject | undefined,
   logFile?: string,
 ): Promise<number> {
+  const { description } = options.compared;
+  const { project } = description;
+  const startRecord = describeStart(options.compared);
   refuseLostProtections(options.dataDir, startRecord);
 
   const recorder = new StateRecorder('cluster', logFile);
@@ -147,10 +137,10 @@ async function runCluster(
     );
     const startupOutcome = await Promise.race([processes.ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      await recordStart(options.dataDir, startRecord);
+      await recordStart(options.dataDir, startRecord, warn);
       const ready = { ...(await reportReady(options, processes, project?.file)), ...summary };
       recorder.recordReady(ready, options.port !== 0);
-      if (logFile === undefined) await compareTopics(project, options.dataDir, ready);
+      if (logFile === undefined) await compareTopics(description, options.dataDir, ready);
     }
 
     const outcome = await Promise.race([processes.allProcessesExited, stopRequested]);

@@ -1,13 +1,10 @@
-/** Parses the options of `blumfeld cluster`, and validates them before any process starts. */
+/** Derives a cluster of processes from its description, and validates it before any process starts. */
 import { resolve } from 'node:path';
-import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import {
   rejectPerNodeSettings,
   type ClusterSecurityOptions,
-  MAX_BROKERS,
-  MAX_CONTROLLERS,
   type NodeCounts,
   dropPerNodeSettings,
 } from '../../library/cluster/cluster-settings.ts';
@@ -18,56 +15,21 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
-import type { ParsedArguments } from '../framework/arguments.ts';
-import { parseHost, parsePort, valueFlag, createIntegerParser } from '../framework/flags.ts';
-import {
-  parseControlConfig,
-  parseBuiltInRegistryConfig,
-  DEFAULT_REGISTRY_PORT,
-} from '../start/control-options.ts';
-import { parseSecurityOptions } from '../start/security-options.ts';
-import {
-  shouldUseTemporaryDir,
-  NODE_FLAGS,
-  parseNodeOptions,
-  parseSettingFlags,
-} from '../start/options.ts';
 import { DEFAULT_HOST_VARIABLE } from '../../library/default-host.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
-import type { BrokerSources } from '../../library/options.ts';
+import type { TopicToCreate } from '../../broker/settings/environment.ts';
+import {
+  toNodeOptions,
+  toOwnRegistry,
+  toSecurityOptions,
+  toSettingsSources,
+} from '../../library/description/broker-sources.ts';
+import { type Description, findOrigin } from '../../library/description/description.ts';
+import type { DescribedSources } from '../../library/options.ts';
+import { DEFAULT_REGISTRY_PORT, listHostNames, toControlConfig } from '../start/control-options.ts';
+import { shouldUseTemporaryDir } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
-
-export const CLUSTER_FLAGS = {
-  brokers: valueFlag('N', `number of brokers, up to ${MAX_BROKERS}`, {
-    parse: createIntegerParser(1, MAX_BROKERS),
-    default: '3',
-  }),
-  controllers: valueFlag(
-    'N',
-    `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`,
-    {
-      parse: createIntegerParser(1, MAX_CONTROLLERS),
-      default: '1',
-    },
-  ),
-  port: valueFlag(
-    'N',
-    'port of the first broker; the others and the controllers use the next ones. 0 selects free ports',
-    {
-      parse: parsePort,
-      default: '9092',
-    },
-  ),
-  host: valueFlag('HOST', 'address or name of this machine for all brokers', {
-    parse: parseHost,
-    default: 'localhost',
-  }),
-  'data-dir': valueFlag('DIR', 'data directory, with a folder for each node', {
-    defaultDescription: `\`${DEFAULT_DATA_DIR}\``,
-  }),
-  ...NODE_FLAGS,
-};
 
 export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCounts {
   /** The port of the first broker. 0: use free ports. */
@@ -82,14 +44,12 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   /** The cluster id for a new data directory. Default: random. */
   readonly clusterId?: string | undefined;
   readonly stopAtEof: boolean;
-  /** The topics to create, in the format of `blumfeld start --topic`. */
+  /** The topics to create, as the nodes get them in `--topic`. */
   readonly topics: readonly string[];
   readonly overrides: ReadonlyMap<string, string>;
-  /** All settings of the profile, also the overridden ones. */
-  readonly profileSettings?: ReadonlyMap<string, string> | undefined;
   /** Warnings about the settings, to be logged at the start. */
   readonly warnings: readonly string[];
-  readonly nodeOptions: ReturnType<typeof parseNodeOptions>;
+  readonly nodeOptions: ReturnType<typeof toNodeOptions>;
   readonly logLevel: string;
   /**
    * The settings of the HTTP control API, which tests and the console use. Undefined with
@@ -100,19 +60,21 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly schemaRegistry?: OwnRegistryConfig;
 }
 
-/** Parses and validates the flags. Rejects with an Error whose message is one sentence. */
-export async function parseClusterOptions({
-  values,
-  positionals,
-  project,
-}: ParsedArguments<typeof CLUSTER_FLAGS>): Promise<ClusterCommandOptions> {
-  if (positionals.length > 0) {
-    throw new SettingsError(
-      `What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`,
-    );
-  }
+export interface DescribedCluster extends ClusterCommandOptions {
+  /** What the restart guard and `--detach` compare. */
+  readonly compared: Pick<
+    DescribedSources,
+    'description' | 'sources' | 'imitation' | 'topics' | 'schemaRegistry'
+  >;
+}
 
-  const { brokers, controllers, port } = values;
+/** Takes a description with the defaults of `cluster`. Rejects with an Error whose message is one sentence. */
+export async function toClusterOptions(description: Description): Promise<DescribedCluster> {
+  const { values, project } = description;
+  const { topics, host = '', logLevel = '' } = values;
+  const brokers = Number(values.brokers);
+  const controllers = Number(values.controllers);
+  const port = Number(values.port);
   const controllersText = controllers === 1 ? 'their controller' : `${controllers} controllers`;
   const lastPort = port + brokers + controllers - 1;
   if (port > 0 && lastPort > 65535) {
@@ -121,32 +83,31 @@ export async function parseClusterOptions({
     );
   }
 
-  const { 'log-level': logLevel, topic: topics } = values;
+  const typedDir = findOrigin(description, 'dataDir')?.kind === 'flag' ? values.dataDir : undefined;
   const dataDir = shouldUseTemporaryDir(values)
     ? reserveTemporaryDirectory()
     : resolveSingleDirectory(
-        values['data-dir'] ?? project?.resolveDataDir(DEFAULT_DATA_DIR) ?? DEFAULT_DATA_DIR,
+        typedDir ?? project?.resolveDataDir(DEFAULT_DATA_DIR) ?? DEFAULT_DATA_DIR,
       );
 
-  const [properties, overrides] = parseSettingFlags(values);
+  const { ofProject, properties, overrides } = toSettingsSources(description);
   rejectPerNodeSettings(overrides.values.keys(), overrides.origin);
-  const sharedProperties = dropPerNodeSettings(properties);
+  const ownSources = [...ofProject, dropPerNodeSettings(properties), overrides];
 
-  // Validates the topics here, so that errors are reported before any broker starts.
-  for (const text of topics) parseTopicSpec(text, '--topic');
-
-  const { host } = values;
-  const nodeOptions = parseNodeOptions(values, process.env);
+  const nodeOptions = toNodeOptions(values);
+  const ownRegistry = toOwnRegistry(values, DEFAULT_REGISTRY_PORT);
   const {
     like: imitatedSystem,
     imitation,
     schemaRegistry,
-  }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withLoadedClusterProfile(
-    { ...nodeOptions, ...parseBuiltInRegistryConfig(values, process.env) },
-    { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
+  }: Pick<
+    DescribedSources,
+    'like' | 'imitation' | 'schemaRegistry'
+  > = await withLoadedClusterProfile(
+    { ...nodeOptions, ...(ownRegistry && { schemaRegistry: ownRegistry }) },
+    values.schemaRegistry === false ? undefined : { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
   );
 
-  const ownSources = [project?.settings ?? [], sharedProperties, overrides].flat();
   const sources = [imitation?.getSettingsNotOverridden(ownSources) ?? [], ownSources].flat();
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
@@ -154,30 +115,41 @@ export async function parseClusterOptions({
   // the authorizer, which the cluster adds later.
   const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
 
-  const security = parseSecurityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
     controllers,
     port,
     host,
     hasDefaultHost: process.env[DEFAULT_HOST_VARIABLE] === 'true',
-    forContainers: values['for-containers'],
+    forContainers: values.forContainers || undefined,
     dataDir,
-    clusterId: project?.clusterId,
-    stopAtEof: values['stop-at-eof'],
-    topics,
+    clusterId: values.clusterId,
+    stopAtEof: values.stopAtEof === true,
+    topics: topics.map(formatTopicSpec),
     overrides: new Map(sources.flatMap((source) => [...source.values])),
-    profileSettings: imitation?.getSettingsNotOverridden([]).values,
     warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
     // Make the path of the `--like` file absolute, because a node may be restarted from another
     // directory.
     nodeOptions:
       imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
     logLevel,
-    control: parseControlConfig(values, process.env),
-    ...(schemaRegistry && { schemaRegistry }),
-    ...security,
+    control: toControlConfig(values),
+    ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, names: listHostNames(values) } }),
+    ...toSecurityOptions(values),
+    compared: {
+      description,
+      sources: ownSources,
+      imitation,
+      topics,
+      ...(schemaRegistry && { schemaRegistry }),
+    },
   };
+}
+
+/** A blank would end a config, and occurs only between the items of a list. */
+function formatTopicSpec({ name, partitions, replicationFactor, configs }: TopicToCreate): string {
+  const texts = Object.entries(configs).map((entry) => entry.join('=').replaceAll(/\s/g, ''));
+  return [name, partitions, replicationFactor, texts.join(';')].join(':');
 }
 
 function resolveSingleDirectory(text: string): string {

@@ -9,6 +9,8 @@ import {
   parseHost,
   valueFlag,
   booleanFlag,
+  parsePort,
+  repeatableFlag,
   type FlagValues,
   createIntegerParser,
 } from '../framework/flags.ts';
@@ -19,7 +21,9 @@ import {
   REGISTRY_FLAGS,
 } from '../client/registry.ts';
 import { readClustersFile } from './clusters-file.ts';
-import { CONTROL_FLAGS, formatControlUrl, parseControlConfig } from '../start/control-options.ts';
+import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
+import { findHostNameProblem } from '../../config/flag-parsers.ts';
+import { formatControlUrl, requireValidToken } from '../start/control-options.ts';
 import { onShutdownSignals } from '../framework/signals.ts';
 import { removeReadyFile, writeReadyFile } from '../framework/ready-file.ts';
 
@@ -45,12 +49,18 @@ const FLAGS = {
           : undefined,
     },
   ),
-  control: { ...CONTROL_FLAGS.control, description: 'port of the console; 0 selects a free port' },
-  'control-host': {
-    ...CONTROL_FLAGS['control-host'],
-    description: 'another host name for the console',
+  control: valueFlag('PORT', 'port of the console; 0 selects a free port', {
+    parse: parsePort,
+    defaultDescription: '9080, or the next free port',
+  }),
+  'control-host': repeatableFlag('NAME', 'another host name for the console', {
     defaultDescription: 'none',
-  },
+    findMistake(text) {
+      const reason = findHostNameProblem(text);
+      if (reason !== undefined) throw new IneffectiveFlag('control-host', reason);
+      return undefined;
+    },
+  }),
   host: valueFlag(
     'HOST',
     'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token',
@@ -74,11 +84,9 @@ const SINGLE_CLUSTER_FLAGS = [
 function parseListenConfig(
   values: FlagValues<typeof FLAGS>,
 ): ControlConfig & { readonly isRemotelyReachable: boolean } {
-  const flags = { control: values.control, 'control-host': values['control-host'] };
-  // Hide the registry's variable from `parseControlConfig`, because `createRegistryFromFlags` reads
-  // it.
-  const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
-  const { port, names: hostNames, token } = parseControlConfig(flags, environment) ?? {};
+  const port = values.control;
+  const hostNames = values['control-host'].flatMap((names) => names.split(','));
+  const token = requireValidToken(process.env['BLUMFELD_CONTROL_TOKEN'] || undefined);
 
   const { host } = values;
   return {

@@ -3,7 +3,6 @@
  */
 import { parseArgs } from 'node:util';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
 import type { Flags, FlagValues } from './flags.ts';
 
 /** What a command takes and does. Its name is in `commands.ts`. */
@@ -45,8 +44,6 @@ export interface ParsedArguments<F extends Flags> {
   readonly positionals: readonly string[];
   /** The flags as they were given. Every command also accepts `help`. */
   readonly givenFlags: readonly { readonly name: string; readonly value: string | undefined }[];
-  /** Set once a command has added `blumfeld.json` to its arguments. */
-  readonly project?: AppliedProject;
 }
 
 /**
@@ -75,7 +72,7 @@ export function parseArguments<F extends Flags>(
   return { values, positionals: positionals ?? parsed.positionals, givenFlags };
 }
 
-export function readFlagValues<F extends Flags>(
+function readFlagValues<F extends Flags>(
   flags: F,
   givenFlags: ParsedArguments<F>['givenFlags'],
 ): FlagValues<F> {

@@ -2,13 +2,14 @@
  * Declares command-line flags. The parser, the types of the values, the help, the shell completion
  * and the manual's tables are derived from these declarations.
  */
-import { SettingsError } from '../../config/settings-error.ts';
+import type { FlagParser } from '../../config/flag-parsers.ts';
 
-/**
- * Converts the text of a flag to its value, or throws an Error whose message is one sentence.
- * `flag` is the name with its dashes.
- */
-type FlagParser<T> = (text: string, flag: string) => T;
+export {
+  createChoiceParser,
+  createIntegerParser,
+  parseHost,
+  parsePort,
+} from '../../config/flag-parsers.ts';
 
 interface FlagDetails {
   /** Describes what applies without the flag, if that is not a fixed value. */
@@ -76,22 +77,6 @@ export function valueFlag<T = string, Default extends string | undefined = undef
   return { ...details, valuePlaceholder, description, read } as Flag<SingleFlagValue<T, Default>>;
 }
 
-/** `--flag` or `--flag=VALUE`. Without a value, `parse` gets an empty text. */
-export function optionalValueFlag<T = string>(
-  optionalValuePlaceholder: string,
-  description: string,
-  {
-    parse = (text) => text as T,
-    ...details
-  }: FlagDetails & { readonly parse?: FlagParser<T> } = {},
-): Flag<NoInfer<T> | undefined> {
-  const read = (rawValues: readonly string[], flag: string): T | undefined => {
-    const text = rawValues.at(-1);
-    return text === undefined ? undefined : parse(text, flag);
-  };
-  return { ...details, optionalValuePlaceholder, description, read };
-}
-
 /** A flag that may be repeated. */
 export function repeatableFlag<T = string>(
   valuePlaceholder: string,
@@ -108,42 +93,4 @@ export function repeatableFlag<T = string>(
     isRepeatable: true,
     read: (rawValues, flag) => rawValues.map((text) => parse(text, flag)),
   };
-}
-
-/** Returns a parser for whole numbers from `min` to `max`. */
-export function createIntegerParser(min = 1, max = Number.MAX_SAFE_INTEGER): FlagParser<number> {
-  return (text, flag) => {
-    const count = /^\d+$/.test(text) ? Number(text) : -1;
-    if (count >= min && count <= max) return count;
-
-    const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} to ${max}`;
-    const hint = /^\d+\D/.test(text) ? ', with digits only' : '';
-    throw new Error(`${flag} ${text} is not valid; use ${range}${hint}`);
-  };
-}
-
-export function createChoiceParser<Name extends string>(names: readonly Name[]): FlagParser<Name> {
-  return (text, flag) => {
-    const name = names.find((candidate) => candidate === text);
-    if (name === undefined) throw new Error(`${flag} ${text} is not one of ${names.join(', ')}`);
-    return name;
-  };
-}
-
-export function parsePort(text: string, flag = '--port'): number {
-  const port = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (!(port <= 65535)) throw new SettingsError(`${flag} ${text} is not a port; use 0 to 65535`);
-  return port;
-}
-
-/** Validates the value of `--host`, and returns it without the brackets of an IPv6 address. */
-export function parseHost(host: string): string {
-  const unbracketedHost = host.replace(/^\[(.*)\]$/, '$1');
-  const hasValidCharacters = /^[\w.%:-]+$/.test(unbracketedHost);
-  const hasPort = /^[^:]*:\d+$/.test(unbracketedHost);
-  if (hasValidCharacters && !hasPort) return unbracketedHost;
-
-  throw new SettingsError(
-    `--host ${host} is not an address; write a name or address of this machine, and set the port with --port`,
-  );
 }

@@ -29,12 +29,15 @@ function resolveDataDirs(file: string, json: Json, defaultNames: readonly string
 
   const text = json.get('dataDir');
   if (text === undefined) return defaultNames.map((name) => resolveOutputPath(file, name, []));
+  return [resolveDataDirKey(file, text)];
+}
 
+export function resolveDataDirKey(file: string, text: Json): string {
   // After a comma, a broker would see a further directory.
   if (typeof text !== 'string' || text.includes(',')) {
     throw new WrongValue(KEY_PATH, 'write the path of one directory, without a comma');
   }
-  return [resolveOutputPath(file, text, KEY_PATH)];
+  return resolveOutputPath(file, text, KEY_PATH);
 }
 
 /** Returns `dataDir` as an absolute path, or else the default directories beside the file. */

@@ -25,7 +25,7 @@ import { createKafkaClient } from '../client/client-config.ts';
 import { getClientFiles, setClientMachine } from '../client/client-machine.ts';
 import { fetchProfileWithNewClient } from '../profile/actions.ts';
 import { findSettingProblem } from './configs.ts';
-import { isContainerAddress } from './format.ts';
+import { isContainerAddress } from '../../library/description/values.ts';
 import { listInternalTopics } from './internal-topics.ts';
 
 const MAX_LISTED_NAMES = 10;

@@ -1,26 +1,35 @@
 /**
- * The format of `blumfeld.json`. Most keys stand for a flag. The validators of `Broker.start` check
- * the values, and this file adds what a file from a clone must not do.
+ * Reads `blumfeld.json` into the entries of a description. The table of options says which keys it
+ * has, and this file adds what a file from a clone must not do.
  */
+import { basename } from 'node:path';
 import { readTextFile } from '../../basics/file-text.ts';
 import { isArray, isObject, type Json, JsonNumber } from '../../basics/json-text.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
-import type { TopicToCreate } from '../../broker/settings/environment.ts';
-import { toConfigDisplayValue } from '../../config/value.ts';
-import { MAX_BROKERS } from '../../library/cluster/cluster-settings.ts';
-import { isProfilePath } from '../../library/like-option.ts';
 import {
-  BROKER_OPTION_VALIDATORS,
-  type BrokerOptions,
-  parseBrokerOptions,
-  validateOptions,
-} from '../../library/options.ts';
+  MAX_PARTITIONS,
+  MAX_REPLICAS,
+  type TopicToCreate,
+} from '../../broker/settings/environment.ts';
+import { toConfigDisplayValue } from '../../config/value.ts';
+import type { CloneRules, Declaration, Machine } from '../../library/description/declaration.ts';
+import {
+  convertMember,
+  type Entry,
+  getDeclaration,
+  getFlagName,
+  listMembers,
+  listOptions,
+  type OptionName,
+  parseText,
+} from '../../library/description/description.ts';
+import { validateOptions } from '../../library/description/validators.ts';
+import { isProfilePath } from '../../library/like-option.ts';
 import { isBrokerManagedTopic } from '../../profile/format.ts';
 import { PROFILE_TOPIC_CONFIGS } from '../../profile/settings.ts';
 import {
   createKnownKeysShape,
-  createNumberShape,
   type JsonPath,
   type JsonShape,
   STRING_SHAPE,
@@ -29,32 +38,23 @@ import {
   withDescription,
   WrongValue,
 } from '../../profile/shape.ts';
-import { LOG_LEVELS } from '../../server/logger.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { findSettingProblem, findTopicConfigProblem, PROJECT_SETTINGS } from './configs.ts';
+import { readProjectFile, resolveDataDirKey } from './data-dirs.ts';
 import { exists, PROJECT_FILE_NAME } from './location.ts';
 import { resolveInputPath, resolveOutputPath } from './paths.ts';
 
-/** A flag for which a member of the file stands. */
-export interface ProjectFlag {
-  readonly name: string;
-  readonly value: string | undefined;
-  readonly path: JsonPath;
+export type ProjectContent = Readonly<Record<'top' | 'run' | 'check', readonly Entry[]>>;
+
+interface FileContext {
+  readonly file: string;
+  /** The release that the settings have to suit. Undefined stands for the newest. */
+  readonly release?: string | undefined;
 }
 
-export interface ProjectContent {
-  /** The flags of the top level. */
-  readonly flags: readonly ProjectFlag[];
-  readonly run: readonly ProjectFlag[];
-  readonly check: readonly ProjectFlag[];
-  readonly settings: ReadonlyMap<string, string>;
-  readonly clusterId: string | undefined;
-}
-
-/** Only such names stay on this machine. Any other would send the containers' clients elsewhere. */
-const CONTAINER_ADDRESS_PATTERN = /^(?:[\w-]+|host\.(?:docker|containers)\.internal):\d+$/i;
+type EntriesShape = JsonShape<readonly Entry[]>;
 
 /**
  * A clone can have a file with the name of an address. In a variable such as PATH, BASH_ENV or
@@ -62,29 +62,15 @@ const CONTAINER_ADDRESS_PATTERN = /^(?:[\w-]+|host\.(?:docker|containers)\.inter
  */
 const ADDRESS_VARIABLE_PATTERN = /^(?=.*(?:kafka|broker|bootstrap|servers))[a-z_][\w.-]*$/i;
 
-export const isContainerAddress = (text: string): boolean => CONTAINER_ADDRESS_PATTERN.test(text);
+/** No flag of a section reads a variable or a file. */
+const NO_MACHINE: Machine = { environment: {}, files: new NodeFiles(), warn: () => undefined };
 
-const PORT = { type: ['integer', 'string'], minimum: 0, maximum: 65535, pattern: '^\\d+$' };
-const PORT_OR_SWITCH = { ...PORT, type: ['boolean', ...PORT.type] };
-const COUNT = { type: 'integer', minimum: -1 };
-const TEXT = { type: 'string' };
-const SWITCH = { type: 'boolean' };
-const mapOf = (valueSchema: object) => ({ type: 'object', additionalProperties: valueSchema });
-const objectOf = (properties: object) => ({
-  ...mapOf({}),
-  properties,
-  additionalProperties: false,
-});
-
-const describeConfigs = (definitions: ReadonlyMap<string, ConfigFact>) =>
-  objectOf(
-    Object.fromEntries(
-      Array.from(definitions, ([name, { type, valid = '' }]) => [
-        name,
-        { description: `${type} ${valid}`.trim(), type: ['string', 'number', 'boolean', 'array'] },
-      ]),
-    ),
-  );
+const TEXT_BY_TYPE = {
+  boolean: 'true or false',
+  string: 'a string',
+  number: 'a number',
+  array: 'a list of strings',
+};
 
 /** Converts JSON to what a program would pass. A long integer keeps its digits. */
 function toPlainValue(json: Json): unknown {
@@ -98,11 +84,12 @@ function toPlainValue(json: Json): unknown {
   return json.isInteger && !Number.isSafeInteger(number) ? BigInt(json.text) : number;
 }
 
-/** Gives the error of a check of `Broker.start` its place in the file. */
+/** Gives an error its place in the file. */
 function checkAt<T>(path: JsonPath, check: () => T): T {
   try {
     return check();
   } catch (error) {
+    if (error instanceof WrongValue) throw error;
     const { option } = error as { option?: string };
     throw new WrongValue(option ? [...path, option] : path, getErrorMessage(error));
   }
@@ -112,66 +99,20 @@ function refuse(path: JsonPath, problem: string | null | undefined): void {
   if (problem) throw new WrongValue(path, problem);
 }
 
-/** Maps the members of an option that is an object. */
-const mapMembers = <Value, T>(
-  members: Readonly<Record<string, Value>>,
-  path: JsonPath,
-  convert: (name: string, value: Value, path: JsonPath) => T,
-): T[] => Object.entries(members).map(([name, value]) => convert(name, value, [...path, name]));
-
-const toFlagName = (key: string | number | undefined): string =>
-  String(key).replaceAll(/[A-Z]/g, '-$&').toLowerCase();
-
-/** The flag with the name of the key. `true` gives it no value, and `false` leaves it out. */
-const toFlag = (value: string | number | boolean, path: JsonPath): ProjectFlag[] =>
-  value === false
-    ? []
-    : [{ name: toFlagName(path.at(-1)), value: value === true ? undefined : `${value}`, path }];
-
-export function formatTopicSpec(topic: TopicToCreate): string {
-  const configs = Object.entries(topic.configs).map((entry) => entry.join('='));
-  return [topic.name, topic.partitions, topic.replicationFactor, configs.join(';')].join(':');
-}
-
-const toTopicFlags = (topics: NonNullable<BrokerOptions['topics']>, topicsPath: JsonPath) =>
-  mapMembers(topics, topicsPath, (name, options, path): ProjectFlag => {
-    refuse(path, findTopicNameError(name));
-    if (isBrokerManagedTopic(name)) refuse(path, 'brokers create this topic themselves; remove it');
-    const { topics: parsed } = checkAt(path, () =>
-      parseBrokerOptions({ topics: { [name]: options } }),
-    );
-    const topic = parsed[0] as TopicToCreate;
-
-    const configs = mapMembers(topic.configs, [...path, 'configs'], (config, text, configPath) => {
-      refuse(configPath, findTopicConfigProblem(config, text));
-      const definition = PROFILE_TOPIC_CONFIGS.get(config) as ConfigFact;
-      return [config, toConfigDisplayValue(definition, text) ?? text] as const;
-    });
-    const value = formatTopicSpec({ ...topic, configs: Object.fromEntries(configs) });
-    return { name: 'topic', value, path };
-  });
-
-const toUserFlags = (users: Readonly<Record<string, string>>, usersPath: JsonPath) =>
-  mapMembers(users, usersPath, (name, password, path): ProjectFlag => {
-    // The flag would read a file for a password that begins with @.
-    if (name.includes(':') || password.startsWith('@')) {
-      refuse(path, 'write a name without a colon, and a password that does not begin with @');
-    }
-    // A line break would add a line to the output of `status --env`.
-    if (/\p{Cc}/u.test(name + password)) refuse(path, 'remove the line break or control character');
-    return { name: 'user', value: `${name}:${password}`, path };
-  });
-
-function toControlFlags(control: NonNullable<BrokerOptions['control']>, path: JsonPath) {
-  if (control === false) return [{ name: 'no-control', value: undefined, path }];
-  if (typeof control !== 'object') return control === true ? [] : toFlag(control, path);
-
-  for (const key of ['schemaRegistry', 'schemaRegistryCa'].filter((name) => name in control)) {
-    const problem = 'a file that comes with a clone cannot name another server';
-    refuse([...path, key], `${problem}; pass --${toFlagName(key)}`);
+function admitTopic(topic: TopicToCreate, path: JsonPath): TopicToCreate {
+  refuse(path, findTopicNameError(topic.name));
+  if (isBrokerManagedTopic(topic.name))
+    refuse(path, 'brokers create this topic themselves; remove it');
+  if (topic.partitions > MAX_PARTITIONS || topic.replicationFactor > MAX_REPLICAS) {
+    refuse(path, `write at most ${MAX_PARTITIONS} partitions and ${MAX_REPLICAS} replicas`);
   }
-  checkAt(path, () => parseBrokerOptions({ control }));
-  return toFlag(control.port ?? false, path);
+
+  const configs = Object.entries(topic.configs).map(([name, text]) => {
+    refuse([...path, 'configs', name], findTopicConfigProblem(name, text));
+    const definition = PROFILE_TOPIC_CONFIGS.get(name) as ConfigFact;
+    return [name, toConfigDisplayValue(definition, text) ?? text] as const;
+  });
+  return { ...topic, configs: Object.fromEntries(configs) };
 }
 
 /** A report replaces its file, which therefore must not be one of the project's own. */
@@ -184,94 +125,106 @@ function resolveReportPath(file: string, text: string, path: JsonPath): string {
   return target;
 }
 
-type FlagsShape = JsonShape<readonly ProjectFlag[]>;
-
-/** A shape for a value that a flag checks further. A list repeats the flag. */
-const createFlagShape = (
-  types: readonly ('boolean' | 'string' | 'number' | 'array')[],
-  convertText: (text: string, path: JsonPath) => string = (text) => text,
-): FlagsShape => ({
-  schema: { type: types, ...(types.includes('array') && { items: TEXT }) },
-  read(json, path) {
-    const value = toPlainValue(json);
-    const items = Array.isArray(value) && types.includes('array') ? value : [value];
-    const isValid =
-      items === value
-        ? items.every((item) => typeof item === 'string')
-        : types.some((type) => type === typeof value);
-    const expected = types.map((type) => TEXT_BY_TYPE[type]).join(', or ');
-    if (!isValid) throwWrongValue(json, path, expected);
-
-    return (items as (string | number | boolean)[]).flatMap((item) =>
-      toFlag(typeof item === 'string' ? convertText(item, path) : item, path),
-    );
+const createCloneRules = ({ file, release }: FileContext, path: JsonPath): CloneRules => ({
+  admitTopic: (topic) => admitTopic(topic, path),
+  admitSetting(setting) {
+    refuse(path, findSettingProblem(...setting, release));
+    return setting;
   },
+  admitVariableNames(text) {
+    const isValid = text.split(',').every((name) => ADDRESS_VARIABLE_PATTERN.test(name));
+    const expected =
+      'names of variables with KAFKA, BROKER, BOOTSTRAP or SERVERS in them (pass others with --env)';
+    return isValid ? text : throwWrongValue(text, path, expected);
+  },
+  locateInput: (text, flagUsage) => resolveInputPath(file, text, path, flagUsage),
+  locateDirectory: (text) => resolveDataDirKey(file, text),
+  locateReport: (text) => resolveReportPath(file, text, path),
 });
 
-const TEXT_BY_TYPE = {
-  boolean: 'true or false',
-  string: 'a string',
-  number: 'a number',
-  array: 'a list of strings',
-};
+function createEntry(
+  context: FileContext,
+  option: OptionName,
+  path: JsonPath,
+  read: () => unknown,
+): Entry {
+  const declaration = getDeclaration(option);
+  const rules = createCloneRules(context, path);
+  const kind = path[0] === 'run' || path[0] === 'check' ? 'section' : 'file';
+  const origin = { kind, name: `${path.join('.')} in ${basename(context.file)}` } as const;
 
-const FOR_CONTAINERS_SHAPE = createFlagShape(['boolean', 'string'], (text, path) =>
-  isContainerAddress(text)
-    ? text
-    : throwWrongValue(text, path, 'the name of a service and a port, such as "kafka:29092"'),
-);
+  const givenValue = checkAt(path, read);
+  if (givenValue === undefined) return { option, value: undefined, origin };
 
-const toLikeText = (file: string, text: string, path: JsonPath): string =>
-  isProfilePath(text) ? resolveInputPath(file, text, path) : text;
+  const value = checkAt(path, () => declaration.admit?.(givenValue, rules) ?? givenValue);
+  return { option, value, origin, resolve: () => declaration.locate?.(value, rules) ?? value };
+}
 
-/** Each flag is listed, so that a new one cannot reach the file before somebody has judged it. */
-function createSectionShape(file: string, command: 'run' | 'check'): FlagsShape {
-  const list = createFlagShape(['string', 'array']);
-  const number = createFlagShape(['number']);
-  const shapeByKey: Record<string, FlagsShape> = {
-    env: createFlagShape(['string', 'array'], (text, path) => {
-      const isValid = text.split(',').every((name) => ADDRESS_VARIABLE_PATTERN.test(name));
-      const expected =
-        'names of variables with KAFKA, BROKER, BOOTSTRAP or SERVERS in them (pass others with --env)';
-      return isValid ? text : throwWrongValue(text, path, expected);
-    }),
-    topic: list,
-    port: number,
-    schemaRegistry: number,
-    control: number,
-    brokers: number,
-    controllers: number,
-    testcontainers: createFlagShape(['boolean', 'string']),
-    forContainers: FOR_CONTAINERS_SHAPE,
-    tls: createFlagShape(['string']),
-    kafkaDefaults: createFlagShape(['boolean']),
-    worstCase: createFlagShape(['boolean', 'string']),
-    worstCaseScale: number,
-    like: createFlagShape(['string'], (text, path) => toLikeText(file, text, path)),
-    report: createFlagShape(['boolean', 'string'], (text, path) =>
-      resolveReportPath(file, text, path),
-    ),
-    ...(command === 'check' && {
-      principal: createFlagShape(['string']),
-      testOnly: list,
-      testName: list,
-    }),
+/** The key of a flag in a section, such as `testOnly`. */
+const getSectionKey = (option: OptionName): string =>
+  getFlagName(option).replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+
+/** `true` stands for a flag without a value, `false` turns it off, and a list repeats it. */
+function createFlagShape(
+  context: FileContext,
+  command: 'run' | 'check',
+  option: OptionName,
+): EntriesShape {
+  const { flag, section = 'string', nameOf } = getDeclaration(option);
+  const types = [
+    ...(flag?.isValueOptional ? ['boolean' as const] : []),
+    section,
+    ...(nameOf ? ['array' as const] : []),
+  ];
+  const flagName = `--${getFlagName(option)}`;
+
+  return {
+    schema: {
+      description: `As ${flagName}.`,
+      type: types,
+      ...(nameOf && { items: { type: 'string' } }),
+    },
+    read(json, path) {
+      const value = toPlainValue(json);
+      const items = (Array.isArray(value) && nameOf ? value : [value]) as (
+        | string
+        | number
+        | boolean
+      )[];
+      if (!items.every((item) => types.some((type) => type === typeof item))) {
+        throwWrongValue(json, path, types.map((type) => TEXT_BY_TYPE[type]).join(', or '));
+      }
+
+      const parse = (item: (typeof items)[number]): unknown =>
+        item === false
+          ? undefined
+          : parseText(command, option, item === true ? '' : `${item}`, flagName, NO_MACHINE);
+      return items.map((item) => createEntry(context, option, path, () => parse(item)));
+    },
   };
+}
 
-  const shapes = Object.entries(shapeByKey).map(
-    ([key, shape]) => [key, withDescription(`As --${toFlagName(key)}.`, shape)] as const,
+function createSectionShape(context: FileContext, command: 'run' | 'check'): EntriesShape {
+  const shapes = new Map(
+    listOptions(command)
+      .filter(([, { section }]) => section !== undefined)
+      .map(([option]) => [getSectionKey(option), createFlagShape(context, command, option)]),
   );
-  const topLevelKeys = new Map([
-    ['override', 'settings'],
-    ['schema', 'schemas'],
-    ['user', 'users'],
-  ]);
-  const section = createKnownKeysShape(new Map(shapes), (key) =>
-    topLevelKeys.has(key)
-      ? `write it in ${topLevelKeys.get(key)} at the top of the file`
-      : describeUnknownKey(key, Object.keys(shapeByKey)),
+
+  const section = createKnownKeysShape(shapes, (key) => {
+    const [topKey] =
+      listOptions(command).find(
+        ([option, { file }]) => file && [option, getSectionKey(option)].includes(key),
+      ) ?? [];
+    return topKey
+      ? `write it in ${topKey} at the top of the file`
+      : describeUnknownKey(key, [...shapes.keys()]);
+  });
+  const text = `The flags of blumfeld ${command}${command === 'run' ? ', which check takes, too' : ''}.`;
+  return withDescription(
+    text,
+    withConversion(section, (entriesByKey) => [...entriesByKey.values()].flat()),
   );
-  return withConversion(section, (flagsByKey) => [...flagsByKey.values()].flat());
 }
 
 function describeUnknownKey(key: string, keys: readonly string[]): string {
@@ -279,181 +232,108 @@ function describeUnknownKey(key: string, keys: readonly string[]): string {
   return `this key is unknown; ${suggestion ? `did you mean ${suggestion}?` : `there are ${keys.join(', ')}`}`;
 }
 
-/** A shape for an option of `Broker.start`, which its validator checks. */
-const createOptionShape = <Name extends keyof BrokerOptions>(
-  name: Name,
-  description: string,
-  schema: object,
-  toFlags: (value: NonNullable<BrokerOptions[Name]>, path: JsonPath) => readonly ProjectFlag[],
-): [string, FlagsShape] => [
-  name,
-  {
-    schema: { description, ...schema },
+/** The value of a key at the top level is that of the option of `Broker.start`. */
+function createKeyShape(
+  context: FileContext,
+  option: OptionName,
+  { file, flag, validator }: Declaration<unknown>,
+): EntriesShape {
+  const description = (file?.text ?? flag?.text)?.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1');
+
+  return {
+    schema: { description, ...file?.schema },
     read(json, path) {
-      const options: BrokerOptions = checkAt(path, () =>
+      const { [option]: value } = checkAt(path, () =>
         validateOptions(
           PROJECT_FILE_NAME,
-          { [name]: toPlainValue(json) },
-          BROKER_OPTION_VALIDATORS,
+          { [option]: toPlainValue(json) },
+          validator ? { [option]: validator } : {},
         ),
       );
-      const value = options[name];
-      return value === undefined ? [] : toFlags(value, path);
+      return (value === undefined ? [] : listMembers(option, value)).map(([name, member]) =>
+        createEntry(context, option, name === undefined ? path : [...path, name], () =>
+          convertMember(option, member, name),
+        ),
+      );
     },
-  },
-];
+  };
+}
 
-function createTopLevelShape(file: string) {
-  const noFlags = (): ProjectFlag[] => [];
-  const topicSchema = objectOf({
-    partitions: COUNT,
-    replicationFactor: COUNT,
-    replicas: COUNT,
-    configs: describeConfigs(PROFILE_TOPIC_CONFIGS),
-  });
-
-  const shapes = new Map<string, FlagsShape>([
-    ['$schema', withConversion(STRING_SHAPE, noFlags)],
-    createOptionShape('port', 'The port for clients. Default: 9092.', PORT, toFlag),
-    createOptionShape(
-      'topics',
-      'The topics to create, each with its number of partitions or its options.',
-      mapOf({ anyOf: [COUNT, topicSchema] }),
-      toTopicFlags,
-    ),
-    createOptionShape(
-      'schemas',
-      'The files of the schemas to register, by subject.',
-      mapOf(TEXT),
-      (schemas, schemasPath) =>
-        mapMembers(schemas, schemasPath, (subject, text, path) => {
-          if (!/^[^=]+$/.test(subject)) refuse(path, 'write a subject without an equals sign');
-          return {
-            name: 'schema',
-            value: `${subject}=${resolveInputPath(file, text, path)}`,
-            path,
-          };
-        }),
-    ),
-    createOptionShape(
-      'settings',
-      "Apache Kafka's broker settings.",
-      describeConfigs(PROJECT_SETTINGS),
-      noFlags,
-    ),
-    [
-      'brokers',
-      withDescription(
-        'The number of brokers. Default: 1.',
-        withConversion(createNumberShape('integer', 1, MAX_BROKERS), toFlag),
+function createTopLevelShape(context: FileContext) {
+  const shapes = new Map<string, EntriesShape>([
+    ['$schema', withConversion(STRING_SHAPE, () => [])],
+    ...listOptions()
+      .filter(([, { file }]) => file !== undefined)
+      .map(
+        ([option, declaration]) => [option, createKeyShape(context, option, declaration)] as const,
       ),
-    ],
-    [
-      'forContainers',
-      withDescription(
-        'Also serves the containers of this machine, for example at "kafka:29092".',
-        FOR_CONTAINERS_SHAPE,
-      ),
-    ],
-    createOptionShape(
-      'dataDir',
-      'The data directory, below the folder of this file.',
-      TEXT,
-      noFlags,
-    ),
-    createOptionShape(
-      'schemaRegistry',
-      'The port of the schema registry; true selects a free one.',
-      PORT_OR_SWITCH,
-      (port, path) => toFlag(port === true ? 0 : port, path),
-    ),
-    createOptionShape(
-      'control',
-      'The port of the console and the control interface, or false.',
-      { anyOf: [PORT_OR_SWITCH, objectOf({ port: PORT })] },
-      toControlFlags,
-    ),
-    createOptionShape(
-      'like',
-      'A release such as "kafka:3.9", or the file of a profile.',
-      TEXT,
-      (text, path) => toFlag(toLikeText(file, text, path), path),
-    ),
-    createOptionShape('tls', 'Encrypts connections.', { const: 'auto' }, toFlag),
-    createOptionShape(
-      'users',
-      'Passwords by user name. Clients then have to log in.',
-      mapOf(TEXT),
-      toUserFlags,
-    ),
-    createOptionShape(
-      'kafkaDefaults',
-      "Uses Apache Kafka's defaults instead of those for development.",
-      SWITCH,
-      toFlag,
-    ),
-    createOptionShape(
-      'worstCase',
-      'Takes each step as late as Apache Kafka may.',
-      { type: ['boolean', 'number', 'string'] },
-      toFlag,
-    ),
-    createOptionShape('requests', 'Records requests from startup on.', SWITCH, toFlag),
-    createOptionShape('logLevel', 'Default: warn.', { enum: LOG_LEVELS }, toFlag),
-    createOptionShape('clusterId', 'The cluster id for a new data directory.', TEXT, (id, path) => {
-      if (!/^[\w-]+$/.test(id)) refuse(path, 'write only letters, digits, - and _');
-      return [];
-    }),
-    [
-      'run',
-      withDescription(
-        'The flags of blumfeld run, which check takes, too.',
-        createSectionShape(file, 'run'),
-      ),
-    ],
-    ['check', withDescription('The flags of blumfeld check.', createSectionShape(file, 'check'))],
+    ['run', createSectionShape(context, 'run')],
+    ['check', createSectionShape(context, 'check')],
   ]);
 
   return createKnownKeysShape(shapes, (key) => {
-    if (key === 'host') {
+    if (key === 'host')
       return 'a file that comes with a clone cannot open the network; pass --host';
-    }
-    return Object.hasOwn(BROKER_OPTION_VALIDATORS, key)
-      ? 'only a program can pass this option to Broker.start; remove it'
-      : describeUnknownKey(key, [...shapes.keys()]);
+
+    const [option, declaration] = listOptions().find(([name]) => name === key) ?? [];
+    if (option === undefined) return describeUnknownKey(key, [...shapes.keys()]);
+    if (declaration?.section)
+      return `write it in the section ${declaration.takers.includes('run') ? 'run' : 'check'}`;
+    if (declaration?.validator)
+      return 'only a program can pass this option to Broker.start; remove it';
+    return `the file cannot have this option; use ${declaration?.variable ?? `--${getFlagName(option)}`}`;
   });
 }
 
-/** Throws WrongValue. `file` is the absolute path from which the paths in `json` start. */
-export function parseProject(file: string, json: Json): ProjectContent {
+function parseProject(file: string, json: Json): ProjectContent {
+  const like = isObject(json) ? json.get('like') : undefined;
+  const likeText = typeof like === 'string' ? like : undefined;
+  // A profile may name any release, so its settings get the check of the oldest.
+  const release = isProfilePath(likeText) ? 'kafka:0.11' : likeText;
+
   const {
     run = [],
     check = [],
-    ...flagsByKey
-  } = Object.fromEntries(createTopLevelShape(file).read(json, []));
-  const options = toPlainValue(json) as BrokerOptions;
-  if (options.schemas && options.schemaRegistry === false) {
+    ...entriesByKey
+  } = Object.fromEntries(createTopLevelShape({ file, release }).read(json, []));
+  const { schemas = [], schemaRegistry = [] } = entriesByKey;
+  if (schemas.length > 0 && schemaRegistry[0]?.value === false) {
     refuse(['schemaRegistry'], 'schemas need the schema registry; remove this key');
   }
+  return { top: Object.values(entriesByKey).flat(), run, check };
+}
 
-  // A profile may name any release, so its settings get the check of the oldest.
-  const like = options.like ?? undefined;
-  const release = isProfilePath(like) ? 'kafka:0.11' : like;
-  const settings = mapMembers(options.settings ?? {}, ['settings'], (name, value, path) => {
-    checkAt(path, () => parseBrokerOptions({ settings: { [name]: value } }));
-    refuse(path, findSettingProblem(name, String(value), release));
-    return [name, String(value)] as const;
+/** Throws SettingsError, which names the line of a wrong value. So does `resolve` of an entry. */
+export function readProject(file: string): ProjectContent {
+  const { value, createErrorAtPath } = readProjectFile(file, (json) => parseProject(file, json));
+
+  const withPlace = (entry: Entry): Entry => ({
+    ...entry,
+    resolve() {
+      try {
+        return entry.resolve?.();
+      } catch (error) {
+        throw error instanceof WrongValue ? createErrorAtPath(error.path, error.message) : error;
+      }
+    },
   });
-
-  const flags = Object.values(flagsByKey).flat();
   return {
-    flags,
-    run,
-    check,
-    settings: new Map(settings),
-    clusterId: options.clusterId ?? undefined,
+    top: value.top.map(withPlace),
+    run: value.run.map(withPlace),
+    check: value.check.map(withPlace),
   };
 }
+
+const describeConfigs = (definitions: ReadonlyMap<string, ConfigFact>) => ({
+  type: 'object',
+  properties: Object.fromEntries(
+    Array.from(definitions, ([name, { type, valid = '' }]) => [
+      name,
+      { description: `${type} ${valid}`.trim(), type: ['string', 'number', 'boolean', 'array'] },
+    ]),
+  ),
+  additionalProperties: false,
+});
 
 export function formatProjectJsonSchema(): string {
   const schema = {
@@ -462,7 +342,11 @@ export function formatProjectJsonSchema(): string {
     // These two keywords let Visual Studio Code accept comments and trailing commas in the file.
     allowComments: true,
     allowTrailingCommas: true,
-    ...createTopLevelShape(PROJECT_FILE_NAME).schema,
+    ...createTopLevelShape({ file: PROJECT_FILE_NAME }).schema,
+    definitions: {
+      settings: describeConfigs(PROJECT_SETTINGS),
+      topicConfigs: describeConfigs(PROFILE_TOPIC_CONFIGS),
+    },
   };
   return `${JSON.stringify(schema, null, 2)}\n`;
 }

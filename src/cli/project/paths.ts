@@ -28,7 +28,12 @@ function resolveRelativePath(file: string, text: string, path: JsonPath): string
 }
 
 /** Resolves a file that is only read. It may be anywhere in the repository. */
-export function resolveInputPath(file: string, text: string, path: JsonPath): string {
+export function resolveInputPath(
+  file: string,
+  text: string,
+  path: JsonPath,
+  flagUsage: string,
+): string {
   const files = new NodeFiles();
   const root = climbFolders(dirname(file)).find(isRepositoryRoot) ?? dirname(file);
   const target = resolveRelativePath(file, text, path);
@@ -41,7 +46,10 @@ export function resolveInputPath(file: string, text: string, path: JsonPath): st
       ? !isInside(root, target)
       : !isInside(files.realPath(root), realTarget);
   if (isOutside) {
-    throw new WrongValue(path, `${text} leads out of the project in ${root}; name a file in it`);
+    throw new WrongValue(
+      path,
+      `${text} leads out of the project in ${root}; name a file in it, or pass ${flagUsage}`,
+    );
   }
   if (realTarget === undefined) throw new WrongValue(path, `there is no file ${target}`);
   return target;

@@ -3,14 +3,14 @@ import { basename } from 'node:path';
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { parseTopicSpec, type TopicToCreate } from '../../broker/settings/environment.ts';
+import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import { warn } from '../framework/warn.ts';
-import type { AppliedProject } from './applied-project.ts';
+import type { Project } from '../../library/description/description.ts';
 import { type FolderBroker, loadFolderConfig } from './folder-broker.ts';
 
 const CONNECTION_PROPERTIES = new Map([
@@ -20,13 +20,10 @@ const CONNECTION_PROPERTIES = new Map([
 
 /** Never rejects, because the broker serves its clients whatever the comparison finds. */
 export async function warnOfChangedTopics(
-  project: AppliedProject,
+  project: Project,
+  topics: readonly TopicToCreate[],
   broker: FolderBroker,
 ): Promise<void> {
-  const topics = project.flags
-    .filter(({ name }) => name === 'topic')
-    .map(({ value = '' }) => parseTopicSpec(value, '--topic'));
-
   let client: KafkaClient | undefined;
   try {
     client = createKafkaClient(loadFolderConfig(broker, CONNECTION_PROPERTIES));

@@ -7,8 +7,7 @@ import {
 import type { ReadyState } from '../background/state-file.ts';
 import { warn } from '../framework/warn.ts';
 import { buildContainerVariables } from '../start/container-recipe.ts';
-import { readProjectFile } from './data-dirs.ts';
-import { parseProject } from './format.ts';
+import { readProject } from './format.ts';
 import { findLogin } from './login.ts';
 
 /** A shell would take a line with another name for a command. */
@@ -51,9 +50,8 @@ export function formatVariables(ready: ReadyState, projectFile: string | undefin
 function listAddressVariables(file: string | undefined): string[] {
   if (file === undefined) return [];
 
-  const { run } = readProjectFile(file, (json) => parseProject(file, json)).value;
-  return run
-    .filter(({ name }) => name === 'env')
-    .flatMap(({ value = '' }) => value.split(','))
+  return readProject(file)
+    .run.filter(({ option }) => option === 'env')
+    .flatMap(({ value }) => String(value).split(','))
     .filter((name) => SHELL_NAME_PATTERN.test(name));
 }

@@ -37,7 +37,9 @@ import {
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from './schemas.ts';
 import { hasOwnRegistry } from '../run/environment.ts';
-import { parseRunOptions, COMMON_RUN_AND_PROVE_FLAGS, type RunOptions } from '../run/options.ts';
+import { type RunOptions, toRunOptions } from '../run/options.ts';
+import { createOptionFlags, describeArguments } from '../start/described-command.ts';
+import type { Description } from '../../library/description/description.ts';
 import { DEPENDENCY_EVENTS } from '../../prove/events/dependency-events.ts';
 import {
   type DependencyOption,
@@ -81,18 +83,6 @@ export const PROVE_FLAGS = {
     'COMMAND',
     'prints what the application has stored elsewhere, one row on each line; the rows are compared like records',
   ),
-  port: valueFlag(
-    'PORT',
-    "the broker's port in every run, for an application whose address is in a file",
-    {
-      parse: parsePort,
-      defaultDescription: 'a free port',
-    },
-  ),
-  'schema-registry': valueFlag('PORT', "the same for the broker's schema registry", {
-    parse: parsePort,
-    defaultDescription: 'a free port',
-  }),
   promise: valueFlag(
     'exactly-once|at-least-once',
     'whether a record that is there twice is a bug',
@@ -157,7 +147,7 @@ export const PROVE_FLAGS = {
     'DIR',
     "keeps the application's output and files in DIR, in a directory for each run",
   ),
-  ...COMMON_RUN_AND_PROVE_FLAGS,
+  ...createOptionFlags('prove'),
 };
 
 /**
@@ -227,10 +217,12 @@ export interface ProveOptions extends RunOptions {
  * is one sentence.
  */
 export function parseProveOptions(
-  { values, positionals: command, givenFlags, project }: ParsedArguments<typeof PROVE_FLAGS>,
+  args: ParsedArguments<typeof PROVE_FLAGS>,
   environment: Environment,
   files: Files,
+  description: Description = describeArguments('prove', args, environment, files),
 ): ProveOptions {
+  const { values, positionals: command, givenFlags } = args;
   const { promise: deliveryGuarantee } = values;
   if (deliveryGuarantee !== undefined && !DELIVERY_GUARANTEES.includes(deliveryGuarantee)) {
     throw new Error(`--promise ${deliveryGuarantee} is neither exactly-once nor at-least-once`);
@@ -262,25 +254,11 @@ export function parseProveOptions(
   const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
   const input = withTimestamps(inputRecords, new NodeClock().now());
 
-  // Ignore BLUMFELD_WORST_CASE. Each run is compared with an undisturbed one, so only the faults
-  // that `prove` injects may disturb the application.
-  const options = parseRunOptions(
-    'prove',
-    values,
-    command,
-    {
-      ...environment,
-      BLUMFELD_WORST_CASE: undefined,
-    },
-    project,
-  );
-
+  const options = toRunOptions('prove', description, command, environment);
   return {
     ...options,
     broker: {
       ...options.broker,
-      port: values.port ?? 0,
-      schemaRegistry: { ...options.broker.schemaRegistry, port: values['schema-registry'] ?? 0 },
       topics: [
         ...options.broker.topics,
         ...findUndeclaredInputTopics(input, options.broker.topics),

@@ -4,18 +4,15 @@
  */
 import type { BrokerSources } from '../../library/broker.ts';
 import { isProfilePath, withLoadedClusterProfile } from '../../library/like-option.ts';
-import { parseTopicSpec } from '../../broker/settings/environment.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
+import type { Description, Project } from '../../library/description/description.ts';
 
 /**
  * Loads the profile, and drops the topics that were only derived from `--input` if the profile has
- * them. Those keep the profile's number of partitions, unless `--topic` (`topicFlagValues`) names
- * them.
+ * them. Those keep the profile's number of partitions, unless `--topic` names them.
  */
 export async function applyProfileForProof(
   baseSources: BrokerSources,
-  topicFlagValues: readonly string[],
-  project?: AppliedProject,
+  { values, project }: Description,
 ): Promise<BrokerSources> {
   if (
     project !== undefined &&
@@ -29,9 +26,7 @@ export async function applyProfileForProof(
   const profileTopics = sources.imitation?.profile.topics;
   if (profileTopics === undefined) return sources;
 
-  const explicitTopicNames = new Set(
-    topicFlagValues.map((text) => parseTopicSpec(text, '--topic').name),
-  );
+  const explicitTopicNames = new Set(values.topics.map(({ name }) => name));
   return {
     ...sources,
     topics: sources.topics.filter(
@@ -43,7 +38,7 @@ export async function applyProfileForProof(
 /** The one broker of a proof accepts the replicas of the project's cluster, as it does with a profile. */
 async function imitateBrokers(
   sources: BrokerSources,
-  { file, describedBrokerCount }: AppliedProject,
+  { file, describedBrokerCount }: Project,
 ): Promise<BrokerSources> {
   const { loadParsedProfile } = await import('../../broker/like/imitation.ts');
   const { parseProfile } = await import('../../profile/profile-file.ts');

@@ -31,7 +31,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { defineCommand } from '../framework/command.ts';
-import { addProjectForTests } from '../project/for-tests.ts';
+import { describeCommand } from '../start/described-command.ts';
 import { splitAtCommand } from '../run/options.ts';
 import { ProgressReporter } from './progress.ts';
 import { createProofSetup } from './setup.ts';
@@ -64,8 +64,8 @@ export const PROVE_COMMAND = defineCommand({
     line: `blumfeld: ${getErrorMessage(error)}`,
     exitCode: PROVE_EXIT_CODES.unusable,
   }),
-  async run(typedArgs) {
-    if (typedArgs.values.list) {
+  async run(args) {
+    if (args.values.list) {
       const lines = ALL_EVENTS.map(
         ({ name, description }) => `${padEventName(name)}${description}\n`,
       );
@@ -73,12 +73,12 @@ export const PROVE_COMMAND = defineCommand({
       return PROVE_EXIT_CODES.survived;
     }
 
-    const args = await addProjectForTests('prove', PROVE_FLAGS, typedArgs);
+    const description = await describeCommand('prove', args);
     const files = new NodeFiles();
-    const parsedOptions = parseProveOptions(args, process.env, files);
+    const parsedOptions = parseProveOptions(args, process.env, files, description);
     const options = {
       ...parsedOptions,
-      broker: await applyProfileForProof(parsedOptions.broker, args.values.topic, args.project),
+      broker: await applyProfileForProof(parsedOptions.broker, description),
     };
 
     const abortController = new AbortController();

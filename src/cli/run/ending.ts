@@ -1,6 +1,7 @@
 /** What `blumfeld run` prints and writes after its command. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { EndOfContainers } from '../../containers/testcontainers.ts';
+import type { Entry } from '../../library/description/description.ts';
 import type { RunOptions } from './options.ts';
 import { writeReportFile } from './report-file.ts';
 import {
@@ -24,7 +25,7 @@ export interface CommandResult {
 export interface EndedRun extends CommandResult {
   readonly options: RunOptions;
   readonly directories: RunDirectories;
-  readonly givenFlagNames: readonly string[];
+  readonly givenEntries: readonly Entry[];
   /** The value of `--report`: empty if the flag has no file. */
   readonly reportFile: string | undefined;
 }
@@ -34,13 +35,13 @@ export interface EndedRun extends CommandResult {
  * `printContainerFailures` is going to print.
  */
 export function printWarnings(endedRun: EndedRun): string[] {
-  const { directories, options, givenFlagNames, containers } = endedRun;
+  const { directories, options, givenEntries, containers } = endedRun;
   const warnings = [
     ...(containers?.warnings ?? []).map(escapeControlCharacters),
-    findUnappliedFlagsWarning(givenFlagNames),
+    findUnappliedFlagsWarning(givenEntries),
     containers?.hasKnownCause
       ? undefined
-      : findUnusedBrokerWarning(directories, options.addressVariables, givenFlagNames),
+      : findUnusedBrokerWarning(directories, options.addressVariables, givenEntries),
   ].filter((warning) => warning !== undefined);
 
   for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);

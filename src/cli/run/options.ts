@@ -6,85 +6,16 @@ import type { Environment } from '../../basics/environment.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { BrokerSources } from '../../library/broker.ts';
 import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../../library/client-variables.ts';
-import { MAX_BROKERS, MAX_CONTROLLERS } from '../../library/cluster/cluster-settings.ts';
-import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import { splitCommaList } from '../../config/list.ts';
 import {
-  type Flags,
-  optionalValueFlag,
-  parsePort,
-  repeatableFlag,
-  valueFlag,
-  type FlagValues,
-  createIntegerParser,
-} from '../framework/flags.ts';
-import { NodeFiles } from '../../world/node/node-files.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
-import { CONTROL_FLAGS, parseControlConfig, parseSchemaFlags } from '../start/control-options.ts';
-import { parseSecurityOptions } from '../start/security-options.ts';
-import {
-  BROKER_FLAGS,
-  FOR_CONTAINERS_FLAG,
-  parseNodeOptions,
-  parseFlagSettingsSource,
-  WORST_CASE_FLAGS,
-} from '../start/options.ts';
-
-/** Flags of `blumfeld run` and `blumfeld prove`. */
-export const COMMON_RUN_AND_PROVE_FLAGS = {
-  env: repeatableFlag(
-    'NAME',
-    "another variable for the broker's address, or several that are separated by commas",
-  ),
-  schema: CONTROL_FLAGS.schema,
-  ...BROKER_FLAGS,
-};
-
-export const RUN_FLAGS = {
-  ...COMMON_RUN_AND_PROVE_FLAGS,
-  ...WORST_CASE_FLAGS,
-  report: optionalValueFlag(
-    'FILE',
-    'prints [the whole report](command.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
-    { defaultDescription: 'one screen, if the command fails', writesFile: 'before-reading' },
-  ),
-  testcontainers: optionalValueFlag(
-    'IMAGE',
-    'serves each Kafka container of [Testcontainers](testcontainers.md) with a broker; IMAGE names further images, separated by commas',
-    { parse: (text) => splitCommaList(text) },
-  ),
-  'for-containers': FOR_CONTAINERS_FLAG,
-  brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
-    parse: createIntegerParser(1, MAX_BROKERS),
-    defaultDescription: 'a single broker, or 3 with `--controllers`',
-  }),
-  controllers: valueFlag('N', 'starts a cluster with this number of controllers', {
-    parse: createIntegerParser(1, MAX_CONTROLLERS),
-    defaultDescription: '1',
-  }),
-  port: valueFlag(
-    'N',
-    "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones",
-    {
-      parse: parsePort,
-      defaultDescription: 'free ports',
-    },
-  ),
-  'schema-registry': valueFlag(
-    'PORT',
-    "the schema registry's port, for tests with a fixed address",
-    {
-      parse: parsePort,
-      defaultDescription: 'a free port',
-    },
-  ),
-  control: valueFlag(
-    'PORT',
-    'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and ' +
-      '`BLUMFELD_CONTROL_TOKEN` contain its URL and token',
-    { parse: parsePort },
-  ),
-};
+  toBrokerOptions,
+  toOwnRegistry,
+  toSettingsSources,
+  withoutUndefined,
+} from '../../library/description/broker-sources.ts';
+import type { Description } from '../../library/description/description.ts';
+import type { Flags } from '../framework/flags.ts';
+import { parseExternalRegistryConfig, toControlConfig } from '../start/control-options.ts';
 
 export interface RunOptions {
   /** The options to start the broker with, including the sources of its settings. */
@@ -104,17 +35,14 @@ export interface RunOptions {
   readonly command: readonly string[];
 }
 
-/**
- * Converts the flags to the options of the broker and the command. Throws an Error whose message is
- * one sentence.
- */
-export function parseRunOptions(
+/** Derives the options of the broker and the command. Throws an Error whose message is one sentence. */
+export function toRunOptions(
   subcommandName: string,
-  values: FlagValues<typeof COMMON_RUN_AND_PROVE_FLAGS> & Partial<FlagValues<typeof RUN_FLAGS>>,
+  description: Description,
   command: readonly string[],
   environment: Environment,
-  project?: AppliedProject,
 ): RunOptions {
+  const { values } = description;
   if (command.length === 0) {
     throw new Error(`There is no command to run; write blumfeld ${subcommandName} -- npm test`);
   }
@@ -139,30 +67,27 @@ export function parseRunOptions(
     );
   }
 
-  const control =
-    values.control === undefined
-      ? undefined
-      : parseControlConfig({ control: values.control }, environment);
+  const control = values.control && {
+    ...toControlConfig(values),
+    ...parseExternalRegistryConfig(undefined, undefined, environment),
+  };
+  const { ofProject, overrides } = toSettingsSources(description);
   return {
     broker: {
-      ...parseSecurityOptions(values, environment, new NodeFiles()),
-      ...(control === undefined ? {} : { control }),
-      ...parseNodeOptions(values, environment),
-      ...(values['for-containers'] && { forContainers: values['for-containers'] }),
-      port: values.port ?? 0,
-      schemaRegistry: {
-        port: values['schema-registry'] ?? 0,
-        schemas: parseSchemaFlags(values.schema),
-      },
+      ...toBrokerOptions(description),
+      ...withoutUndefined({
+        control: control || undefined,
+        schemaRegistry: toOwnRegistry(values, 0),
+      }),
       sources: [
         { origin: 'default', values: new Map([['listeners', 'PLAINTEXT://127.0.0.1:0']]) },
-        ...(project === undefined ? [] : [project.settings]),
-        parseFlagSettingsSource('--override', values.override),
+        ...ofProject,
+        overrides,
       ],
-      topics: values.topic.map((text) => parseTopicSpec(text, '--topic')),
     },
     addressVariables,
-    furtherImages: values.testcontainers,
+    furtherImages:
+      values.testcontainers === undefined ? undefined : splitCommaList(values.testcontainers),
     command,
   };
 }

@@ -12,9 +12,9 @@ import {
   runProgram,
   signalToExitStatus,
 } from '../../world/node/node-program.ts';
-import type { ParsedArguments } from '../framework/arguments.ts';
+import { type Description, isOn } from '../../library/description/description.ts';
 import { defineCommand } from '../framework/command.ts';
-import { addProjectForTests } from '../project/for-tests.ts';
+import { createOptionFlags, describeCommand } from '../start/described-command.ts';
 import type { TestcontainersSocket } from '../../containers/testcontainers.ts';
 import {
   type CommandResult,
@@ -27,7 +27,7 @@ import {
   buildFixtureVariables,
   type RunningKafka,
 } from './environment.ts';
-import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
+import { type RunOptions, splitAtCommand, toRunOptions } from './options.ts';
 import { writeReportFile } from './report-file.ts';
 import { createRunDirectories, type RunDirectories } from './summaries.ts';
 import { refuseFlagsOfUnreachableBroker } from './unused-broker.ts';
@@ -46,16 +46,16 @@ export const RUN_COMMAND = defineCommand({
     "runs a command together with a temporary broker or cluster. `KAFKA_BOOTSTRAP_SERVERS` contains the broker's address, and " +
     '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
-  flags: RUN_FLAGS,
+  flags: createOptionFlags('run'),
   commonFlags: ['testcontainers', 'like', 'worst-case', 'topic', 'env', 'brokers', 'report'],
   splitArgs: splitAtCommand,
-  async run(typedArgs, name) {
-    const args = await addProjectForTests('run', RUN_FLAGS, typedArgs);
+  async run(args, name) {
+    const description = await describeCommand('run', args);
     const directories = createRunDirectories(
       process.env['BLUMFELD_REPORT_DIR'],
-      args.values.report !== undefined,
+      description.values.report !== undefined,
     );
-    const endedRun = await runCommandWithKafka(args, name, directories);
+    const endedRun = await runCommandWithKafka(description, args.positionals, name, directories);
     const { exitCode, hasCommandStarted } = endedRun;
     if (!hasCommandStarted) return exitCode;
 
@@ -71,18 +71,19 @@ export const RUN_COMMAND = defineCommand({
 });
 
 export async function runCommandWithKafka(
-  { values, positionals, givenFlags, project }: ParsedArguments<typeof RUN_FLAGS>,
+  description: Description,
+  command: readonly string[],
   name: string,
   directories: RunDirectories,
   furtherOptions: Pick<RunOptions, 'keepsRebalanceDelayOfContainers'> = {},
 ): Promise<EndedRun> {
   // The top level of the project's file is for other commands, too, so it need not have an effect here.
-  const sectionFlags = project?.flags.filter(({ path: [key] }) => key === 'run' || key === 'check');
-  const givenFlagNames = [...(sectionFlags ?? []), ...givenFlags].map((flag) => flag.name);
-  refuseFlagsOfUnreachableBroker(givenFlagNames, project?.placeByLabel);
+  const { values, entries } = description;
+  const givenEntries = entries.filter((entry) => entry.origin.kind !== 'file' && isOn(entry));
+  refuseFlagsOfUnreachableBroker(givenEntries);
 
   const options = {
-    ...parseRunOptions(name, values, positionals, process.env, project),
+    ...toRunOptions(name, description, command, process.env),
     ...furtherOptions,
   };
   const reportFile = values.report;
@@ -100,12 +101,10 @@ export async function runCommandWithKafka(
     options,
     buildFixtureVariables(options, directories.fixtures.path),
     async () =>
-      isCluster
-        ? (await import('./cluster.ts')).startCluster(values, project)
-        : startBroker(options),
+      isCluster ? (await import('./cluster.ts')).startCluster(description) : startBroker(options),
   );
 
-  return { ...result, options, directories, givenFlagNames, reportFile };
+  return { ...result, options, directories, givenEntries, reportFile };
 }
 
 const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>

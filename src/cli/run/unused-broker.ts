@@ -4,77 +4,60 @@
  */
 import { OTHER_KAFKA_FILE } from '../../library/run/run-directory.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
-import type { RUN_FLAGS } from './options.ts';
+import type { Trait } from '../../library/description/declaration.ts';
+import {
+  type Entry,
+  getFlagName,
+  hasTrait,
+  type OptionName,
+} from '../../library/description/description.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
-/**
- * Flags that change only the broker of `run`. No variable passes them on to the brokers that the
- * tests start themselves (fixtures).
- */
-const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
-  'brokers',
-  'controllers',
-  'kafka-defaults',
-  'override',
-  'schema',
-  'tls',
-  'topic',
-  'user',
-];
+const isGiven = (entries: readonly Entry[], name: OptionName): boolean =>
+  entries.some(({ option }) => option === name);
 
-/**
- * Flags that do not apply to containers, because a container has one broker, with the listeners of
- * its own variables.
- */
-const FLAGS_NOT_FOR_CONTAINERS: readonly (keyof typeof RUN_FLAGS)[] = [
-  'brokers',
-  'controllers',
-  'control',
-  'for-containers',
-  'tls',
-  'user',
-];
+function formatFlagsWithTrait(entries: readonly Entry[], trait: Trait): string {
+  const flags = entries
+    .filter(({ option }) => hasTrait(option, trait))
+    .map(({ option }) => `--${getFlagName(option)}`);
+  return [...new Set(flags)].toSorted().join(', ');
+}
 
-/** Refuses flags for the broker of `run` if the tests can reach only their containers. */
-export function refuseFlagsOfUnreachableBroker(
-  givenFlagNames: readonly string[],
-  placeByLabel?: ReadonlyMap<string, string>,
-): void {
-  const isGiven = (name: string): boolean => givenFlagNames.includes(name);
-  if (!isGiven('testcontainers') || ['env', 'port', 'for-containers'].some(isGiven)) return;
+/** Whether the tests can reach only their containers, and not the broker of `run`. */
+export const hasOnlyContainers = (entries: readonly Entry[]): boolean =>
+  isGiven(entries, 'testcontainers') &&
+  !entries.some(({ option }) => hasTrait(option, 'reachesBroker'));
 
+export function refuseFlagsOfUnreachableBroker(entries: readonly Entry[]): void {
   // The control interface has a port of its own.
-  const name = FLAGS_NOT_FOR_CONTAINERS.find((flag) => flag !== 'control' && isGiven(flag));
-  if (name === undefined) return;
+  const entry = entries.find(
+    ({ option }) => option !== 'control' && hasTrait(option, 'notForContainers'),
+  );
+  if (entry === undefined || !hasOnlyContainers(entries)) return;
 
-  const place = placeByLabel?.get(`--${name}`);
+  const { kind, name } = entry.origin;
   throw new IneffectiveFlag(
-    name,
-    `on the containers of --testcontainers, which have their own variables; leave ${place ?? 'it'} out, or add --env or --port for a further broker`,
+    getFlagName(entry.option),
+    `on the containers of --testcontainers, which have their own variables; leave ${kind === 'flag' ? 'it' : name} out, or add --env or --port for a further broker`,
   );
 }
 
-export function findUnappliedFlagsWarning(givenFlagNames: readonly string[]): string | undefined {
-  const names = FLAGS_NOT_FOR_CONTAINERS.filter((name) => givenFlagNames.includes(name));
-  if (names.length === 0 || !givenFlagNames.includes('testcontainers')) return undefined;
-
-  const flagList = names.map((name) => `--${name}`).join(', ');
+export function findUnappliedFlagsWarning(entries: readonly Entry[]): string | undefined {
+  const flagList = formatFlagsWithTrait(entries, 'notForContainers');
+  if (flagList === '' || !isGiven(entries, 'testcontainers')) return undefined;
   return `${flagList} applied only to the broker of --env and --port, and to no container`;
 }
 
 /** Lists the usual reasons why no client has connected, each with its remedy. */
-function listUsualCauses(
-  addressVariables: readonly string[],
-  givenFlagNames: readonly string[],
-): string[] {
+function listUsualCauses(addressVariables: readonly string[], entries: readonly Entry[]): string[] {
   const cacheCause =
     'If a build tool took the results from its cache, use gradle cleanTest test --no-build-cache, or go test -count=1.';
-  if (givenFlagNames.includes('testcontainers')) return [cacheCause];
+  if (isGiven(entries, 'testcontainers')) return [cacheCause];
 
   return [
     'If the tests start Kafka with Testcontainers, add --testcontainers.',
     `If the tests do not read ${addressVariables.join(' or ')}, name their variable with --env.`,
-    givenFlagNames.includes('port')
+    isGiven(entries, 'port')
       ? 'If the tests start Kafka themselves with Docker Compose, turn that step off.'
       : 'If they use a fixed port, stop any other broker there, and name the port with --port.',
     cacheCause,
@@ -84,7 +67,7 @@ function listUsualCauses(
 export function findUnusedBrokerWarning(
   { runBrokers, fixtures }: RunDirectories,
   addressVariables: readonly string[],
-  givenFlagNames: readonly string[],
+  entries: readonly Entry[],
 ): string | undefined {
   const summaries = listSummaryFiles(runBrokers).map(
     (fileName) => readSummary(runBrokers, fileName).summary,
@@ -94,13 +77,11 @@ export function findUnusedBrokerWarning(
   if (!isKnownToBeUnused) return undefined;
 
   if (listSummaryFiles(fixtures).length === 0 && !fixtures.hasFile(OTHER_KAFKA_FILE)) {
-    const causes = listUsualCauses(addressVariables, givenFlagNames);
+    const causes = listUsualCauses(addressVariables, entries);
     return `no Kafka client used the broker, and no fixture started one. ${causes.join(' ')}`;
   }
 
-  const unusedFlags = RUN_BROKER_ONLY_FLAGS.filter((name) => givenFlagNames.includes(name));
-  if (unusedFlags.length === 0) return undefined;
-
-  const flagList = unusedFlags.map((name) => `--${name}`).join(', ');
+  const flagList = formatFlagsWithTrait(entries, 'notForFixtures');
+  if (flagList === '') return undefined;
   return `${flagList} had no effect, because the tests used only fixtures; set the fixtures' own options`;
 }

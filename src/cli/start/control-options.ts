@@ -1,24 +1,11 @@
-/**
- * Parses the flags for the broker's HTTP control interface and its schema registry. Several
- * commands share them.
- */
+/** Configures the broker's HTTP control interface and its schema registry, for several commands. */
 import type { Environment } from '../../basics/environment.ts';
+import type { OptionValues } from '../../library/description/description.ts';
 import type { ControlConfig, RegistryConfig } from '../../library/laboratory/control-config.ts';
-import {
-  isRegistryAddress,
-  REGISTRY_ADDRESS_DESCRIPTION,
-} from '../../library/laboratory/registry-config.ts';
+import { parseRegistryUrl } from '../../library/laboratory/registry-config.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import type { PublishedAddress } from '../../world/node/node-addresses.ts';
-import {
-  parsePort,
-  repeatableFlag,
-  valueFlag,
-  booleanFlag,
-  type FlagValues,
-} from '../framework/flags.ts';
-import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
+import { valueFlag } from '../framework/flags.ts';
 
 export const REGISTRY_CA_FLAG = valueFlag(
   'FILE',
@@ -28,95 +15,33 @@ export const REGISTRY_CA_FLAG = valueFlag(
   },
 );
 
-export const CONTROL_FLAGS = {
-  control: valueFlag(
-    'PORT',
-    'port of [the control interface](console.md#the-control-interface); 0 selects a free port',
-    {
-      parse: parsePort,
-      defaultDescription: '9080, or the next free port',
-    },
-  ),
-  'no-control': booleanFlag('disables the control interface'),
-  'control-host': repeatableFlag(
-    'NAME',
-    'another host name for the control interface and the schema registry',
-    {
-      defaultDescription: '`localhost` and the hosts in `advertised.listeners`',
-      findMistake: refuseAddressAsHostName,
-    },
-  ),
-  'schema-registry': valueFlag(
-    'PORT',
-    "port of the broker's own registry (0: a free one), or the URL of one for the console",
-    {
-      defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
-    },
-  ),
-  'schema-registry-ca': REGISTRY_CA_FLAG,
-  schema: repeatableFlag(
-    'SUBJECT=FILE',
-    'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)',
-    { findMistake: refuseReplacedSchema },
-  ),
-};
-
-type ControlFlagValues = FlagValues<typeof CONTROL_FLAGS>;
-
-interface ContainerOptions {
-  /**
-   * Whether the control interface and the registry listen on all addresses, so that their ports can
-   * be published.
-   */
-  readonly isExposed?: boolean;
-  readonly isInContainer?: boolean;
-  readonly publishedAddress?: PublishedAddress | undefined;
-}
-
-/**
- * This environment variable sets the access token of the control interface, for programs that
- * cannot read it from the ready line.
- */
-const CONTROL_TOKEN_VARIABLE = 'BLUMFELD_CONTROL_TOKEN';
-const REGISTRY_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY';
-const REGISTRY_CA_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY_CA';
 /** The port that clients of Confluent's registry expect. */
 export const DEFAULT_REGISTRY_PORT = 8081;
 
 /** Further host names that requests may have in their Host header. */
-const listHostNames = (
-  flagValues: readonly string[] | undefined,
-  publishedAddress: PublishedAddress | undefined,
-): string[] => [
-  ...(flagValues ?? []).flatMap((names) => names.split(',')),
-  ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
-];
+export const listHostNames = ({ controlHosts }: OptionValues): string[] =>
+  controlHosts.flatMap((names) => names.split(','));
 
-/** Returns undefined if the control interface is disabled. */
-export function parseControlConfig(
-  flags: Partial<ControlFlagValues>,
-  environment: Environment,
-  { isExposed = false, publishedAddress }: ContainerOptions = {},
-): ControlConfig | undefined {
-  if (flags['no-control'] === true) return undefined;
-
-  const token = environment[CONTROL_TOKEN_VARIABLE] || undefined;
+export function requireValidToken(token: string | undefined): string | undefined {
   if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token)) {
     throw new SettingsError(
-      `${CONTROL_TOKEN_VARIABLE} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`,
+      'BLUMFELD_CONTROL_TOKEN takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start',
     );
   }
+  return token;
+}
+
+/** Returns undefined if the control interface is disabled. */
+export function toControlConfig(values: OptionValues): ControlConfig | undefined {
+  const { control, controlToken, schemaRegistry, schemaRegistryCa } = values;
+  if (values.noControl || control === false) return undefined;
 
   return {
-    port: flags.control,
-    host: isExposed ? '' : undefined,
-    names: listHostNames(flags['control-host'], publishedAddress),
-    token,
-    ...parseExternalRegistryConfig(
-      flags['schema-registry'],
-      flags['schema-registry-ca'],
-      environment,
-    ),
+    port: control?.port,
+    names: listHostNames(values),
+    token: requireValidToken(controlToken),
+    schemaRegistry: typeof schemaRegistry === 'string' ? schemaRegistry : undefined,
+    schemaRegistryCa,
   };
 }
 
@@ -124,76 +49,18 @@ export function parseControlConfig(
  * Reads the URL and CA of a schema registry other than the broker's own, from the flags or else
  * from the environment.
  */
-export const parseExternalRegistryConfig = (
+export function parseExternalRegistryConfig(
   address: string | undefined,
   ca: string | undefined,
   environment: Environment,
-  addressName?: string,
-): RegistryConfig => ({
-  schemaRegistry: parseExternalRegistryUrl(address, environment, addressName),
-  schemaRegistryCa: ca ?? (environment[REGISTRY_CA_VARIABLE] || undefined),
-});
-
-/**
- * Returns the value of `--schema-registry`, or else of its environment variable, with the name to
- * use in errors.
- */
-const readRegistrySetting = (
-  flagValue: string | undefined,
-  environment: Environment,
-  flagName = '--schema-registry',
-): readonly [name: string, value: string] =>
-  flagValue === undefined
-    ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? '']
-    : [flagName, flagValue];
-
-/**
- * Returns the registry setting if it is a URL; undefined if it is empty or a port. Errors do not
- * show the value, because it may contain a password.
- */
-function parseExternalRegistryUrl(
-  flagValue: string | undefined,
-  environment: Environment,
-  flagName: string | undefined,
-): string | undefined {
-  const [name, address] = readRegistrySetting(flagValue, environment, flagName);
-  if (address === '' || /^\d+$/.test(address)) return undefined;
-  if (isRegistryAddress(address)) return address;
-  throw new SettingsError(
-    `${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`,
-  );
-}
-
-/**
- * Returns the settings of the broker's own registry, if it is to run one: if `--schema-registry` is
- * a port, with `--schema`, or by default in a container.
- */
-export function parseBuiltInRegistryConfig(
-  {
-    'schema-registry': flagValue,
-    schema: schemaFlagValues,
-    'control-host': hostFlagValues,
-  }: Pick<ControlFlagValues, 'schema-registry' | 'schema'> & Partial<ControlFlagValues>,
-  environment: Environment,
-  { isInContainer = false, isExposed = false, publishedAddress }: ContainerOptions = {},
-): { readonly schemaRegistry?: OwnRegistryConfig } {
-  const [name, port] = readRegistrySetting(flagValue, environment);
-  const schemas = parseSchemaFlags(schemaFlagValues);
-  const names = listHostNames(hostFlagValues, publishedAddress);
-  const baseConfig = {
-    ...(isExposed && { host: '' }),
-    ...(names.length > 0 && { names }),
-    schemas,
-    ...readRegistryLogin(environment),
+  addressName = '--schema-registry',
+): RegistryConfig {
+  const name = address === undefined ? 'BLUMFELD_SCHEMA_REGISTRY' : addressName;
+  const text = address ?? environment[name] ?? '';
+  return {
+    schemaRegistry: /^\d+$/.test(text) ? undefined : parseRegistryUrl(text, name),
+    schemaRegistryCa: ca ?? (environment['BLUMFELD_SCHEMA_REGISTRY_CA'] || undefined),
   };
-
-  if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };
-  if (schemas !== undefined) {
-    return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
-  }
-  return isInContainer && port === ''
-    ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } }
-    : {};
 }
 
 /**
@@ -215,45 +82,6 @@ export function readRegistryLogin(
       : name.endsWith('_METHOD'),
   );
   return { ignoredVariables, demandsLogin };
-}
-
-/**
- * Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if
- * there are none.
- */
-export function parseSchemaFlags(
-  texts: readonly string[],
-): Readonly<Record<string, string>> | undefined {
-  if (texts.length === 0) return undefined;
-
-  return Object.fromEntries(
-    texts.map((text) => {
-      const [, subject, file] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-      if (subject === undefined || file === undefined) {
-        throw new SettingsError(
-          `--schema ${text} is not valid; write SUBJECT=FILE, as in --schema orders-value=./order.avsc`,
-        );
-      }
-      return [subject, file];
-    }),
-  );
-}
-
-function refuseAddressAsHostName(text: string): undefined {
-  if (!text.split(',').some((name) => /:\/\/|^[^:]+:\d+$/.test(name))) return;
-  throw new IneffectiveFlag(
-    'control-host',
-    'with an address, which matches no request; write only the name, without a scheme or port',
-  );
-}
-
-function refuseReplacedSchema(text: string, laterTexts: readonly string[]): undefined {
-  const [subject] = text.split('=');
-  if (!laterTexts.some((later) => later !== text && later.startsWith(`${subject}=`))) return;
-  throw new IneffectiveFlag(
-    'schema',
-    `before another file for ${subject}; give one, and add versions with blumfeld schema register`,
-  );
 }
 
 /**

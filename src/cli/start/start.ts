@@ -14,7 +14,7 @@ import { isClusterNode } from '../../broker/roles.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { returnFreedMemory } from '../../world/node/node-system-calls.ts';
 import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
-import { formatControlUrl, DEFAULT_REGISTRY_PORT, readRegistryLogin } from './control-options.ts';
+import { formatControlUrl, readRegistryLogin } from './control-options.ts';
 import { READY_EVENT } from '../client-commands.ts';
 import { defineCommand } from '../framework/command.ts';
 import {
@@ -23,11 +23,15 @@ import {
   writeNodeControlFile,
 } from '../cluster/node-control.ts';
 import { isHiddenInContainer } from './container.ts';
-import { describeStart, recordStart, refuseLostProtections } from './last-start.ts';
+import {
+  describeStart,
+  recordStart,
+  refuseLostProtections,
+} from '../../library/description/last-start.ts';
 import { findOpenAccess } from './open-access.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onStdinEnd, onShutdownSignals } from '../framework/signals.ts';
-import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
+import { OPTIONAL_REGISTRY, START_FLAGS, type StartOptions, toStartOptions } from './options.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { checkReadyFile, removeReadyFile, writeReadyFile } from '../framework/ready-file.ts';
 import { warn } from '../framework/warn.ts';
@@ -36,12 +40,12 @@ import { listDataDirs } from '../background/data-dirs.ts';
 import { refuseForeignEntries } from '../../broker/storage/foreign-entries.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
 import { waitForAbandonedPort } from '../background/abandoned-port.ts';
-import { DETACH_FLAGS } from '../background/detach-flag.ts';
 import { getFirstPort, summarizeStartOptions } from '../background/option-summary.ts';
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
-import { MAX_BROKERS } from '../../library/cluster/cluster-settings.ts';
-import { createIntegerParser, valueFlag } from '../framework/flags.ts';
-import { addProjectForStart, compareTopics } from '../project/for-start.ts';
+import { type Description, findOrigin } from '../../library/description/description.ts';
+import type { Flags } from '../framework/flags.ts';
+import { compareTopics } from '../project/topic-comparison.ts';
+import { describeCommand } from './described-command.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 
 /**
@@ -56,15 +60,6 @@ const START_GRACE_MS = 1000;
  */
 const isMakeRun = (): boolean => process.env['BLUMFELD_MAKE_RUN'] === 'true';
 
-const FLAGS = {
-  ...DETACH_FLAGS,
-  ...START_FLAGS,
-  brokers: valueFlag('N', 'with more than 1, runs [a cluster](#blumfeld-cluster) instead', {
-    parse: createIntegerParser(1, MAX_BROKERS),
-    defaultDescription: '1',
-  }),
-};
-
 export const START_COMMAND = defineCommand({
   usage: '[server.properties] [options]',
   description: 'runs a broker until `blumfeld stop`, SIGTERM, SIGINT or SIGHUP',
@@ -72,26 +67,29 @@ export const START_COMMAND = defineCommand({
     'Settings come from environment variables (KAFKA_LOG_RETENTION_MS, KAFKA_CFG_..., KAFKA_CREATE_TOPICS), then ' +
     'blumfeld.json or the properties file, then the options; later ones override earlier ones.',
   commonFlags: ['detach', 'host', 'port', 'data-dir', 'temporary', 'topic', 'override', 'like'],
-  flags: FLAGS,
-  async run(typedArgs) {
-    const args = await addProjectForStart(FLAGS, typedArgs);
-    if ((args.values.brokers ?? 1) > 1) {
-      return (await import('../cluster/cluster.ts')).runClusterForStart(args);
+  flags: START_FLAGS,
+  async run(args) {
+    const { description, parsedOptions } = await parseOptionsAndRemoveStaleReadyFile(args);
+    if (parsedOptions === undefined) {
+      return (await import('../cluster/cluster.ts')).runClusterForStart(
+        description,
+        args.positionals,
+      );
     }
 
-    const parsedOptions = await parseOptionsAndRemoveStaleReadyFile(args);
-    const summarizeOptions = () => summarizeStartOptions(parsedOptions, args);
-    checkFilesOfUser(parsedOptions, args.values['data-dir']);
-    if (parsedOptions.isInContainer) shareNewDirectoriesWithGroup();
+    const { values } = description;
+    checkFilesOfUser(parsedOptions);
+    if (values.inContainer) shareNewDirectoriesWithGroup();
     await waitForAbandonedPort(getFirstPort(parsedOptions));
 
     let logFile: string | undefined;
-    if (args.values.detach) {
-      const { detachBroker } = await import('../background/detach.ts');
-      const outcome = await detachBroker(parsedOptions.sources, {
-        ...summarizeOptions(),
-        givenFlags: args.givenFlags,
-        project: args.project,
+    if (values.detach) {
+      const { detach } = await import('../background/detach.ts');
+      const outcome = await detach({
+        kind: 'broker',
+        dataDirs: listDataDirs(parsedOptions.sources),
+        description,
+        ...summarizeStartOptions(parsedOptions),
       });
       if (typeof outcome === 'number') return outcome;
       logFile = outcome;
@@ -102,31 +100,24 @@ export const START_COMMAND = defineCommand({
         ? process.env[BROKER_COUNT_ENV_VARIABLE]
         : '0';
     const options = await (brokerCountText === undefined
-      ? withLoadedClusterProfile(parsedOptions, {
-          port: DEFAULT_REGISTRY_PORT,
-          isOptional: true,
-          ...readRegistryLogin(process.env),
-        })
+      ? withLoadedClusterProfile(
+          parsedOptions,
+          values.schemaRegistry === false
+            ? undefined
+            : { ...OPTIONAL_REGISTRY, ...readRegistryLogin(process.env) },
+        )
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
-    if (options.settingsOutputFile !== undefined) {
+    if (values.writeSettings !== undefined) {
       const { writeSettings } = await import('../write-settings/write-settings.ts');
-      const flags = [...(args.project?.flags ?? []), ...args.givenFlags];
-      const warnings = await writeSettings(options.settingsOutputFile, options, flags);
+      const warnings = await writeSettings(values.writeSettings, options);
       for (const warning of warnings) warn(warning);
       return 0;
     }
 
     // The process of a cluster keeps one record for all its nodes.
     const [dataDir] = brokerCountText === undefined ? listDataDirs(options.sources) : [];
-    const { imitation } = options;
-    const startRecord = describeStart({
-      givenFlags: args.givenFlags,
-      project: args.project,
-      sources: [imitation?.getSettingsNotOverridden(options.sources) ?? [], options.sources].flat(),
-      profileSettings: imitation?.getSettingsNotOverridden([]),
-      files: [args.positionals[0], imitation?.file],
-    });
+    const startRecord = describeStart(options, args.positionals[0]);
     if (dataDir !== undefined) refuseLostProtections(dataDir, startRecord);
 
     const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
@@ -145,7 +136,7 @@ export const START_COMMAND = defineCommand({
       requestStop(0);
     };
     onShutdownSignals(stop);
-    if (options.stopAtEof) onStdinEnd(stop);
+    if (values.stopAtEof) onStdinEnd(stop);
     await watchStateFile(recorder, logFile !== undefined, stop);
 
     const sources = await replaceUnresolvableHosts(
@@ -171,28 +162,28 @@ export const START_COMMAND = defineCommand({
     graceTimer?.cancel();
 
     try {
-      if (dataDir !== undefined) await recordStart(dataDir, startRecord);
+      if (dataDir !== undefined) await recordStart(dataDir, startRecord, warn);
 
       // If `graceTimer` is set, the broker was told to stop or has failed during startup, so
       // clients must not be told to connect.
       if (graceTimer === undefined) {
         const ready = {
-          ...(await reportReady(broker, options, args.project?.file)),
-          ...summarizeOptions(),
+          ...(await reportReady(broker, options)),
+          ...summarizeStartOptions(parsedOptions),
         };
         // A port note is a file that tells a later start which process has the port. A node of a
         // cluster writes none, because the cluster's process writes those for all nodes.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
         recorder.recordReady(ready, hasFixedPorts);
         if (logFile === undefined) {
-          await compareTopics(args.project, broker.dataDirs[0] ?? '', ready);
+          await compareTopics(description, broker.dataDirs[0] ?? '', ready);
         }
         returnFreedMemory();
       }
       return await Promise.race([fatalExit, stopRequested]);
     } finally {
       recorder.recordStopping();
-      removeReadyFile(options.readyFile);
+      removeReadyFile(values.readyFile);
       // A node of a cluster still hands its partitions over, since the other nodes keep their data.
       if (recorder.isDataDiscarded && !isClusterNode(broker.settings)) process.exit(0);
       await broker.stop();
@@ -202,17 +193,22 @@ export const START_COMMAND = defineCommand({
 
 /**
  * Removes a stale ready file even if the options are invalid. Otherwise, a script that waits for
- * the file would take the failure for a start.
+ * the file would take the failure for a start. For a cluster, `parsedOptions` is undefined.
  */
 async function parseOptionsAndRemoveStaleReadyFile(
-  args: ParsedArguments<typeof START_FLAGS>,
-): Promise<StartOptions> {
-  const { 'ready-file': readyFile, 'data-dir': dataDir = 'data' } = args.values;
+  args: ParsedArguments<Flags>,
+): Promise<{ description: Description; parsedOptions: StartOptions | undefined }> {
   let options: StartOptions | undefined;
   try {
-    options = parseStartOptions(args, process.env);
-    return options;
+    const description = await describeCommand('start', args);
+    const isCluster = (description.values.brokers ?? 1) > 1;
+    options = isCluster ? undefined : toStartOptions(description, args.positionals, process.env);
+    return { description, parsedOptions: options };
   } finally {
+    const findText = (name: string) =>
+      args.givenFlags.findLast((flag) => flag.name === name)?.value;
+    const readyFile = findText('ready-file');
+    const dataDir = findText('data-dir') ?? 'data';
     const files = new NodeFiles();
     if (readyFile !== undefined && tryOrUndefined(() => files.stat(readyFile)) !== undefined) {
       const { removeStaleReadyFile } = await import('../background/stale-ready-file.ts');
@@ -223,12 +219,14 @@ async function parseOptionsAndRemoveStaleReadyFile(
 }
 
 /** Throws before anything is written, if the command would write among or over the user's files. */
-function checkFilesOfUser(options: StartOptions, dataDirFlag: string | undefined): void {
-  if (options.readyFile !== undefined) checkReadyFile(options.readyFile);
+function checkFilesOfUser({ description, sources }: StartOptions): void {
+  const { readyFile, inContainer, writeSettings, tls } = description.values;
+  if (readyFile !== undefined) checkReadyFile(readyFile);
 
-  const dataDirSource = options.sources.find(({ origin }) => origin === '--data-dir');
-  const isDefaultDir = dataDirFlag === undefined && !options.isInContainer;
-  const writesThere = options.settingsOutputFile === undefined || options.tls !== undefined;
+  const dataDirSource = sources.find(({ origin }) => origin === '--data-dir');
+  const isVolume = inContainer && description.project === undefined;
+  const isDefaultDir = findOrigin(description, 'dataDir')?.kind !== 'flag' && !isVolume;
+  const writesThere = writeSettings === undefined || tls !== undefined;
   const path = dataDirSource?.values.get('log.dirs');
   if (path !== undefined && isDefaultDir && writesThere) {
     refuseForeignEntries(new NodeFiles(), path);
@@ -249,9 +247,9 @@ function createDeferred<T>(): {
 async function reportReady(
   broker: Broker,
   options: StartOptions,
-  projectFile: string | undefined,
 ): Promise<Omit<ReadyState, 'options'>> {
-  const { readyFile, isInContainer, clock, clusterNodePropertiesFile } = options;
+  const { description, clock, clusterNodePropertiesFile } = options;
+  const { readyFile, inContainer: isInContainer } = description.values;
   const { controlUrl: url, controlToken: token } = broker;
   if (clusterNodePropertiesFile !== undefined && token !== undefined) {
     const files = new NodeFiles();
@@ -268,7 +266,7 @@ async function reportReady(
   const containerRecipe = options.forContainers
     ? (await import('./container-recipe.ts')).formatContainerRecipe(broker)
     : '';
-  const info = { ...collectReadyInfo(broker, options), projectFile };
+  const info = { ...collectReadyInfo(broker, options), projectFile: description.project?.file };
   process.stdout.write(formatReadyMessage(info, process.stdout.isTTY) + containerRecipe);
   if (isInContainer) {
     process.stdout.write(

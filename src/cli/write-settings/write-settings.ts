@@ -20,9 +20,10 @@ import {
   tryReadText,
 } from '../../broker/storage/generated-file.ts';
 import { replaceOutputFile } from '../framework/output-file.ts';
-import type { GivenFlags } from '../framework/shown-flags.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import { getFlagName, hasTrait, isOn } from '../../library/description/description.ts';
 import type { StartOptions } from '../start/options.ts';
-import { describeProtections, PROTECTIONS } from '../start/protections.ts';
+import { describeProtections, PROTECTIONS } from '../../library/description/protections.ts';
 import { listApacheKafkaDifferences } from './apache-kafka-differences.ts';
 import { completeForApacheKafka } from './apache-kafka-settings.ts';
 import {
@@ -31,20 +32,6 @@ import {
 } from '../../broker/storage/foreign-entries.ts';
 import { warn } from '../framework/warn.ts';
 
-/** The flags whose whole effect is in the file, or that only concern its writing. */
-const WRITTEN_FLAGS = [
-  'data-dir',
-  'for-apache-kafka',
-  'host',
-  'override',
-  'port',
-  'property',
-  'tls',
-  'user',
-  'write-settings',
-];
-const DEFAULTS_FLAGS = ['like', 'kafka-defaults'];
-
 /**
  * Writes the file, and returns the warnings to print. Rejects with SettingsError if the settings
  * are invalid, or the file is the user's.
@@ -52,7 +39,6 @@ const DEFAULTS_FLAGS = ['like', 'kafka-defaults'];
 export async function writeSettings(
   file: string,
   options: StartOptions,
-  givenFlags: GivenFlags,
 ): Promise<readonly string[]> {
   const files = new NodeFiles();
   const isReplaced = (files.stat(file)?.size ?? 0) > 0;
@@ -62,7 +48,7 @@ export async function writeSettings(
     );
   }
 
-  const { values, warnings } = options.isForApacheKafka
+  const { values, warnings } = options.description.values.forApacheKafka
     ? await buildApacheKafkaFile(options, files)
     : { values: await buildBlumfeldFile(options, files), warnings: [] };
 
@@ -73,7 +59,7 @@ export async function writeSettings(
   return [
     ...new Set([
       ...listSourceWarnings(options),
-      ...describeMissingFlags(file, options, givenFlags),
+      ...describeMissingOptions(file, options),
       ...warnings,
     ]),
   ];
@@ -112,26 +98,34 @@ function listSourceWarnings({ sources, imitation }: StartOptions): readonly stri
 const mergeSources = (sources: readonly SettingsSource[]): Map<string, string> =>
   new Map(sources.flatMap((source) => [...source.values]));
 
-/** Names the flags whose effect the file lacks, also if a variable stands for them. */
-function describeMissingFlags(
-  file: string,
-  options: StartOptions,
-  givenFlags: GivenFlags,
-): readonly string[] {
-  const names = new Set(givenFlags.map(({ name }) => name));
-  if (options.like !== undefined || options.imitation !== undefined) names.add('like');
-  if (options.worstCase && !names.has('worst-case-scale')) names.add('worst-case');
+/** Names the options whose effect the file lacks. */
+function describeMissingOptions(file: string, options: StartOptions): readonly string[] {
+  const { entries, values, project } = options.description;
+  const missingEntries = entries
+    .filter(({ option }) => !hasTrait(option, 'written'))
+    .filter(({ option }) => !(values.forApacheKafka && hasTrait(option, 'writtenForApacheKafka')))
+    // A variable may also turn its option off.
+    .filter((entry) => (entry.origin.kind === 'variable' ? entry.option in options : isOn(entry)));
 
-  const writtenFlags = [...WRITTEN_FLAGS, ...(options.isForApacheKafka ? DEFAULTS_FLAGS : [])];
-  const flags = [...names]
-    .filter((name) => !writtenFlags.includes(name))
-    .map((name) => `--${name}`);
-  if (flags.length === 0) return [];
-
-  const advice = options.isForApacheKafka
-    ? 'Apache Kafka has no such flags'
-    : 'repeat each of these flags when you start from the file';
-  return [`${file} leaves out ${flags.join(', ')}; ${advice}`];
+  const formatWarning = (names: readonly string[], advice: string): string[] =>
+    names.length === 0
+      ? []
+      : [
+          `${file} leaves out ${[...new Set(names)].join(', ')}; ${values.forApacheKafka ? 'Apache Kafka has no such flags' : `${advice} when you start from the file`}`,
+        ];
+  const { ofFile = [], others = [] } = Object.groupBy(missingEntries, ({ origin }) =>
+    origin.kind === 'file' ? 'ofFile' : 'others',
+  );
+  return [
+    ...formatWarning(
+      others.map(({ option }) => `--${getFlagName(option)}`),
+      'repeat each of these flags',
+    ),
+    ...formatWarning(
+      ofFile.map(({ origin }) => origin.name),
+      `add ${formatShellCommand('--project', project?.file ?? '')}`,
+    ),
+  ];
 }
 
 async function buildBlumfeldFile(

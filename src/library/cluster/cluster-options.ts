@@ -1,23 +1,9 @@
 /**
  * Options of `Cluster.start`. They are validated in the same way as the options of `Broker.start`.
  */
-import {
-  type BrokerOptions,
-  type BrokerSources,
-  validateOptions,
-  positiveIntegerValidator,
-  isPlainObject,
-  type OptionValidator,
-  BROKER_OPTION_VALIDATORS,
-  describeOptionValue,
-  parseBrokerOptions,
-} from '../options.ts';
-import {
-  rejectPerNodeSettings,
-  MAX_BROKERS,
-  MAX_CONTROLLERS,
-  type NodeCounts,
-} from './cluster-settings.ts';
+import { isVirtualClockOption } from '../laboratory/clock-option.ts';
+import { type BrokerOptions, type BrokerSources, parseBrokerOptions } from '../options.ts';
+import { rejectPerNodeSettings, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 export interface ClusterOptions
@@ -37,45 +23,15 @@ export interface ClusterSources extends NodeCounts {
   readonly sharedSources: BrokerSources;
 }
 
-const createCountValidator = (max: number): OptionValidator => ({
-  description: `a whole number from 1 to ${max}`,
-  isValid: (value) => positiveIntegerValidator.isValid(value) && Number(value) <= max,
-});
-
-const {
-  port: _port,
-  world: _world,
-  onFatal: _fatal,
-  onTransactionStep: _step,
-  ...SHARED_OPTION_VALIDATORS
-} = BROKER_OPTION_VALIDATORS;
-
-const CLUSTER_OPTION_VALIDATORS: Readonly<Record<keyof ClusterOptions, OptionValidator>> = {
-  brokers: createCountValidator(MAX_BROKERS),
-  controllers: createCountValidator(MAX_CONTROLLERS),
-  ...SHARED_OPTION_VALIDATORS,
-  clock: {
-    description: "'virtual' or { virtual: new Date('2030-01-01') }",
-    isValid: (value) =>
-      value === 'virtual' ||
-      (isPlainObject(value) && 'virtual' in value && BROKER_OPTION_VALIDATORS.clock.isValid(value)),
-  },
-};
-
 export function parseClusterOptions(options: ClusterOptions): ClusterSources {
-  if (!isPlainObject(options)) {
+  const sharedSources = parseBrokerOptions(options, 'Cluster.start');
+  const { brokers, controllers, settings, clock } = sharedSources.description.values;
+  if (clock !== undefined && !isVirtualClockOption(clock)) {
     throw new SettingsError(
-      `Cluster.start takes an object such as { brokers: 3 }, not ${describeOptionValue(options)}`,
+      "clock of Cluster.start takes 'virtual' or { virtual: new Date('2030-01-01') }, not an object",
     );
   }
+  rejectPerNodeSettings(new Map(settings).keys(), 'settings');
 
-  const validOptions = validateOptions(
-    'Cluster.start',
-    options,
-    CLUSTER_OPTION_VALIDATORS,
-  ) as ClusterOptions;
-  const { brokers = 3, controllers = 1, ...brokerOptions } = validOptions;
-  rejectPerNodeSettings(Object.keys(brokerOptions.settings ?? {}), 'settings');
-
-  return { brokers, controllers, sharedSources: parseBrokerOptions(brokerOptions) };
+  return { brokers: Number(brokers), controllers: Number(controllers), sharedSources };
 }

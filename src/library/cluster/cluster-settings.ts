@@ -3,7 +3,7 @@
  * the loss of one broker.
  */
 import { SettingsError } from '../../config/settings-error.ts';
-import type { BrokerOptions } from '../options.ts';
+import type { BrokerOptions } from '../broker-options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 
 /**

@@ -21,7 +21,8 @@ import { NodeRandom } from '../../world/node/node-random.ts';
 import { openControlServer } from '../laboratory/control.ts';
 import type { ControlServer } from '../laboratory/control-config.ts';
 import type { Logger } from '../../server/logger.ts';
-import { type BrokerSources, BROKER_OPTION_VALIDATORS } from '../options.ts';
+import { listOptions } from '../description/description.ts';
+import type { BrokerSources } from '../options.ts';
 import { createInProcessHttpCaller } from '../registry/in-process-http.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../../broker/settings/settings.ts';
@@ -218,8 +219,9 @@ function checkOptions(options: BrokerSources, addresses: readonly Address[]): vo
     ...options,
     users: Object.keys(options.users ?? {}).length > 0,
   };
-  for (const [name, { needsBlumfeld }] of Object.entries(BROKER_OPTION_VALIDATORS)) {
-    if (needsBlumfeld === true && optionValues[name]) throw new NeedsBlumfeld(`the option ${name}`);
+  for (const [name, { validator }] of listOptions('Broker.start')) {
+    if (validator?.needsBlumfeld && optionValues[name])
+      throw new NeedsBlumfeld(`the option ${name}`);
   }
 
   if (options.control?.schemaRegistry !== undefined) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
-import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
+import { parseStartWords } from '../../support/described-start.ts';
 import { createCertificate } from '../../../src/security/auto/certificates.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
@@ -52,10 +52,10 @@ describe('A schema registry with TLS', () => {
   });
 
   it('can be configured by flags and by environment variables', () => {
-    const named = { 'schema-registry': schemaRegistry, 'schema-registry-ca': schemaRegistryCa };
+    const named = ['--schema-registry', schemaRegistry, '--schema-registry-ca', schemaRegistryCa];
     const variables = { BLUMFELD_SCHEMA_REGISTRY: schemaRegistry, BLUMFELD_SCHEMA_REGISTRY_CA: schemaRegistryCa };
-    expect(parseControlConfig(named, {})).to.include({ schemaRegistry, schemaRegistryCa });
-    expect(parseControlConfig({}, variables)).to.include({ schemaRegistry, schemaRegistryCa });
+    expect(parseStartWords(named).control).to.include({ schemaRegistry, schemaRegistryCa });
+    expect(parseStartWords([], variables).control).to.include({ schemaRegistry, schemaRegistryCa });
   });
 
   const WRONG: readonly (readonly [string, () => object, string])[] = [

@@ -1,12 +1,14 @@
 import { expect } from 'chai';
-import { resolveWorstCaseOption } from '../../../src/library/laboratory/worst-case-option.ts';
+import { parseBrokerOptions } from '../../../src/library/options.ts';
 import { formatDelayExclusion, parseDelaySelection } from '../../../src/lab/worst-case/selection.ts';
 import { parseArguments } from '../../../src/cli/framework/arguments.ts';
-import { NODE_FLAGS, parseNodeOptions } from '../../../src/cli/start/options.ts';
+import { describeArguments } from '../../../src/cli/start/described-command.ts';
+import { START_COMMAND } from '../../../src/cli/start/start.ts';
+import { resolveWorstCase } from '../../../src/library/description/broker-sources.ts';
 
 function scaleOf(variable: string | undefined, ...args: string[]): number | string | undefined {
-  const { values } = parseArguments('start', { usage: '', description: '', flags: NODE_FLAGS }, args);
-  return parseNodeOptions(values, { BLUMFELD_WORST_CASE: variable }).worstCase;
+  const { values } = describeArguments('start', parseArguments('start', START_COMMAND, args), { BLUMFELD_WORST_CASE: variable });
+  return resolveWorstCase(values);
 }
 
 describe('BLUMFELD_WORST_CASE', () => {
@@ -30,7 +32,7 @@ describe('BLUMFELD_WORST_CASE', () => {
     expect(scaleOf(' "+Commit, -high_watermark 2x,"\r')).to.equal('2,-high-watermark,+commit');
     expect(['+leader', 'leader,-leader', '0,leader'].map((text) => scaleOf(text))).to.deep.equal([1, undefined, undefined]);
     expect(() => scaleOf('-coordinator')).to.throw('no delay is named "coordinator". Did you mean coordinators?');
-    expect(() => resolveWorstCaseOption('slow', {})).to.throw(/^worstCase slow is not valid.*topics, configs/);
+    expect(() => parseBrokerOptions({ worstCase: 'slow' })).to.throw(/^worstCase slow is not valid.*topics, configs/);
   });
 
   it('has the syntax of the value of --worst-case', () => {
@@ -53,6 +55,13 @@ describe('BLUMFELD_WORST_CASE', () => {
     expect(scaleOf('0', '--worst-case')).to.equal(1);
     expect(scaleOf('maybe', '--worst-case', '--worst-case-scale', '3')).to.equal(3);
     expect(scaleOf('1', '--worst-case-scale', '0')).to.equal(undefined);
-    expect(resolveWorstCaseOption(false, { BLUMFELD_WORST_CASE: '1' })).to.deep.equal({});
+
+    const { BLUMFELD_WORST_CASE: formerText = '' } = process.env;
+    process.env['BLUMFELD_WORST_CASE'] = '1';
+    try {
+      expect([{}, { worstCase: false }].map((options) => parseBrokerOptions(options).worstCase)).to.deep.equal([1, undefined]);
+    } finally {
+      process.env['BLUMFELD_WORST_CASE'] = formerText;
+    }
   });
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { BROKER_OPTION_VALIDATORS } from '../../../src/library/options.ts';
+import { listOptions } from '../../../src/library/description/description.ts';
 import * as jestRunner from '../../../src/library/runners/jest.ts';
 import * as mochaRunner from '../../../src/library/runners/mocha.ts';
 
@@ -41,7 +41,7 @@ describe('a declared fixture', function () {
   });
 
   it('takes no option of a broker or cluster for a misspelled one', () => {
-    const names = [...Object.keys(BROKER_OPTION_VALIDATORS), 'brokers', 'controllers'];
+    const names = [...listOptions('Broker.start').map(([name]) => name), 'brokers', 'controllers'];
     expect(runProgram(`useCluster({ ${names.map((name) => `${name}: 1`).join()} })`).stderr).to.equal('');
   });
 

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { createInProcessHttpCaller } from '../../../src/library/registry/in-process-http.ts';
-import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
+import { parseStartWords } from '../../support/described-start.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpClient } from '../../../src/world/http.ts';
 import { createHttpClient } from '../../../src/world/node/node-http-caller.ts';
@@ -145,7 +145,7 @@ describe('the client for a schema registry', () => {
   });
 
   it('takes its address from the environment, and rejects invalid addresses', () => {
-    const placed = (address: string) => parseControlConfig({}, { BLUMFELD_SCHEMA_REGISTRY: address })?.schemaRegistry;
+    const placed = (address: string) => parseStartWords([], { BLUMFELD_SCHEMA_REGISTRY: address }).control?.schemaRegistry;
     expect(placed('https://alice:secret@registry.example/base')).to.equal('https://alice:secret@registry.example/base');
     expect(placed('')).to.equal(undefined);
     expect(() => placed('ftp://alice:secret@registry'))

@@ -7,13 +7,11 @@ import { readTextFile } from '../../basics/file-text.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
-import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { LAST_START_FILE } from '../../broker/storage/directory-entries.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
-import { formatShownFlags, type GivenFlags } from '../framework/shown-flags.ts';
-import type { AppliedProject } from '../project/applied-project.ts';
-import { warn } from '../framework/warn.ts';
+import type { DescribedSources } from '../options.ts';
+import { formatShownFlag, hasTrait, findOrigin, getFlagName } from './description.ts';
 import { describeProtections, type Protection, PROTECTIONS } from './protections.ts';
 
 /** A flag or setting on which a protection depends. */
@@ -39,53 +37,34 @@ export interface StartRecord {
   readonly inputs: readonly ProtectionInput[];
 }
 
-export interface StartDescription {
-  readonly givenFlags: GivenFlags;
-  readonly project?: AppliedProject | undefined;
-  readonly sources: readonly SettingsSource[];
-  /** All settings of the profile. `sources` has only those that nothing overrides. */
-  readonly profileSettings?: SettingsSource | undefined;
-  /** The properties file and, as the last item, the profile, named as in the origins of their sources. */
-  readonly files: readonly (string | undefined)[];
-}
-
-/** These flags select the directory, concern only the process, or create what stays in the data. */
-const UNRECORDED_FLAGS = [
-  'data-dir',
-  'detach',
-  'log-level',
-  'project',
-  'ready-file',
-  'schema',
-  'stop-at-eof',
-  'topic',
-];
+type Warn = (message: string) => void;
 
 const getRecordPath = (dataDir: string): string => `${dataDir}/${LAST_START_FILE}`;
 
-export function describeStart({
-  givenFlags,
-  project,
-  sources,
-  profileSettings,
-  files,
-}: StartDescription): StartRecord {
-  const isInProject = (name: string): boolean =>
-    project?.flags.some((flag) => flag.name === name) === true;
-  const hasFlag = (name: string): boolean =>
-    isInProject(name) || givenFlags.some((flag) => flag.name === name);
+export function describeStart(
+  {
+    description,
+    sources: ownSources,
+    imitation,
+  }: Pick<DescribedSources, 'description' | 'sources' | 'imitation'>,
+  propertiesFile?: string,
+): StartRecord {
+  const { values, entries, project } = description;
+  const sources = [imitation?.getSettingsNotOverridden(ownSources) ?? [], ownSources].flat();
+  const profileSettings = imitation?.getSettingsNotOverridden([]);
 
   // A profile that the project's file names comes and goes with an edit of that file.
-  const namedFiles = isInProject('like') ? files.slice(0, -1) : files;
+  const files = [propertiesFile, imitation?.file];
+  const namedFiles = findOrigin(description, 'like')?.kind === 'file' ? [propertiesFile] : files;
   const findFile = (origin: string): string | undefined => {
     if (namedFiles.includes(origin)) return resolve(origin);
     return origin === project?.file || files.includes(origin) ? project?.file : undefined;
   };
 
   const setUp = {
-    values: new Map(sources.flatMap(({ values }) => [...values])),
-    hasUsers: hasFlag('user'),
-    hasAutoTls: hasFlag('tls'),
+    values: new Map(sources.flatMap((source) => [...source.values])),
+    hasUsers: values.users.length > 0,
+    hasAutoTls: values.tls !== undefined,
   };
 
   // An overridden setting is recorded, too. Otherwise it would look new, and so intended, once the
@@ -94,8 +73,8 @@ export function describeStart({
     .flat()
     // `--host` only changes the addresses in the listeners of another source.
     .filter(({ origin }) => origin !== '--host')
-    .flatMap(({ origin, values, written }) =>
-      [...values]
+    .flatMap(({ origin, values: settings, written }) =>
+      [...settings]
         .filter(([name]) => PROTECTIONS.some(({ inputPattern }) => inputPattern.test(name)))
         .map(([name, value]) =>
           findFile(origin) === undefined
@@ -103,14 +82,19 @@ export function describeStart({
             : { name, value, file: findFile(origin) },
         ),
     );
-  const flagInputs = ['user', 'tls'].filter(hasFlag).map((name) => ({
-    name: `--${name}`,
-    value: '',
-    file: isInProject(name) ? project?.file : undefined,
-  }));
+  const kindByOption = new Map(entries.map(({ option, origin }) => [option, origin.kind]));
+  const flagInputs = [...kindByOption]
+    .filter(([option]) => hasTrait(option, 'protection'))
+    .map(([option, kind]) => ({
+      name: `--${getFlagName(option)}`,
+      value: '',
+      file: kind === 'file' ? project?.file : undefined,
+    }));
 
   return {
-    flags: formatShownFlags(givenFlags.filter(({ name }) => !UNRECORDED_FLAGS.includes(name))),
+    flags: entries
+      .filter(({ option, origin }) => origin.kind === 'flag' && !hasTrait(option, 'unrecorded'))
+      .map(formatShownFlag),
     files: namedFiles.filter((file) => file !== undefined).map((file) => resolve(file)),
     projectFile: project?.file,
     levels: Object.fromEntries(PROTECTIONS.map((one) => [one.key, one.measure(setUp)])),
@@ -186,11 +170,11 @@ function isLostByOmission(
  * Stores the record, and names the flags that have changed. Call it once the start has succeeded,
  * since only the holder of the directory's lock may write there.
  */
-export async function recordStart(dataDir: string, start: StartRecord): Promise<void> {
+export async function recordStart(dataDir: string, start: StartRecord, warn: Warn): Promise<void> {
   const last = readRecord(dataDir);
   const text = `${JSON.stringify(start)}\n`;
   if (last !== undefined && `${JSON.stringify(last)}\n` === text) return;
-  if (last !== undefined) reportChangedFlags(last.flags, start.flags);
+  if (last !== undefined) reportChangedFlags(last.flags, start.flags, warn);
 
   const files = new NodeFiles();
   const path = getRecordPath(dataDir);
@@ -204,7 +188,11 @@ export async function recordStart(dataDir: string, start: StartRecord): Promise<
   }
 }
 
-function reportChangedFlags(lastFlags: readonly string[], flags: readonly string[]): void {
+function reportChangedFlags(
+  lastFlags: readonly string[],
+  flags: readonly string[],
+  warn: Warn,
+): void {
   const changes = Object.entries({
     with: flags.filter((flag) => !lastFlags.includes(flag)),
     without: lastFlags.filter((flag) => !flags.includes(flag)),
