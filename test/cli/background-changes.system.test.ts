@@ -11,6 +11,7 @@ import { readState } from '../../src/cli/background/occupant.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { isProcessRunning } from '../../src/world/node/node-claimant.ts';
 import { MAIN, runCommand } from '../support/child-broker.ts';
+import { client, CompressionTypes } from '../support/kafkajs.ts';
 import { CHECKOUT } from '../support/locations.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
 import { needs, needsLinux } from '../support/skips.ts';
@@ -87,6 +88,22 @@ describe('a broker in the background, after a change', function () {
       expect((await run('stop --delete')).stdout).to.match(/^Stopped .*\nDeleted the data in \S+\n$/);
       expect(read('witness')).to.equal('');
     });
+
+  it('of the folder in which it has started still has its threads', async function () {
+    needs(this, 'the removal of a folder in use', process.platform !== 'win32');
+    fs.mkdirSync(at('branch'));
+    const args = ['start', '-d', '--port', '0', '--no-control', '--data-dir', '../data', '--topic', 'a'];
+    const { stdout } = await runCommand(args, { TMPDIR: at('') }, at('branch')).ended;
+    fs.rmdirSync(at('branch'));
+
+    // A thread validates a batch that is this large.
+    const producer = client(/ready on (\S+?:\d+)/.exec(stdout)?.[1] ?? '').producer({ retry: { retries: 0 } });
+    const messages = Array.from({ length: 200 }, () => ({ value: 'x'.repeat(100_000) }));
+    await producer.connect();
+    const sending = producer.send({ topic: 'a', compression: CompressionTypes.GZIP, messages });
+    const [result] = await sending.finally(() => producer.disconnect());
+    expect(result?.baseOffset).to.equal('0');
+  });
 
   it('to a full disk is deleted', async function () {
     const canMount =

@@ -7,6 +7,7 @@ import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import type { Environment } from '../../basics/environment.ts';
 import { asError } from '../../basics/thrown.ts';
+import { leaveDeletedWorkingDirectory } from './node-working-directory.ts';
 
 const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 
@@ -50,6 +51,8 @@ export class BlockingThread<Request, Reply, Event> {
     const replyCounter = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
     this.#channel = { replyPort: port1, replyCounter };
     this.#listeners = listeners;
+
+    leaveDeletedWorkingDirectory();
 
     // Clears NODE_OPTIONS, because a module that it preloads may be the one that starts this
     // thread, and would run again there. Yarn's Plug'n'Play needs its preloaded module, so the

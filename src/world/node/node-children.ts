@@ -6,6 +6,7 @@
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Environment } from '../../basics/environment.ts';
+import { leaveDeletedWorkingDirectory } from './node-working-directory.ts';
 
 /**
  * On Windows, each child of a detached process would otherwise open a console window. The option is
@@ -27,17 +28,19 @@ export interface ChildHandle {
   kill(): void;
 }
 
-export const forkChild = (
+export function forkChild(
   args: readonly string[],
   environment: Environment,
   stdin: 'ignore' | 'pipe' = 'ignore',
-): ChildProcess =>
-  fork(process.argv[1] ?? '', [...args], {
+): ChildProcess {
+  leaveDeletedWorkingDirectory();
+  return fork(process.argv[1] ?? '', [...args], {
     env: environment,
     detached: process.platform !== 'win32',
     stdio: [stdin, 'pipe', 'pipe', 'ipc'],
     ...HIDDEN_WINDOW,
   });
+}
 
 /**
  * Runs this program in a child process with `args`. The child is ready when it prints its first

@@ -1,5 +1,6 @@
 /** Threads through node:worker_threads: each runs one file of this program. */
 import type { Port, Threads } from '../threads.ts';
+import { leaveDeletedWorkingDirectory } from './node-working-directory.ts';
 
 /**
  * The module is loaded when the first thread starts, because loading it would delay the startup.
@@ -10,6 +11,7 @@ const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 export const createNodeThreads = (getWorkerUrl: () => URL): Threads => ({
   start: () => {
     const { Worker } = loadWorkerThreads();
+    leaveDeletedWorkingDirectory();
     const worker = new Worker(getWorkerUrl());
     let isEnding = false;
 
