@@ -310,6 +310,19 @@ describe('a broker in the background', function () {
     await run('stop');
   });
 
+  it('keeps a cluster whose nodes are killed and started in turn, and ends it with its last node', async () => {
+    await run(`cluster -d --brokers 1 ${LOCAL}`);
+    const { pid, startedAt } = readState('cluster').owner;
+    for (const name of ['broker-1', 'controller']) {
+      await kill(`cluster/${name}`);
+      await run(`start --detach cluster/${name}.properties`);
+    }
+    expect((await run('status')).stdout).to.match(/^The cluster is ready/);
+
+    for (const name of ['broker-1', 'controller']) await kill(`cluster/${name}`);
+    await until('the end of the cluster', () => !isProcessRunning(pid, startedAt));
+  });
+
   for (const command of ['console', 'schema-registry']) {
     it(`removes the ready file of a killed ${command}, but not that of a running one`, async () => {
       await using broker = await Broker.start({ port: 0 });

@@ -143,7 +143,7 @@ async function runCluster(
       if (logFile === undefined) await compareTopics(description, options.dataDir, ready);
     }
 
-    const outcome = await Promise.race([processes.allProcessesExited, stopRequested]);
+    const outcome = await Promise.race([processes.waitUntilAllNodesEnd(), stopRequested]);
     return outcome === 'stopped' ? 0 : 1;
   } catch (error) {
     const { explainUsedPort } = await import('../background/used-port.ts');

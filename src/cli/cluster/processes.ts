@@ -26,6 +26,7 @@ import { IPV6_PORT_IN_USE_TEXT } from '../../library/default-host.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { formatLocalCommand } from '../background/local-command.ts';
+import { findFirstOccupant } from '../background/occupant.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { isMajorityRunning } from '../../lab/controllers.ts';
@@ -68,6 +69,7 @@ const FIRST_BROKER_ID = 1;
  */
 const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
+const LOCK_CHECK_INTERVAL_MS = 500;
 
 /**
  * Matches the environment variables that nodes do not inherit: the settings of a single broker,
@@ -105,11 +107,11 @@ export class ClusterProcesses {
   readonly security: ClusterSecurity | undefined;
   /** Resolves when the cluster is ready for clients. Rejects if a process ends before that. */
   readonly ready: Promise<void>;
-  /** Resolves when all processes have ended. */
-  readonly allProcessesExited: Promise<void>;
   readonly #options: ClusterCommandOptions;
   readonly #unlock: () => void;
   #isStopping = false;
+  /** Ends the pause of `waitUntilAllNodesEnd`. */
+  #recheckNodes = (): void => undefined;
 
   private constructor(
     options: ClusterCommandOptions,
@@ -123,9 +125,7 @@ export class ClusterProcesses {
     this.control = control;
     this.security = security;
 
-    this.allProcessesExited = Promise.all(nodes.map((node) => this.#watchNodeExit(node))).then(
-      () => undefined,
-    );
+    for (const node of nodes) void this.#watchNodeExit(node);
     this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
     // Avoids an unhandled rejection if a signal ends the process during startup.
     this.ready.catch(() => undefined);
@@ -144,8 +144,33 @@ export class ClusterProcesses {
     if (node.child !== child) return this.#watchNodeExit(node);
 
     node.hasExitedUnexpectedly = true;
+    this.#recheckNodes();
     if (!this.#isStopping && (await child.readyLine) !== undefined && !this.#isDirectoryGone()) {
       process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#options));
+    }
+  }
+
+  /**
+   * Resolves once no node runs at the same moment, or the cluster stops. A node that was restarted
+   * manually is no child of this process, so only the lock of its directory shows that it runs.
+   */
+  async waitUntilAllNodesEnd(): Promise<void> {
+    const hasChildren = (): boolean =>
+      this.nodes.some((node) => !node.hasExitedUnexpectedly || node.pendingRestart !== undefined);
+    const isAnyFolderInUse = async (): Promise<boolean> => {
+      const folders = this.nodes.map(
+        ({ id }) => `${this.#options.dataDir}/${getNodeFolderName(id)}`,
+      );
+      return (await findFirstOccupant(folders)) !== undefined;
+    };
+
+    while (hasChildren() || (await isAnyFolderInUse()) || hasChildren()) {
+      if (this.#isStopping) return;
+
+      const delayMs = hasChildren() ? Number.POSITIVE_INFINITY : LOCK_CHECK_INTERVAL_MS;
+      const pause = startDelay(new NodeClock(), delayMs);
+      this.#recheckNodes = pause.end;
+      await pause.promise;
     }
   }
 
@@ -387,6 +412,7 @@ export class ClusterProcesses {
 
   async stop(): Promise<void> {
     this.#isStopping = true;
+    this.#recheckNodes();
     for (const { endPause } of this.nodes) endPause?.();
     await this.control.close();
     await stopAll(this.nodes);
