@@ -54,6 +54,9 @@ export interface Files {
   lock(path: string): Promise<(() => void) | undefined>;
 }
 
+/** @internal What `replaceFile` adds to the name of a file until that is complete. */
+export const TEMPORARY_SUFFIX = '.tmp';
+
 export type OpenMode = 'read' | 'write' | 'create';
 
 export interface FileStat {

@@ -18,6 +18,7 @@ import {
   type OpenFile,
   type OpenMode,
   StorageFailure,
+  TEMPORARY_SUFFIX,
 } from '../files.ts';
 import { FILE_IN_USE_ERROR_CODES } from '../files-in-use.ts';
 import {
@@ -39,7 +40,7 @@ import {
   tryLockFile,
 } from './node-lock.ts';
 import { getSystemCalls } from './node-system-calls.ts';
-import { readWholeFile } from './node-whole-file.ts';
+import { readWholeFile, removeIncompleteFile, writeWholeFile } from './node-whole-file.ts';
 
 /**
  * The number of files that are replaced concurrently. Thousands of partitions replace small files
@@ -549,7 +550,7 @@ export class NodeFiles implements Files {
 
   writeFile(path: string, content: Buffer | string, readableBy?: 'owner'): void {
     runMutatingFsOperation('write', path, () =>
-      fs.writeFileSync(path, content, { mode: readableBy === 'owner' ? 0o600 : 0o666 }),
+      writeWholeFile(path, content, { mode: readableBy === 'owner' ? 0o600 : 0o666 }),
     );
   }
 
@@ -571,7 +572,7 @@ export class NodeFiles implements Files {
   }
 
   private async replaceNow(path: string, content: Buffer | string, mode: number): Promise<void> {
-    const temporaryPath = `${path}.tmp`;
+    const temporaryPath = path + TEMPORARY_SUFFIX;
     const descriptor = runMutatingFsOperation('open', temporaryPath, () =>
       fs.openSync(temporaryPath, 'w', mode),
     );
@@ -580,6 +581,9 @@ export class NodeFiles implements Files {
       await runFsOperationAsync<void>('sync', temporaryPath, (callback) =>
         fs.fdatasync(descriptor, (error) => callback(error, undefined)),
       );
+    } catch (error) {
+      removeIncompleteFile(temporaryPath);
+      throw error;
     } finally {
       fs.closeSync(descriptor);
     }

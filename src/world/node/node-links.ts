@@ -1,7 +1,8 @@
 /** What `Files` does not show: symbolic links, and folders that all users share. */
-import { lstatSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOrUndefined } from '../../basics/thrown.ts';
+import { writeWholeFile } from './node-whole-file.ts';
 
 const STICKY_BIT = 0o1000;
 
@@ -24,6 +25,6 @@ export function findLinkBelow(folder: string): string | undefined {
   return undefined;
 }
 
-/** Throws if anything has that path, also a link. */
+/** Throws if anything has that path, also a link. A failed write leaves no file. */
 export const createFileExclusively = (path: string, text: string): void =>
-  writeFileSync(path, text, { flag: 'wx' });
+  writeWholeFile(path, text, { flag: 'wx' });

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isFileManagerFile } from '../../basics/file-manager-files.ts';
+import { writeWholeFile } from './node-whole-file.ts';
 
 export class SharedDirectory {
   readonly path: string;
@@ -42,7 +43,7 @@ export class SharedDirectory {
    */
   replaceFile(name: string, text = ''): void {
     const path = join(this.path, name);
-    fs.writeFileSync(`${path}.tmp`, text);
+    writeWholeFile(`${path}.tmp`, text);
     fs.renameSync(`${path}.tmp`, path);
   }
 }

@@ -1,5 +1,5 @@
 /** The file system without syncs, for data that is not needed after this process ends. */
-import type { OpenFile, OpenMode } from '../files.ts';
+import { type OpenFile, type OpenMode, TEMPORARY_SUFFIX } from '../files.ts';
 import { NodeFiles } from './node-files.ts';
 
 const RESOLVED_PROMISE = Promise.resolve();
@@ -19,7 +19,7 @@ export class NodeUnsyncedFiles extends NodeFiles {
     content: Buffer | string,
     readableBy?: 'owner',
   ): Promise<void> {
-    const temporaryPath = `${path}.tmp`;
+    const temporaryPath = path + TEMPORARY_SUFFIX;
     this.writeFile(temporaryPath, content, readableBy);
     this.rename(temporaryPath, path);
   }

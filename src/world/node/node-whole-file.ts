@@ -1,6 +1,7 @@
-/** Reads a whole file, but never without end. */
+/** Reads a whole file, but never without end, and writes a whole file or none. */
 import * as fs from 'node:fs';
 import { GrowingBytes } from '../../basics/growing-bytes.ts';
+import { tryOrUndefined } from '../../basics/thrown.ts';
 import { StorageFailure } from '../files.ts';
 
 const MIB = 1024 * 1024;
@@ -67,4 +68,27 @@ export function readWholeFile(path: string): Buffer {
   } finally {
     fs.closeSync(descriptor);
   }
+}
+
+/**
+ * Throws the errors of node:fs. A file that a full disk leaves empty or cut short is removed, since
+ * a later command would take it for a complete one, or for the user's.
+ */
+export function writeWholeFile(
+  path: string,
+  content: Buffer | string,
+  options: { readonly flag?: 'wx'; readonly mode?: number } = {},
+): void {
+  try {
+    fs.writeFileSync(path, content, options);
+  } catch (error) {
+    // If `open` has failed, the file is as it was.
+    if ((error as NodeJS.ErrnoException).syscall === 'write') removeIncompleteFile(path);
+    throw error;
+  }
+}
+
+/** Leaves a link or a device, such as /dev/stdout. */
+export function removeIncompleteFile(path: string): void {
+  tryOrUndefined(() => fs.lstatSync(path).isFile() && fs.unlinkSync(path));
 }
