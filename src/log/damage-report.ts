@@ -1,5 +1,5 @@
-/** Tells the operator about stored batches that cannot be used, and those that a start cuts off. */
-import type { DamageListener, LogCut } from './log-contract.ts';
+/** Tells the operator about stored batches that cannot be used, are cut off, or are missing. */
+import type { DamageListener, LogCut, MissingRecords } from './log-contract.ts';
 import { findSegmentFileEnd } from './segments/batch-search.ts';
 import type { CorruptBatch } from './segments/corrupt-batch.ts';
 import type { Segment } from './segments/segment.ts';
@@ -70,3 +70,19 @@ export function describeLogCut({
       : `. They are kept in ${keptPath}; see docs/reference/acknowledgement.md#cuts`;
   return `the start has cut ${bytes} bytes from ${path}, ${offsets}: ${REASON_BY_CUT_CAUSE[cause]}${remedy}`;
 }
+
+const EFFECT_BY_MISSING_KIND: Readonly<Record<MissingRecords['kind'], string>> = {
+  gap: 'consumers skip them',
+  unsyncedEnd:
+    'they were not synced, so a power failure may have taken them, and they are given again',
+  replicatedEnd: 'this replica gets them again if another one leads the partition',
+  skippedEnd: 'the log continues after them, so that no offset is given twice',
+};
+
+export const describeMissingRecords = ({
+  directory,
+  startOffset,
+  endOffset,
+  kind,
+}: MissingRecords): string =>
+  `${directory} lacks the offsets ${startOffset} to ${endOffset - 1}: ${EFFECT_BY_MISSING_KIND[kind]}; see docs/reference/acknowledgement.md#missing-segments`;

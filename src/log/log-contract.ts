@@ -14,6 +14,7 @@ import type {
   PrevalidationResult,
   RecordError,
 } from './appending/validator-contract.ts';
+import type { DirectoryFileChecks } from './appending/file-check.ts';
 import type { TailCacheMemory } from './reading/tail-cache.ts';
 import type { VerificationGuard } from './producers/verification.ts';
 
@@ -34,6 +35,19 @@ export interface LogCut {
 }
 
 export type LogCutListener = (cut: LogCut) => void;
+
+/** Offsets that a log has had, and lacks at a start. */
+export interface MissingRecords {
+  readonly directory: string;
+  readonly startOffset: number;
+  /** One past the last missing offset. */
+  readonly endOffset: number;
+  /**
+   * A `gap` lies before the log's end. A power failure may take an `unsyncedEnd`. The other ends
+   * were synced: other brokers may have a `replicatedEnd`, and the log goes on after a `skippedEnd`.
+   */
+  readonly kind: 'gap' | 'unsyncedEnd' | 'replicatedEnd' | 'skippedEnd';
+}
 
 export interface LogOptions extends FileRemovalOptions {
   readonly clock: Clock;
@@ -74,6 +88,8 @@ export interface LogOptions extends FileRemovalOptions {
    * processes them.
    */
   readonly batchThread?: RecordBatchWorkerThread | undefined;
+  /** Without it, the log does not notice that another program changes its active segment. */
+  readonly fileChecks?: DirectoryFileChecks | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
   readonly onDamage?: DamageListener | undefined;

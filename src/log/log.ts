@@ -333,6 +333,11 @@ export class Log {
     return this.#state.writer.flush();
   }
 
+  /** Throws StorageFailure if another program has changed the file that this log has written. */
+  checkActiveFile(): void {
+    if (!this.isClosed) this.#activeState?.writer.checkActiveFile();
+  }
+
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
     return repeatWhileStale(this.#state, () =>

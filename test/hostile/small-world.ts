@@ -49,6 +49,7 @@ export class SmallWorld {
   readonly network = new FakeNetwork();
   /** The error lines in the broker's log. */
   readonly errors: string[] = [];
+  readonly warnings: string[] = [];
   readonly fatal: Error[] = [];
   readonly files: FakeFiles;
   readonly #random: SeededRandom;
@@ -82,7 +83,7 @@ export class SmallWorld {
         ...(settings['log.dirs'] === undefined ? { dataDir } : {}),
         settings,
         world: { clock, files, network, random: this.#random },
-        log: { error, warn: ignore, info: ignore, debug: ignore },
+        log: { error, warn: (sentence) => void this.warnings.push(sentence), info: ignore, debug: ignore },
         onFatal: (reason) => void this.fatal.push(reason),
         onTransactionStep,
       }),

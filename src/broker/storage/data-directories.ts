@@ -13,7 +13,7 @@ import {
   hasMetadataLog,
 } from '../../host/metadata/metadata-bootstrap.ts';
 import { LogDirectory } from '../../log/directories/log-directory.ts';
-import type { DamageListener, LogCutListener } from '../../log/log-contract.ts';
+import type { DamageListener, LogCutListener, MissingRecords } from '../../log/log-contract.ts';
 import type { LogDirectoryOptions } from '../../log/directories/log-directory-options.ts';
 import { type MetaProperties, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
@@ -71,6 +71,7 @@ export interface DirectoryEvents {
   onRemovalRefused(this: void, failure: StorageFailure): void;
   readonly onDamage: DamageListener;
   readonly onCut: LogCutListener;
+  onMissingRecords(this: void, missingRecords: MissingRecords): void;
 }
 
 /** The state of a directory before it is opened. */
@@ -387,7 +388,7 @@ function buildDirectoryOptions(
   settings: BrokerConfigs,
   path: string,
   identity: MetaProperties,
-  { onFailure, onStray, onForeignFolder, onRemovalRefused, onDamage, onCut }: DirectoryEvents,
+  { onFailure, onStray, ...otherEvents }: DirectoryEvents,
 ) {
   return {
     files,
@@ -413,10 +414,7 @@ function buildDirectoryOptions(
     producerIdExpirationCheckIntervalMs: settings.int('producer.id.expiration.check.interval.ms'),
     onFailure: (failure: StorageFailure) => onFailure(path, failure),
     onStrayPartition: onStray,
-    onForeignFolder,
-    onRemovalRefused,
-    onDamage,
-    onCut,
+    ...otherEvents,
   };
 }
 

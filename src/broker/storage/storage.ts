@@ -15,7 +15,7 @@ import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
 import { resolveTopicLogConfig } from '../../host/metadata/topic-log-config.ts';
 import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { describeLogCut } from '../../log/damage-report.ts';
+import { describeLogCut, describeMissingRecords } from '../../log/damage-report.ts';
 import { RecordBatchWorkerThread } from '../../log/appending/batch-thread.ts';
 import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
@@ -92,6 +92,10 @@ export async function openStorage(
         getLogManagerLogger(options)[cut.keptPath === undefined ? 'warn' : 'error'](
           describeLogCut(cut),
         ),
+      onMissingRecords: (missing) =>
+        getLogManagerLogger(options)[missing.kind === 'skippedEnd' ? 'error' : 'warn'](
+          describeMissingRecords(missing),
+        ),
     },
     options.isTemporaryPath,
   );
@@ -123,6 +127,8 @@ export async function openStorage(
     node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
   for (const directory of directories.logDirs) {
     directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
+    directory.isReplicated = (topic, partition) =>
+      controller.image.partition(topic, partition)?.replicas.length !== 1;
   }
 
   stopOptions.brokerEpoch = controller.brokerEpoch;

@@ -236,9 +236,9 @@ async function truncateAtGap(
 }
 
 /**
- * Makes sure that the log continues where the snapshot ends. If it does not, empties the log if
- * this node can safely fetch the records again. Otherwise throws if offsets are missing between the
- * two.
+ * Makes sure that the log continues where the snapshot ends. If it does not, empties the log if the
+ * snapshot covers it, or if this node can safely fetch the records again. Otherwise throws if
+ * offsets are missing between the two.
  */
 async function alignLogWithSnapshot(
   options: MetadataLoadOptions,
@@ -270,15 +270,16 @@ async function alignLogWithSnapshot(
 
   // The log and the snapshot disagree if a follower has stopped after it downloaded its leader's
   // snapshot, but before it removed its own records. Remove them now.
-  if (endsBeforeSnapshot || hasEpochMismatch) {
-    const canFetchAgain = hasOtherNodesConfigured(options) || hasBootstrapServers(options);
-    if (canFetchAgain) return log.truncateFullyAndStartAt(endOffset);
-  }
+  const canFetchAgain = hasOtherNodesConfigured(options) || hasBootstrapServers(options);
+  if (!endsBeforeSnapshot && !(hasEpochMismatch && canFetchAgain)) return;
 
-  if (!endsBeforeSnapshot) return;
-  throw new Error(
-    `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: open it in Apache Kafka once`,
-  );
+  if (!canFetchAgain) {
+    options.report?.(
+      'warn',
+      `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: the node starts from the snapshot, and has lost any later changes`,
+    );
+  }
+  await log.truncateFullyAndStartAt(endOffset);
 }
 
 /** Applies the records after the snapshot to `state`. Returns the number of bytes read. */

@@ -16,6 +16,7 @@ import { releaseBuffer } from '../../wire/recycled-memory.ts';
 import type { Clock } from '../../world/clock.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { LeaderEpochs } from '../leader-epochs.ts';
+import { ActiveFileCheck, type DirectoryFileChecks } from './file-check.ts';
 import { preallocateSpace } from './reserved-space.ts';
 import type { Segment } from '../segments/segment.ts';
 
@@ -30,6 +31,7 @@ export interface LogWriterOptions {
   getDirectory(): string;
   readonly leaderEpochs: LeaderEpochs;
   readonly segments: { readonly active: Segment };
+  readonly fileChecks?: DirectoryFileChecks | undefined;
   /** Called after `writtenOffset` has changed. */
   readonly onWritten: () => void;
   readonly onFailure: (failure: StorageFailure) => void;
@@ -67,6 +69,7 @@ function mergeAdjacentBuffers(buffers: readonly Buffer[]): readonly Buffer[] {
 
 export class LogWriter {
   readonly #options: LogWriterOptions;
+  readonly #fileCheck: ActiveFileCheck | undefined;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
   #isWriteScheduled = false;
@@ -100,11 +103,13 @@ export class LogWriter {
 
   constructor(options: LogWriterOptions) {
     this.#options = options;
+    this.#fileCheck = options.fileChecks && new ActiveFileCheck(options.fileChecks);
     this.lastSyncMs = options.clock.now();
   }
 
   reset(endOffset: number, recoveryPoint: number): void {
     this.#generation++;
+    this.#fileCheck?.reset();
     this.queuedEndOffset = endOffset;
     this.fileEndOffset = endOffset;
     this.writtenOffset = endOffset;
@@ -180,6 +185,9 @@ export class LogWriter {
 
     const segment = this.#options.segments.active;
     const position = this.writtenSize;
+    const nowMs = this.#options.clock.monotonic();
+    this.#fileCheck?.checkBeforeWrite(segment, position, nowMs);
+
     const file = segment.handles.getFile(segment.path);
     preallocateSpace(file, position, this.#queuedBytes);
     file.write(mergeAdjacentBuffers(this.#queue), position);
@@ -188,12 +196,19 @@ export class LogWriter {
     this.#queue = [];
     this.#queuedBytes = 0;
     this.fileEndOffset = this.queuedEndOffset;
-    this.#lastWriteMs = this.#options.clock.monotonic();
+    this.#lastWriteMs = nowMs;
+  }
+
+  /** Throws StorageFailure if another program has changed the file that this log has written. */
+  checkActiveFile(): void {
+    if (this.#failure !== undefined) return;
+    this.#fileCheck?.check(this.#options.segments.active, this.writtenSize);
   }
 
   /** Writes the queued batches before a roll. Throws StorageFailure. */
   finishActiveSegment(): void {
     this.writeQueuedBatches();
+    this.checkActiveFile();
     if (!this.#isSyncDue() && !this.#hasUnsyncedTruncation) return;
 
     // Sync before the roll, or a power failure could lose these batches and keep later ones in the

@@ -4,7 +4,7 @@ import type { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import type { FileRemovalOptions } from '../files/deleted-files.ts';
 import type { RecordBatchWorkerThread } from '../appending/batch-thread.ts';
-import type { DamageListener, LogCutListener } from '../log-contract.ts';
+import type { DamageListener, LogCutListener, MissingRecords } from '../log-contract.ts';
 import type { MetaProperties } from './meta-properties.ts';
 import type { TailCacheMemory } from '../reading/tail-cache.ts';
 
@@ -63,6 +63,7 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   readonly onStrayPartition?: (folder: string, reason?: string) => void;
   readonly onDamage?: DamageListener;
   readonly onCut?: LogCutListener;
+  readonly onMissingRecords?: (missingRecords: MissingRecords) => void;
   /** Called once if the disk fails; all logs of the directory then refuse all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
 }

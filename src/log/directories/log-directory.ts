@@ -11,6 +11,7 @@ import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeFileUnlessInUse } from '../../world/files-in-use.ts';
+import type { DirectoryFileChecks } from '../appending/file-check.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { consumeCleanShutdownFile, writeCleanShutdownFile } from './clean-shutdown.ts';
 import { REMOVAL_RETRY_MS, tryRemoveDeletedPath } from '../files/deleted-files.ts';
@@ -70,6 +71,8 @@ export class LogDirectory {
    * `-delete`.
    */
   hasOtherBrokers = (): boolean => false;
+  /** Whether other brokers may have replicas of the partition. */
+  isReplicated = (_topic: string, _partition: number): boolean => true;
   readonly #options: LogDirectoryOptions;
   readonly #folders: LazyPartitionFolders;
   readonly #handles: FileHandleCache;
@@ -145,12 +148,22 @@ export class LogDirectory {
       handles: this.#handles,
       checkpoints: this.#checkpoints,
       tailCacheMemory,
+      // No operator restores a backup into a temporary directory.
+      fileChecks: this.isTemporary ? undefined : this.#createFileChecks(),
+      isReplicated: (topic, partition) => this.isReplicated(topic, partition),
       onActivated: (identity) => this.#logRegistry.markActive(identity),
       onFailure: (storageFailure) => this.#fail(storageFailure),
       onTruncated: (truncation) => this.#lowerCheckpoints(truncation),
       getDynamicSettings: () => this.#dynamicSettings,
     });
     this.#logRegistry = new DirectoryLogs(this.#logFactory.openLog, tailCacheMemory);
+  }
+
+  #createFileChecks(): DirectoryFileChecks {
+    return {
+      lastCheckMs: Number.NEGATIVE_INFINITY,
+      checkMetadataLog: () => this.get(CLUSTER_METADATA_TOPIC, 0)?.checkActiveFile(),
+    };
   }
 
   #listDormantLogsWithFolders(): Log[] {

@@ -15,6 +15,8 @@ import { Log } from '../log.ts';
 import { isForeignFolder, formatPartitionDirectoryName } from './partition-directory-name.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import type { TailCacheMemory } from '../reading/tail-cache.ts';
+import type { DirectoryFileChecks } from '../appending/file-check.ts';
+import { handleMissingRecords } from '../lifecycle/missing-records.ts';
 
 export interface OpenLogRequest {
   readonly topic: string;
@@ -50,6 +52,8 @@ export interface LogOpenerOptions {
   >;
   /** The memory budget for caching the newest batches of current (not future) logs. */
   readonly tailCacheMemory: TailCacheMemory;
+  readonly fileChecks?: DirectoryFileChecks | undefined;
+  readonly isReplicated?: (topic: string, partition: number) => boolean;
   readonly onActivated: (identity: LogIdentity) => void;
   readonly onFailure: (failure: StorageFailure) => void;
   readonly onTruncated: (truncation: LogTruncation) => Promise<void>;
@@ -79,7 +83,7 @@ const FOREIGN_FOLDER_REASON =
 export function createLogFactory(options: LogOpenerOptions): LogFactory {
   const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
   const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
-  const { isTemporary = false, onDamage, onCut } = options.directoryOptions;
+  const { isTemporary = false, onDamage, onCut, onMissingRecords } = options.directoryOptions;
 
   const buildOptions: DormantLogOwner['buildOptions'] = (identity, directory, config) => {
     const { topic, partition, topicId } = identity;
@@ -98,6 +102,7 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
       verifiesTransactions,
       tailCacheMemory: options.tailCacheMemory,
       batchThread,
+      fileChecks: options.fileChecks,
       onFailure,
       onTruncated,
       onRemovalRefused,
@@ -204,6 +209,18 @@ export function createLogFactory(options: LogOpenerOptions): LogFactory {
 
     if (!isNew) checkpoints.registerLoadedLog(log, partitionKey, isFutureLog);
     const highWatermark = checkpoints.highWatermarks.get(partitionKey) ?? log.logStartOffset;
+    if (fileNames !== undefined && !isFutureLog && onMissingRecords !== undefined) {
+      const facts = {
+        cleanShutdown,
+        fileNames,
+        recoveryPoint,
+        highWatermark,
+        cleanerOffset: checkpoints.getCleanedOffset(log) ?? 0,
+        isReplicated: () => options.isReplicated?.(topic, partition) ?? true,
+      };
+      await handleMissingRecords(log, facts, onMissingRecords);
+    }
+
     // Restore the stored high watermark, unless the log ends below it. Such a log has lost
     // committed records, and may have other records at their offsets, so it waits for the high
     // watermark of its leader.

@@ -50,6 +50,7 @@ function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void>
 async function flushAndClose(log: LogState): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles } = log;
   await writer.flush();
+  writer.checkActiveFile();
   markLogClosed(log);
 
   const { active: activeSegment } = segments;

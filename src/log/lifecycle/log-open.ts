@@ -153,6 +153,7 @@ function assembleLogState(
     getDirectory: () => log.directory,
     leaderEpochs,
     segments,
+    fileChecks: options.fileChecks,
     onWritten: () => {
       for (const listener of log.writeListeners) listener();
     },

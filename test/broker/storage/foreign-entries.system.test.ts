@@ -118,7 +118,8 @@ describe("A data directory in a project's folder", function () {
     const writingBroker = await start();
     rmSync(dataDir, { recursive: true });
     const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
-    await handlersOf(writingBroker)('createTopics', 7, { topics, timeoutMs: 1000, validateOnly: false });
+    // Within five milliseconds after the last write, the creation succeeds, and the new folder fails.
+    await handlersOf(writingBroker)('createTopics', 7, { topics, timeoutMs: 1000, validateOnly: false }).catch(String);
     const lastMessage = await writingBroker.stop().then(() => logged, String);
     expect(lastMessage).to.include(`${dataDir} is gone`);
     expect(existsSync(dataDir)).to.equal(false);
