@@ -149,6 +149,32 @@ describe("the user's files", function () {
     ]);
   });
 
+  it('may be a copy of a partition that a start has made a stray, also in a second directory', async () => {
+    const flags = '--data-dir ./data,./second';
+    await run(`start --topic orders ${flags}`);
+    const folder = ['data', 'second'].map((name) => at(`${name}/orders-0`)).find(fs.existsSync) ?? '';
+    for (const copy of ['data/orders-backup-1', 'second/orders-7']) fs.cpSync(folder, at(copy), { recursive: true });
+    await run(`start ${flags}`);
+    const listStrays = (): string[] => ['data', 'second'].flatMap(listFiles).filter((path) => path.includes('-stray'));
+    const strayFiles = listStrays();
+    expect(strayFiles).to.have.length(2 * fs.readdirSync(folder).length);
+
+    await run(`stop --delete ${flags}`);
+    expect(listStrays()).to.deep.equal(strayFiles);
+    await run(`start ${flags}`);
+  });
+
+  it('may be the target of a link, which stop --delete deletes only by its own name', async () => {
+    fs.mkdirSync(at('target'));
+    fs.symlinkSync(at('target'), at('data'), 'junction');
+    await run('start -d --topic orders');
+
+    expect((await run('stop --delete', 1)).stderr).to.include('is a link, so nothing was deleted');
+    await run('status');
+    await run('stop --delete --data-dir target');
+    expect(fs.existsSync(at('target/orders-0'))).to.equal(false);
+  });
+
   it('are not the partitions of a broker whose metadata log is lost', async () => {
     await run('start --topic orders');
     fs.truncateSync(at('data/__cluster_metadata-0/00000000000000000000.log'));
@@ -169,10 +195,11 @@ describe("the user's files", function () {
     expect(read('own/broker-1.clock')).to.equal('of the user\n');
   });
 
-  it('are not the batches that a start has cut, which stop --delete removes', async () => {
+  it('are not the batches that a start has cut, or the files of unfinished changes, which stop --delete removes', async () => {
     await run('start --topic orders');
     write('data/orders-0/cut-00000000000000000035-1.bin', 'records');
-    write('data/orders-0/00000000000000000000.log.copy.deleted', 'records');
+    for (const suffix of ['.copy.deleted', '.1.deleted']) write(`data/orders-0/00000000000000000000.log${suffix}`, 'records');
+    write('data/__cluster_metadata-0/00000000000000000009-0000000001-download.checkpoint.part', 'records');
 
     await run('stop --delete');
     expect(fs.existsSync(at('data'))).to.equal(false);

@@ -65,12 +65,15 @@ export class SimulatedNode {
   deletedInUseUntilMs = 0;
   /** The paths that the running process has promised to remove later. */
   refusedRemovals: string[] = [];
+  /** Copies of the disk after each death. The world deletes their data at the end. */
+  readonly disksAfterDeaths: FakeFiles[] = [];
   clock: SimulatedClock;
   files: FakeFiles;
   private process: ProcessNetwork;
   /** True from the end of a clean stop until the process exits. */
   private hasStopped = false;
   mayHaveLostFiles = false;
+  hasDiedInStart = false;
   private sickUntilMs = 0;
   private lastPromises: Promises | undefined;
   private readonly world: Environment;
@@ -235,8 +238,10 @@ export class SimulatedNode {
   die(kind: Death, downMs?: number): void {
     if (this.state === 'down') return;
     this.note(kind);
+    this.hasDiedInStart ||= this.state === 'starting';
     this.end(kind === 'power cut' && !this.world.isSingle);
     this.files = kind === 'kill' ? this.files.kill() : this.files.crash(this.random);
+    this.disksAfterDeaths.push(this.files.copy());
     this.mayHaveLostFiles ||= kind === 'power cut';
     if (this.lastEnd !== 'power cut') this.lastEnd = kind;
     this.hooks.onHarm(this, kind);

@@ -6,6 +6,7 @@ import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import type { Checker, Replica } from './checker.ts';
 import { ClusterModel } from './cluster-model.ts';
+import { checkDeletion } from './deleted-disk.ts';
 import { type ClientEndpoint, Environment, type Plan } from './environment.ts';
 import { idsOf, type Layout } from './layouts.ts';
 import { MetadataChecker } from './metadata-checker.ts';
@@ -135,6 +136,7 @@ export class SimulatedWorld extends Environment {
     setInternalSizes(plan.sizes ?? {});
     try {
       await stopEndlessStep(() => this.runSteps(scenario));
+      await this.checkDeletions();
       return this;
     } catch (error) {
       // After a livelock, this ends the loop of steps.
@@ -144,6 +146,14 @@ export class SimulatedWorld extends Environment {
     } finally {
       setInternalSizes({});
       process.off('unhandledRejection', uncaught);
+    }
+  }
+
+  private async checkDeletions(): Promise<void> {
+    for (const node of this.nodes) {
+      for (const [index, disk] of node.disksAfterDeaths.entries())
+        await checkDeletion(node, disk, `after its death number ${index + 1}`);
+      await checkDeletion(node, node.files.copy(), 'at the end');
     }
   }
 

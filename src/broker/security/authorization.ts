@@ -15,6 +15,7 @@ import type { Files } from '../../world/files.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { AuthorizerRestriction } from '../like/rights-authorizer.ts';
 import type { Loggers } from '../loggers.ts';
+import { ENFORCEMENT_MARKER_FILE } from '../storage/directory-entries.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 
 const LOGGER_NAME = 'kafka.authorizer.logger';
@@ -81,12 +82,6 @@ export function createAuthorizerFactory(
     },
   };
 }
-
-/**
- * The name of a marker file in the metadata's data directory. It records that an earlier start has
- * already enforced the ACLs.
- */
-const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 
 /**
  * Warns once, at the first start that enforces ACLs on existing data, because its clients may

@@ -19,7 +19,8 @@ import {
   parsePartitionDirectoryName,
   REMOTE_INDEX_CACHE_DIRECTORY,
 } from '../../log/directories/partition-directory-name.ts';
-import type { Files } from '../../world/files.ts';
+import { CA_FILE, CA_KEY_FILE, SERVER_FILE } from '../../security/auto/certificate-files.ts';
+import { type Files, TEMPORARY_SUFFIX } from '../../world/files.ts';
 import { isGeneratedText, markAsGenerated, tryReadText } from './generated-file.ts';
 
 /**
@@ -35,7 +36,13 @@ export interface DirectoryEntries {
   readonly foreign: readonly string[];
 }
 
+// The code that writes these files takes their names from here, so none goes unrecognized.
 export const LAST_START_FILE = 'blumfeld.last-start';
+export const STATE_FILE = 'blumfeld.state';
+export const DETACHED_LOG_FILE = 'blumfeld.log';
+export const LAUNCH_LOCK_FILE = `${DETACHED_LOG_FILE}.lock`;
+/** Records that an earlier start has already enforced the ACLs. */
+export const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 
 const BROKER_FILES = new Set([
   META_PROPERTIES_FILE,
@@ -47,16 +54,16 @@ const BROKER_FILES = new Set([
   CLEANER_CHECKPOINT_FILE,
   LEGACY_BOOTSTRAP_FILE,
   LAST_START_FILE,
-  // Files that only Blumfeld writes. Their names are repeated here, because importing them would
-  // load the code of security and of the command line.
-  '.acls-are-enforced',
-  'tls-ca.pem',
-  'tls-ca.key',
-  'tls-server.pem',
-  'blumfeld.state',
+  ENFORCEMENT_MARKER_FILE,
+  CA_FILE,
+  CA_KEY_FILE,
+  SERVER_FILE,
+  STATE_FILE,
 ]);
 
-const DETACHED_LOG_FILES = ['blumfeld.log', 'blumfeld.log.1', 'blumfeld.log.lock'];
+const TEMPORARY_BROKER_FILES = new Set([...BROKER_FILES].map((name) => name + TEMPORARY_SUFFIX));
+
+const DETACHED_LOG_FILES = [DETACHED_LOG_FILE, `${DETACHED_LOG_FILE}.1`, LAUNCH_LOCK_FILE];
 
 /**
  * The folders other than partitions that a broker creates. `.faults` is where the brokers of a
@@ -80,7 +87,7 @@ export const formatSelectiveGitignore = (): string =>
   markAsGenerated(
     [
       GITIGNORE_FILE,
-      ...[...BROKER_FILES].flatMap((name) => [name, `${name}.tmp`]),
+      ...[...BROKER_FILES].flatMap((name) => [name, name + TEMPORARY_SUFFIX]),
       ...DETACHED_LOG_FILES,
       ...[...BROKER_FOLDERS, 'controller', '*-[0-9]*'].map((name) => `${name}/`),
       ...['controller', 'controller-10[1-9]', 'broker-[1-9]', 'broker-[1-9][0-9]'].flatMap(
@@ -134,7 +141,7 @@ function isOwnFile(files: Files, path: string, name: string): boolean | undefine
     return text === GITIGNORE_TEXT || isGeneratedText(text);
   }
 
-  if (isBrokerFileName(name) || BROKER_FILES.has(name.replace(/\.tmp$/, ''))) return true;
+  if (isBrokerFileName(name) || TEMPORARY_BROKER_FILES.has(name)) return true;
   if (UNFINISHED_BOOTSTRAP_PATTERN.test(name)) return true;
 
   const node = findNodeOfFile(name);

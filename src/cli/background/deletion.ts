@@ -1,34 +1,23 @@
 /**
  * `blumfeld stop --delete`: removes a broker's files, and no others. It follows no symbolic link.
  */
-import { basename } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { isFileManagerFile } from '../../basics/file-manager-files.ts';
-import { tryOrUndefined } from '../../basics/thrown.ts';
 import {
   classifyDirectoryEntries,
   isBrokerFileName,
-  LAST_START_FILE,
-  NODE_FOLDER_PATTERN,
 } from '../../broker/storage/directory-entries.ts';
 import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
 import { LOCK_FILE } from '../../log/directories/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
-import { isCutFileName } from '../../log/segments/segment-names.ts';
-import { listCertificateFilesOfUser } from '../../security/auto/stored-certificates.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeDirectoryIfEmpty } from '../../world/node/node-detached.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
+import { isLink } from '../../world/node/node-links.ts';
 import { findOccupant, listNodeFolders } from './occupant.ts';
-import { getStatePath, StateRecorder } from './state-file.ts';
-
-/**
- * Only these files are deleted from a partition's folder. The user may have put a copy such as
- * `00000000000000000000.log.bak` there, and a folder such as `2024-01` only looks like a partition.
- */
-const PARTITION_FILE_PATTERN =
-  /^(?:\d{20}\.(?:log|index|timeindex|txnindex|snapshot)|\d{20}-\d{10}\.checkpoint(?:\d*\.part)?|leader-epoch-checkpoint|partition\.metadata|quorum-state)(?:\.(?:cleaned|swap|(?:copy\.)?deleted|tmp))*$/;
+import type { KnownTopics } from './own-partitions.ts';
+import { StateRecorder } from './state-file.ts';
 
 const FULL_DISK_CODES = ['ENOSPC', 'EDQUOT'];
 
@@ -50,6 +39,16 @@ export const mayBeOfApacheKafka = (path: string): boolean =>
     (name) => name === GITIGNORE_FILE || name.startsWith('blumfeld.'),
   );
 
+/** Throws if a directory is a symbolic link, whose target may be shared or lie in another project. */
+export function refuseLinkedDirectories(dataDirs: readonly string[]): void {
+  const link = dataDirs.find((path) => isLink(resolve(path)) && files.stat(path) !== undefined);
+  if (link === undefined) return;
+
+  throw new Error(
+    `${link} is a link, so nothing was deleted; to delete the data in its target, name that: --data-dir ${files.realPath(link)}`,
+  );
+}
+
 /**
  * Deletes the brokers' data in the directories, and returns the lines to print. Throws before
  * deleting anything if one of them is neither a broker's nor unused.
@@ -64,18 +63,29 @@ export async function deleteData(dataDirs: readonly string[]): Promise<string[]>
   }
   if (existingDirs.length === 0) return ['There is no data to delete'];
 
+  // Only one of a broker's directories has the metadata log, and the others need it, too.
+  const { readKnownTopics } = await import('./own-partitions.ts');
+  const knownTopics = readKnownTopics(files, existingDirs);
+
   const lines: string[] = [];
   for (const path of existingDirs) {
     // With this state, other commands wait for the deletion as for the end of a broker.
     const recorder = new StateRecorder(isFormatted(path) ? 'broker' : 'cluster', undefined);
     recorder.recordStopping();
-    await recorder.recordStartup(() => deleteDirectory(path), path);
+    await recorder.recordStartup(() => deleteDirectory(path, knownTopics), path);
 
     const keptEntries = files.stat(path) === undefined ? [] : files.list(path);
     const keptText = keptEntries.every(({ name }) => name === GITIGNORE_FILE)
       ? ''
       : `, and kept the files that are not a broker's`;
     lines.push(`Deleted the data in ${path}${keptText}`);
+
+    const keptFolder = keptEntries.find(
+      ({ name, directory }) => directory && parsePartitionDirectoryName(name)?.state !== 'stray',
+    );
+    if (keptFolder !== undefined) {
+      lines.push(`Move folders such as ${path}/${keptFolder.name} away before the next start`);
+    }
 
     const snapshotsPath = `${path}.snapshots`;
     if (files.stat(snapshotsPath) !== undefined) {
@@ -114,69 +124,27 @@ async function lockForDeletion(path: string): Promise<() => void> {
   return unlock;
 }
 
-async function deleteDirectory(path: string): Promise<void> {
+async function deleteDirectory(path: string, knownTopics: KnownTopics | undefined): Promise<void> {
+  const { deleteBrokerFiles } = await import('./broker-files.ts');
+  const { readKnownTopics } = await import('./own-partitions.ts');
+
   const unlock = await lockForDeletion(path);
   try {
-    const certificateFilesOfUser = listCertificateFilesOfUser(files, path);
-    const isOfUnknownTopic = await createUnknownTopicCheck(path);
-    const ownNames = classifyDirectoryEntries(files, path).own.filter(
-      (name) =>
-        !name.includes('/') && !certificateFilesOfUser.includes(name) && !isOfUnknownTopic(name),
-    );
-    for (const folder of listNodeFolders(path).filter((nodePath) =>
-      isNodeFolder(nodePath, ownNames),
-    )) {
-      await deleteDirectory(folder);
+    const ownNames = classifyDirectoryEntries(files, path).own;
+    for (const folder of listNodeFolders(path)) {
+      if (!isNodeFolder(folder, ownNames)) continue;
+      await deleteDirectory(folder, readKnownTopics(files, [folder]));
     }
 
-    // Git has to go on ignoring a key of the user.
-    const keepsKey = certificateFilesOfUser.some((name) => files.stat(`${path}/${name}`));
-
-    // Delete the entries in `lastNames` last. They mark the directory as a broker's, so an
-    // interrupted deletion can be repeated, and they protect the data that it has left.
-    const lastNames = [
-      METADATA_DIRECTORY,
-      LAST_START_FILE,
-      META_PROPERTIES_FILE,
-      GITIGNORE_FILE,
-      basename(getStatePath(path)),
-      LOCK_FILE,
-    ];
-    const names = ownNames
-      .filter((name) => name !== GITIGNORE_FILE || !keepsKey)
-      .filter((name) => !NODE_FOLDER_PATTERN.test(name) || isFormatted(path))
-      .toSorted((a, b) => lastNames.indexOf(a) - lastNames.indexOf(b));
-    for (const name of names) await deleteEntry(`${path}/${name}`);
+    await deleteBrokerFiles({ files, knownTopics, removeFolderIfEmpty }, path);
   } finally {
     unlock();
   }
 
-  removeDirectoryIfEmpty(path, isFileManagerFile);
+  removeFolderIfEmpty(path);
 }
 
-/**
- * A copy such as `orders-backup-1` has the files of a partition, so only the metadata log shows that
- * it is none. Without an intact log, each such folder counts as a partition.
- */
-async function createUnknownTopicCheck(path: string): Promise<(name: string) => boolean> {
-  const metadataPath = `${path}/${METADATA_DIRECTORY}`;
-  if (files.stat(metadataPath) === undefined) return () => false;
-
-  const { verifyMetadata } = await import('../verify/metadata.ts');
-  const { VerifyFindings } = await import('../verify/findings.ts');
-  const options = { isCleanShutdown: false, node: undefined };
-  const findings = new VerifyFindings(path);
-  const image = tryOrUndefined(() => verifyMetadata(files, metadataPath, options, findings));
-  // An intact log has at least the registration of this broker.
-  if (image === undefined || image.brokers.size === 0 || findings.errorCount > 0) {
-    return () => false;
-  }
-
-  return (name) => {
-    const folder = name === METADATA_DIRECTORY ? undefined : parsePartitionDirectoryName(name);
-    return folder?.state === 'live' && !image.topicsByName.has(folder.topic);
-  };
-}
+const removeFolderIfEmpty = (path: string): void => removeDirectoryIfEmpty(path, isFileManagerFile);
 
 /**
  * Whether a folder belongs to a node of a cluster. The name is not enough: in a single broker's
@@ -184,17 +152,3 @@ async function createUnknownTopicCheck(path: string): Promise<(name: string) => 
  */
 const isNodeFolder = (path: string, ownNames: readonly string[]): boolean =>
   isFormatted(path) || ownNames.includes(`${basename(path)}.control`);
-
-async function deleteEntry(path: string): Promise<void> {
-  const name = basename(path);
-  if (name === LOCK_FILE) return files.remove(path);
-  if (parsePartitionDirectoryName(name) === undefined && !NODE_FOLDER_PATTERN.test(name)) {
-    return files.removeLater(path);
-  }
-
-  for (const entry of files.list(path)) {
-    const isOwn = PARTITION_FILE_PATTERN.test(entry.name) || isCutFileName(entry.name);
-    if (isOwn && !entry.directory) files.remove(`${path}/${entry.name}`);
-  }
-  removeDirectoryIfEmpty(path, isFileManagerFile);
-}

@@ -6,7 +6,11 @@
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { sleep } from '../../basics/sleep.ts';
-import { NODE_FOLDER_PATTERN } from '../../broker/storage/directory-entries.ts';
+import {
+  DETACHED_LOG_FILE,
+  LAUNCH_LOCK_FILE,
+  NODE_FOLDER_PATTERN,
+} from '../../broker/storage/directory-entries.ts';
 import { LOCK_FILE } from '../../log/directories/log-directory.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { isProcessRunning } from '../../world/node/node-claimant.ts';
@@ -22,12 +26,12 @@ const POLL_INTERVAL_MS = 20;
  */
 const MAX_STATE_POLLS = 50;
 
-export const getLogPath = (dataDir: string): string => `${dataDir}/blumfeld.log`;
+export const getLogPath = (dataDir: string): string => `${dataDir}/${DETACHED_LOG_FILE}`;
 /**
  * `--detach` holds this lock until its broker is ready, so that two concurrent commands start only
  * one broker.
  */
-export const getLaunchLockPath = (dataDir: string): string => `${getLogPath(dataDir)}.lock`;
+export const getLaunchLockPath = (dataDir: string): string => `${dataDir}/${LAUNCH_LOCK_FILE}`;
 
 export interface Occupant {
   readonly dataDir: string;

@@ -5,7 +5,12 @@ import { NodeClock } from '../../world/node/node-clock.ts';
 import { defineCommand } from '../framework/command.ts';
 import { booleanFlag } from '../framework/flags.ts';
 import { warn } from '../framework/warn.ts';
-import { deleteData, hasBrokerData, mayBeOfApacheKafka } from './deletion.ts';
+import {
+  deleteData,
+  hasBrokerData,
+  mayBeOfApacheKafka,
+  refuseLinkedDirectories,
+} from './deletion.ts';
 import {
   describeOtherOccupant,
   findDisplacedState,
@@ -52,6 +57,8 @@ export const STOP_COMMAND = defineCommand({
         `nothing shows that Blumfeld wrote ${unnamedDir}, and not Apache Kafka, so nothing was deleted; to delete it, name it with --data-dir`,
       );
     }
+
+    if (args.values.delete) refuseLinkedDirectories(dataDirs);
 
     const stoppedStates = await stopOccupants(dataDirs, args.values.delete);
     const hasDataToDelete = args.values.delete && dataDirs.some(hasBrokerData);

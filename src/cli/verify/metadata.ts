@@ -27,6 +27,13 @@ import type { VerifyFindings } from './findings.ts';
 import { verifyPartition } from './partition.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
+interface VerifyMetadataOptions {
+  readonly isCleanShutdown: boolean;
+  readonly node: MetaProperties | undefined;
+  /** Called with each valid batch of the log, also if a snapshot covers it. */
+  readonly onBatch?: (batch: RecordBatch) => void;
+}
+
 /**
  * Verifies the log, and returns the metadata that it contains. If that cannot be loaded, reports
  * the reason as a finding and returns undefined.
@@ -34,10 +41,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 export function verifyMetadata(
   files: Files,
   directory: string,
-  {
-    isCleanShutdown,
-    node,
-  }: { readonly isCleanShutdown: boolean; readonly node: MetaProperties | undefined },
+  { isCleanShutdown, node, onBatch }: VerifyMetadataOptions,
   findings: VerifyFindings,
 ): MetadataImage | undefined {
   const state = new MetadataState();
@@ -45,6 +49,7 @@ export function verifyMetadata(
   let hasLoadFailed = snapshotEndOffset === undefined;
 
   const loadBatch = (batch: RecordBatch): void => {
+    onBatch?.(batch);
     if (hasLoadFailed || batch.lastOffset < (snapshotEndOffset ?? 0)) return;
     try {
       state.load(batch, snapshotEndOffset ?? 0);

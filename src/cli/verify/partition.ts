@@ -2,6 +2,7 @@
  * Verifies a partition directory: its segments in order, and whether leader epochs, producer
  * snapshots and transaction indexes match a replay of the log.
  */
+import { classifyPartitionFile } from '../../broker/storage/partition-files.ts';
 import { readCheckpoint } from '../../log/files/checkpoint-file.ts';
 import { LEADER_EPOCH_FILE } from '../../log/leader-epochs.ts';
 import {
@@ -12,7 +13,6 @@ import type { ProducerEntry } from '../../log/producers/producer-entry.ts';
 import { parseProducerSnapshot } from '../../log/producers/snapshot-format.ts';
 import { ProducerState } from '../../log/producers/producer-state.ts';
 import {
-  isCutFileName,
   parseOffsetFromFileName,
   formatOffsetAsFileNamePrefix,
   SNAPSHOT_SUFFIX,
@@ -28,13 +28,6 @@ import {
   verifySegment,
   verifyTransactionIndex,
 } from './segment.ts';
-
-const KNOWN_FILE_PATTERN =
-  /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
-
-/** Additional files that only the metadata log has. */
-const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$|^provisional-bootstrap$/;
-const TEMPORARY_FILE_PATTERN = /\.(deleted|cleaned|swap|tmp|part)$/;
 
 export interface VerifyPartitionOptions {
   readonly path: string;
@@ -105,17 +98,15 @@ function listKnownFiles(
 ): string[] {
   const names: string[] = [];
   for (const { name, directory } of files.list(path)) {
-    const isKnown =
-      !directory &&
-      (KNOWN_FILE_PATTERN.test(name) || (isMetadata && METADATA_FILE_PATTERN.test(name)));
-    if (isKnown) {
+    const kind = directory ? undefined : classifyPartitionFile(name, { isMetadata });
+    if (kind === 'current') {
       names.push(name);
-    } else if (!directory && isCutFileName(name)) {
+    } else if (kind === 'cut') {
       findings.addNote(
         `${path}/${name}`,
         'batches that a start has cut from the log: remove the file if you do not need them',
       );
-    } else if (!directory && TEMPORARY_FILE_PATTERN.test(name)) {
+    } else if (kind === 'temporary') {
       findings.addNote(
         `${path}/${name}`,
         'a temporary file of an interrupted change: the next start cleans it up',

@@ -30,6 +30,15 @@ const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 const PARTIAL_SNAPSHOT_SUFFIX = '.part';
 export const DELETED_SNAPSHOT_SUFFIX = '.deleted';
 
+/** Apache Kafka adds a random number to the name of a snapshot that it writes. */
+const TEMPORARY_NAME_PATTERN = /^\d{20}-\d{10}(?:-download|-\d+)?\.checkpoint\.(?:part|deleted)$/;
+
+/** Recognizes the names of snapshots, also while they are written, downloaded or deleted. */
+export function classifySnapshotFileName(name: string): 'current' | 'temporary' | undefined {
+  if (SNAPSHOT_NAME_PATTERN.test(name)) return 'current';
+  return TEMPORARY_NAME_PATTERN.test(name) ? 'temporary' : undefined;
+}
+
 /** Upper bound for the size of a snapshot's first batch, which holds the header and the voters. */
 const MAX_HEADER_BYTES = 64 * 1024;
 
@@ -241,7 +250,7 @@ export function removeStaleSnapshotFiles(
   logStartOffset: number,
 ): void {
   for (const { name } of files.list(directory)) {
-    if (/\.checkpoint\.(part|deleted)$/.test(name)) {
+    if (classifySnapshotFileName(name) === 'temporary') {
       removeFileUnlessInUse(files, `${directory}/${name}`);
     }
   }

@@ -15,7 +15,7 @@ interface QuorumStateFields {
   readonly currentVoters?: unknown;
 }
 
-const QUORUM_STATE_FILE = 'quorum-state';
+export const QUORUM_STATE_FILE = 'quorum-state';
 const MAX_EXCERPT_LENGTH = 100;
 
 /** Returns undefined if the file does not exist. Throws if its contents are invalid. */

@@ -21,6 +21,7 @@ import {
   type OpenFile,
   type OpenMode,
   StorageFailure,
+  TEMPORARY_SUFFIX,
 } from '../../world/files.ts';
 import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { LEADER_EPOCH_FILE } from '../leader-epochs.ts';
@@ -274,15 +275,15 @@ export class LazyPartitionFolders implements Files {
     deferredReplacements: readonly DeferredReplacement[],
   ): Promise<void> {
     for (const { path, content } of deferredReplacements) {
-      this.#files.writeFile(`${path}.tmp`, content);
+      this.#files.writeFile(path + TEMPORARY_SUFFIX, content);
     }
 
     // Sync before renaming, or a power failure could leave a torn file under its final name.
-    const temporaryPaths = deferredReplacements.map(({ path }) => `${path}.tmp`);
+    const temporaryPaths = deferredReplacements.map(({ path }) => path + TEMPORARY_SUFFIX);
     const pathsToSync = [`${folder}/${PARTITION_METADATA_FILE}`, ...temporaryPaths];
     await Promise.all(pathsToSync.map((path) => this.#syncFile(path)));
 
-    for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
+    for (const { path } of deferredReplacements) this.#files.rename(path + TEMPORARY_SUFFIX, path);
     await Promise.all([
       this.#files.syncDirectory(folder),
       this.#files.syncDirectory(this.#logDirectoryPath),

@@ -4,6 +4,7 @@
  */
 import { dirname } from 'node:path';
 import type { Files } from '../../world/files.ts';
+import { GITIGNORE_FILE, syncGitignore } from './ignored-directory.ts';
 import { parsePartitionDirectoryName } from './partition-directory-name.ts';
 
 export const META_PROPERTIES_FILE = 'meta.properties';
@@ -144,10 +145,12 @@ export async function ensureMetaProperties(
   const storedProperties = readMetaProperties(files, directory);
   if (storedProperties === undefined) {
     // Partitions without this file may belong to another node or cluster. Formatting the directory
-    // would silently take them over.
-    const partition = files
-      .list(directory)
-      .find((entry) => entry.directory && parsePartitionDirectoryName(entry.name) !== undefined);
+    // would silently take them over. No broker opens a stray, which `stop --delete` may leave.
+    const entries = files.list(directory);
+    const partition = entries.find(
+      ({ name, directory: isFolder }) =>
+        isFolder && (parsePartitionDirectoryName(name)?.state ?? 'stray') !== 'stray',
+    );
     if (partition !== undefined) {
       throw new Error(
         `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or ${REFORMAT_HINT}`,
@@ -162,6 +165,7 @@ export async function ensureMetaProperties(
       // The directory itself may be new. Its name has to be synced before a record in it is
       // acknowledged.
       files.syncDirectory(dirname(directory)),
+      entries.some(({ name }) => name === GITIGNORE_FILE) && syncGitignore(files, directory),
     ]);
     return identity;
   }

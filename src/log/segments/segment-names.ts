@@ -20,6 +20,20 @@ export const CLEANED_SUFFIX = '.cleaned';
  */
 export const SWAP_SUFFIX = '.swap';
 
+/** The suffix of a deleted file. A number is added while earlier deleted files have that name. */
+export const formatDeletedSuffix = (number: number): string =>
+  number === 0 ? DELETED_SUFFIX : `.${number}${DELETED_SUFFIX}`;
+
+const SEGMENT_FILE_PATTERN =
+  /^\d{20}\.(?:log|index|timeindex|txnindex|snapshot)((?:\.cleaned|\.swap|(?:\.copy|\.\d+)?\.deleted)*)$/;
+
+/** Recognizes the names of segments, indexes and producer snapshots, with each suffix above. */
+export function classifySegmentFileName(name: string): 'current' | 'temporary' | undefined {
+  const suffix = SEGMENT_FILE_PATTERN.exec(name)?.[1];
+  if (suffix === undefined) return undefined;
+  return suffix === '' ? 'current' : 'temporary';
+}
+
 /** `offset` padded to twenty digits. */
 export const formatOffsetAsFileNamePrefix = (offset: number): string =>
   String(offset).padStart(20, '0');

@@ -31,7 +31,7 @@ import { copyFileRange } from '../files/opened-file.ts';
 import { INDEX_SUFFIXES, SegmentIndexes } from '../indexes/segment-indexes.ts';
 import {
   COPY_SUFFIX,
-  DELETED_SUFFIX,
+  formatDeletedSuffix,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   formatOffsetAsFileNamePrefix,
@@ -131,10 +131,10 @@ export class Segment {
    * is not overwritten.
    */
   renameToDeleted(): string[] {
-    let deletedSuffix = DELETED_SUFFIX;
+    let deletedSuffix = formatDeletedSuffix(0);
     const isTaken = (path: string): boolean => this.files.stat(path + deletedSuffix) !== undefined;
     for (let attempt = 1; this.listFilePaths().some(isTaken); attempt++) {
-      deletedSuffix = `.${attempt}${DELETED_SUFFIX}`;
+      deletedSuffix = formatDeletedSuffix(attempt);
     }
 
     const existingPaths = this.listFilePaths().filter(

@@ -12,11 +12,7 @@ import {
   type CertificateWithKey,
   hasDerivedSerialNumber,
 } from './certificates.ts';
-
-const CA_FILE = 'tls-ca.pem';
-const CA_KEY_FILE = 'tls-ca.key';
-/** The server's key and certificate, in the format of Apache Kafka's PEM key stores. */
-const SERVER_FILE = 'tls-server.pem';
+import { CA_FILE, CA_KEY_FILE, SERVER_FILE } from './certificate-files.ts';
 
 const CA_NAME = 'Blumfeld CA';
 const SERVER_NAME = 'localhost';
