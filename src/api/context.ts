@@ -74,6 +74,8 @@ export interface ConnectionInfo {
   readonly serverName?: string | undefined;
   /** True when the connection is closed. Requests that wait on its behalf can then be dropped. */
   readonly closed: boolean;
+  /** True once the client has closed its side, even while its last requests still run. */
+  readonly isClosedByClient?: boolean;
   /**
    * Calls `listener` when the connection closes, or immediately if it is already closed. The
    * returned function unregisters `listener`.

@@ -20,6 +20,11 @@ interface ConnectionActivity {
   listOffsetsTimestamp?: number | undefined;
   /** The ids of the group members that have sent heartbeats on this connection. */
   memberIds?: Set<string> | undefined;
+  /**
+   * True while a gate holds a request of the connection, and afterwards if the client has closed
+   * meanwhile. Such a client has only stopped waiting, and will connect again.
+   */
+  isCloseCausedByHold?: boolean | undefined;
   /** The latest topic that the client requested and that did not exist. */
   missingTopic?: string | undefined;
   /**

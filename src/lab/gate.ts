@@ -1,6 +1,7 @@
 /** Holds requests back while something changes that clients must not see half done. */
 import type { DispatchMiddleware } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
+import { getConnectionActivity } from './client-notes.ts';
 
 export interface RequestGate {
   readonly middleware: DispatchMiddleware;
@@ -21,7 +22,12 @@ export function createRequestGate(
   });
 
   const middleware: DispatchMiddleware = (next) => async (header, connection, isDuringShutdown) => {
-    if (!shouldBypass(header)) await openPromise;
+    if (!shouldBypass(header)) {
+      const activity = getConnectionActivity(connection);
+      activity.isCloseCausedByHold = true;
+      await openPromise;
+      activity.isCloseCausedByHold = connection.isClosedByClient === true;
+    }
     return next(header, connection, isDuringShutdown);
   };
 

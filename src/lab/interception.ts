@@ -98,9 +98,12 @@ export class Interception implements Interceptor {
     this.clientErrors.recordClosedConnection(connection, clientId);
     if (!isClosedByClient) return;
 
-    for (const memberId of getConnectionActivity(connection).memberIds ?? []) {
+    const { memberIds = [], isCloseCausedByHold } = getConnectionActivity(connection);
+    for (const memberId of memberIds) {
       // Deleting first moves the id to the end of the set, so that it is evicted last.
       this.#disconnectedMemberIds.delete(memberId);
+      if (isCloseCausedByHold === true) continue;
+
       this.#disconnectedMemberIds.add(memberId);
 
       const [oldestMemberId = ''] = this.#disconnectedMemberIds;
@@ -112,7 +115,7 @@ export class Interception implements Interceptor {
 
   /**
    * Returns the group members whose clients have closed their connection and have sent no heartbeat
-   * on another one since.
+   * on another one since. A connection that was closed while a gate held its request does not count.
    */
   getDisconnectedMemberIds(openConnections: Iterable<ConnectionInfo>): ReadonlySet<string> {
     const disconnectedMemberIds = new Set(this.#disconnectedMemberIds);

@@ -155,6 +155,41 @@ describe('members of groups', () => {
     clients[0]?.to.close();
   });
 
+  it('stay during the next advance if their client has given up a heartbeat that an advance held', async () => {
+    const heartbeat = {
+      groupId: 'impatient',
+      memberId: 'a',
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 3e4,
+      subscribedTopicNames: ['orders'],
+      topicPartitions: [],
+    };
+    await handlersOf(broker)('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['impatient'] });
+    const { running } = await broker.laboratory;
+    const isGone = () => [...running.listConnections()].every(({ clientId }) => clientId !== 'a');
+    const joinOnNewConnection = async (): Promise<PlainClient> => {
+      const to = new PlainClient(address(broker.bootstrapServers));
+      await eventually(
+        () => to.call('consumerGroupHeartbeat', heartbeat, 1, 'a'),
+        ({ errorCode }) => errorCode === ErrorCode.NONE,
+      );
+      return to;
+    };
+    // The member has lost a connection before.
+    (await joinOnNewConnection()).close();
+    await broker.waitFor(isGone);
+    const to = await joinOnNewConnection();
+
+    const { clock } = broker.services;
+    clock.after(1000, () => void to.call('consumerGroupHeartbeat', heartbeat, 1, 'a').catch(() => undefined));
+    clock.after(86_400_000, () => to.close());
+    await broker.time.advance('8d', { keepMembers: true });
+    await broker.waitFor(isGone);
+    await broker.time.advance('8d', { keepMembers: true });
+
+    expect(await idsOf('impatient')).to.deep.equal(['a']);
+  });
+
   it('of a cluster are expelled by their coordinator', async () => {
     await using cluster = await Cluster.start({ brokers: 2, topics: { orders: 2 } });
     const member = await join(client(...cluster.bootstrapServers.split(',')), 'billing', { topics: ['orders'] });
