@@ -37,7 +37,7 @@ export function startInternalTopicCreation(
     );
   }
 
-  const nowMs = context.clock.now();
+  const nowMs = context.clock.monotonic();
   const startedTopics = creationTracker.begin(topics, nowMs);
   // A failure is remembered for two heartbeat intervals, so that the next heartbeat returns it. A
   // heartbeat after that time starts a new attempt.

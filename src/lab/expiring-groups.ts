@@ -38,7 +38,8 @@ export async function listExpiringGroups(
     const timesByGroup = await readGroupTimes(partition, kafka);
     for (const group of partitionGroups) {
       const startMs = findRetentionStartMs(group, timesByGroup.get(group.groupId), clock.now());
-      if (startMs <= cutoffMs) groupIds.push(group.groupId);
+      // The retention of an offset from before a reset of the clock runs from now on at the latest.
+      if (Math.min(startMs, clock.now()) <= cutoffMs) groupIds.push(group.groupId);
     }
   }
   return groupIds.sort();

@@ -2,6 +2,7 @@
  * The TLS configuration of a listener: its own certificates, and its requirements for clients'
  * certificates. Connections to the same listener of other nodes use it, too.
  */
+import { measureAgeMs } from '../basics/stored-time.ts';
 import { X509Certificate } from 'node:crypto';
 import type { BrokerConfigs } from '../config/reader.ts';
 import {
@@ -236,7 +237,7 @@ export class ListenerTls {
     const tlsOptions = this.#tlsOptions;
     const lastCheck = this.#lastExpiryCheck;
     const wasCheckedRecently =
-      tlsOptions === lastCheck.tlsOptions && nowMs - lastCheck.checkedAtMs < DAY_MS;
+      tlsOptions === lastCheck.tlsOptions && measureAgeMs(lastCheck.checkedAtMs, nowMs) < DAY_MS;
     if (wasCheckedRecently) return undefined;
 
     this.#lastExpiryCheck = { tlsOptions, checkedAtMs: nowMs };

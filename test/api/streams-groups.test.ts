@@ -147,6 +147,20 @@ describe('Streams groups', () => {
     expect(why).to.match(/^Internal topics are missing: wrong-counts; Creation failed: wrong-counts \(.*never.*\)\.$/);
   });
 
+  it('try again to create an internal topic after the clock was set back', async () => {
+    const findFailure = ({ status }: Awaited<ReturnType<typeof beat>>) =>
+      status?.map(({ statusDetail }) => statusDetail).find((detail) => detail.includes('Creation failed'));
+    const join = joining('again', 'cleanup.policy', 'never');
+    await broker.time.advance('5m');
+    await beat(join);
+    await until('again', findFailure);
+
+    broker.time.reset();
+    await broker.time.advance('11s');
+
+    expect(findFailure(await beat(join))).to.equal(undefined);
+  });
+
   it('create internal topics with the permissions of the member', async () => {
     const mayDescribe = ['lines', 'denied-counts'].map((name) => ['TOPIC', name, 'DESCRIBE'] as const);
     const asMember = handlersOf(broker, allowingOnly(['GROUP', 'denied', 'READ'], ...mayDescribe));

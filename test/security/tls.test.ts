@@ -115,6 +115,7 @@ describe('The TLS configs of a listener', () => {
 
     tls.configure(createBrokerConfigs(inlineKey(renewed)));
     expect(warnsAfter(DAY_MS)).to.equal(true);
+    expect(warnsAfter(0), 'after the clock was set back').to.equal(true);
   });
 });
 

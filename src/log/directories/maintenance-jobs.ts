@@ -2,6 +2,7 @@
  * The periodic jobs of one log directory. Source: Apache Kafka's LogManager.startup and
  * ReplicaManager.
  */
+import { measureAgeMs } from '../../basics/stored-time.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { DirectoryLogs } from './directory-logs.ts';
 import type { JobScheduler } from './jobs.ts';
@@ -50,7 +51,9 @@ export function startLogMaintenanceJobs(
  */
 async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
   const dueLogs = [...logs.listActiveLogs()].filter(
-    (log) => log.recoveryPoint < log.logEndOffset && nowMs - log.lastFlushMs >= log.config.flushMs,
+    (log) =>
+      log.recoveryPoint < log.logEndOffset &&
+      measureAgeMs(log.lastFlushMs, nowMs) >= log.config.flushMs,
   );
 
   for (const log of dueLogs) {

@@ -282,8 +282,14 @@ function isExpired(
   offset: StoredOffset,
   retentionStartMs: number,
 ): boolean {
-  const { timeMs } = context.now;
-  return offset.expireTimestampMs === null
-    ? timeMs - retentionStartMs >= context.config.offsetsRetentionMs
-    : BigInt(timeMs) >= offset.expireTimestampMs;
+  const { volatile, config, now } = context;
+  const { expireTimestampMs, commitTimestampMs } = offset;
+  if (expireTimestampMs === null) {
+    return (
+      volatile.offsetAges.measureMs(offset, retentionStartMs, now) >= config.offsetsRetentionMs
+    );
+  }
+
+  const ageMs = volatile.offsetAges.measureMs(offset, commitTimestampMs, now);
+  return ageMs >= expireTimestampMs - BigInt(commitTimestampMs);
 }

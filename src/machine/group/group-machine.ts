@@ -2,6 +2,7 @@
  * The group coordinator for one partition of `__consumer_offsets`, as a pure state machine. SPEC.md
  * contains the numbered invariants and the transition table.
  */
+import { ExpiryAges } from '../../basics/stored-time.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
 import type { Instant, Machine, RecordLocation, MachineStep } from '../machine.ts';
@@ -123,6 +124,7 @@ export class GroupMachine
     },
     pendingAssignments: new Map(),
     shareStateWriteTimesMs: new Map(),
+    offsetAges: new ExpiryAges(),
     deadlinesPausedUntilMs: 0,
     maxEpochAlarmsPerStep: MAX_EPOCH_ALARMS_PER_STEP,
   };

@@ -2,6 +2,7 @@
  * The context of one step of the group machine: the state that it reads, and the records, replies
  * and effects that it has queued. Also has helpers for responses and deadlines.
  */
+import type { ExpiryAges } from '../../basics/stored-time.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Response } from '../../wire/message-types.ts';
 import type { Alarms } from '../alarms.ts';
@@ -24,6 +25,8 @@ export interface GroupVolatileState {
   readonly pendingAssignments: Map<string, PendingAssignment>;
   /** The time at which each share group's `partitionStates` were last written, by group id. */
   readonly shareStateWriteTimesMs: Map<string, number>;
+  /** How much of each offset's retention has passed. */
+  readonly offsetAges: ExpiryAges;
   /**
    * A deadline that is set before this monotonic time starts to count only at this time. Tests
    * raise it when they advance the clock, so that members do not time out.

@@ -2,6 +2,7 @@
  * Keeps `__share_group_state` short: deletes the state of deleted topics, and writes old snapshots
  * again, so that the records before them can be removed.
  */
+import { measureAgeMs } from '../../basics/stored-time.ts';
 import {
   schedulePeriodicAlarm,
   type StoredSharePartition,
@@ -27,7 +28,7 @@ export function snapshotColdPartitions(context: ShareStepContext): void {
   if (partitions.every(hasColdSnapshot)) return;
 
   for (const { key, state } of partitions) {
-    if (now.timeMs - state.writeTimestamp < config.coldSnapshotIntervalMs) continue;
+    if (measureAgeMs(state.writeTimestamp, now.timeMs) < config.coldSnapshotIntervalMs) continue;
     const refreshedState = {
       ...state,
       snapshotEpoch: state.snapshotEpoch + 1,

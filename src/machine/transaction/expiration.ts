@@ -46,8 +46,12 @@ export function abortTimedOutTxnWithNewProducerId(
   queueReply(context, requestId, { kind: 'noted' });
 }
 
-function isTimedOut(context: TransactionStepContext, { timeoutMs, startMs }: Transaction): boolean {
-  return timeoutMs !== TWO_PHASE_TIMEOUT_MS && startMs + timeoutMs < context.now.timeMs;
+function isTimedOut({ volatile, now }: TransactionStepContext, transaction: Transaction): boolean {
+  const { timeoutMs, startMs } = transaction;
+  return (
+    timeoutMs !== TWO_PHASE_TIMEOUT_MS &&
+    volatile.ages.measureMs(transaction, startMs, now) > timeoutMs
+  );
 }
 
 /**
@@ -67,10 +71,16 @@ export function postponeTransactionTimeoutCheck(context: TransactionStepContext)
  */
 export function expireTransactionalIds(context: TransactionStepContext): void {
   const { transactionalIdExpirationMs, removeExpiredIntervalMs } = context.config;
-  const expiryCutoffMs = context.now.timeMs - transactionalIdExpirationMs;
 
   for (const [transactionalId, transaction] of context.durable.transactions) {
-    if (isTransactionEmptyOrComplete(transaction) && transaction.lastUpdateMs <= expiryCutoffMs) {
+    if (!isTransactionEmptyOrComplete(transaction)) continue;
+
+    const idleMs = context.volatile.ages.measureMs(
+      transaction,
+      transaction.lastUpdateMs,
+      context.now,
+    );
+    if (idleMs >= transactionalIdExpirationMs) {
       context.records.push({ transactionalId, transaction: null });
     }
   }

@@ -2,6 +2,7 @@
  * One step of the transaction machine: the state it reads, its outcome so far, and helpers to write
  * records.
  */
+import type { ExpiryAges } from '../../basics/stored-time.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Alarms } from '../alarms.ts';
 import type { StepContext } from '../machine.ts';
@@ -30,6 +31,8 @@ export interface TransactionVolatileState {
    */
   readonly unusedSinceReset: WeakSet<Transaction>;
   readonly alarms: Alarms<TransactionAlarm>;
+  /** Of the start of an open transaction, or else of the id's last use. */
+  readonly ages: ExpiryAges;
 }
 
 /**

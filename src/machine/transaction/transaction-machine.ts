@@ -2,6 +2,7 @@
  * The transaction coordinator for one partition of `__transaction_state`, as a pure state machine.
  * SPEC.md contains the numbered invariants and the transition table.
  */
+import { ExpiryAges } from '../../basics/stored-time.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
 import type { Instant, Machine, MachineStep } from '../machine.ts';
@@ -66,6 +67,7 @@ export class TransactionMachine
     partitionsAwaitingMarkers: new Map(),
     unusedSinceReset: new WeakSet(),
     alarms: new Alarms<TransactionAlarm>(),
+    ages: new ExpiryAges(),
   };
 
   constructor(config: TransactionConfig) {

@@ -107,7 +107,7 @@ export class ClientInstances {
     const instance = this.#getOrCreateInstance(id, context);
     const { subscription } = instance;
 
-    const nowMs = clock.now();
+    const nowMs = clock.monotonic();
     const lastRequestMs = Math.max(instance.subscribedMs, instance.pushedMs);
     const isDue = nowMs - lastRequestMs >= subscription.pushIntervalMs;
     if (isDue) {
@@ -169,7 +169,7 @@ export class ClientInstances {
   }
 
   #validatePush(request: Request<'pushTelemetry'>, instance: ClientInstance): ErrorCode {
-    const nowMs = this.#services.clock.now();
+    const nowMs = this.#services.clock.monotonic();
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST;
 
     // The first push after a subscription may be early, because clients add jitter to the interval.
@@ -268,7 +268,12 @@ function evictOldestIfOverLimit(entriesById: Map<string, unknown>): void {
  * The state of a new instance. An instance also returns to this state when its subscription
  * changes, so that the client can get the new subscription immediately.
  */
-const INITIAL_STATE = { subscribedMs: 0, pushedMs: 0, isTerminating: false, error: ErrorCode.NONE };
+const INITIAL_STATE = {
+  subscribedMs: Number.NEGATIVE_INFINITY,
+  pushedMs: Number.NEGATIVE_INFINITY,
+  isTerminating: false,
+  error: ErrorCode.NONE,
+};
 
 const EMPTY_SUBSCRIPTION_RESPONSE = {
   throttleTimeMs: 0,

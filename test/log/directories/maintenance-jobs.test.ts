@@ -25,6 +25,19 @@ describe('The background work of a log directory', () => {
     expect(disk.take(/^sync/)).to.deep.equal([]);
   });
 
+  it('syncs a log after the clock was set back behind its last sync', async () => {
+    const { create, clock, disk } = await started({ flushSchedulerIntervalMs: 10 });
+    await clock.advance(1000);
+    const log = await create(0, { flushMs: 1 });
+    put(log, batch());
+    clock.reset();
+    disk.take();
+
+    await clock.advance(20);
+
+    expect(disk.take(/^sync/)).to.not.deep.equal([]);
+  });
+
   it('leaves the retention of compacted logs to the cleaner', async () => {
     const { create, clock, directory } = await started();
     const logs = [await create(0, { retentionMs: 1 }), await create(1, { retentionMs: 1, cleanupPolicy: ['compact', 'delete'] })];

@@ -249,6 +249,15 @@ describe('A check for expired offsets', () => {
       expect(expireAfter(groups, retentionMs < 0 ? 999 : 499)).to.deep.equal([]);
       expect(expireAfter(groups, 1)).to.deep.equal(['-OffsetCommit', '-GroupMetadata']);
     });
+
+    it(`keeps an offset for the retention of its ${retentionMs < 0 ? 'broker' : 'request'} after the clock was set back`, () => {
+      const groups = new Groups({ offsetsRetentionMs: 1000 });
+      groups.topics.put('t', 1, TOPIC_ID);
+      groups.offset({ retentionMs });
+      groups.clockErrorMs = -1_000_000;
+
+      expect([0, retentionMs < 0 ? 999 : 499, 1].map((ms) => expireAfter(groups, ms).length)).to.deep.equal([0, 0, 2]);
+    });
   }
 
   it('keeps the partitions and the group of an open transaction', () => {

@@ -138,6 +138,16 @@ describe('The share machine', () => {
     expect(one.machine.alarms.getDeadlineMs('snapshotCold')).to.equal(undefined);
   });
 
+  it('writes a snapshot again after the clock was set back behind it', () => {
+    const one = new Shares();
+    one.initialize(KEY);
+    one.clockErrorMs = -1_000_000_000;
+
+    one.advance(one.machine.alarms.getDeadlineMs('snapshotCold') ?? 0);
+
+    expect(one.state(KEY)?.snapshotEpoch).to.equal(1);
+  });
+
   it('deletes the state of deleted topics, even if they were deleted before the state was loaded', () => {
     const one = new Shares();
     const other = keyOf(OTHER_TOPIC);

@@ -26,6 +26,8 @@ export class Shares {
     [OTHER_TOPIC, 1],
   ]);
   elapsedMs = 0;
+  /** How far the wall clock is ahead. */
+  clockErrorMs = 0;
   wakeAtMs = Number.POSITIVE_INFINITY;
   #endOffset = 0;
   #nextRequestId = 0;
@@ -49,7 +51,7 @@ export class Shares {
   }
 
   get now() {
-    return { timeMs: START_MS + this.elapsedMs, monotonicMs: this.elapsedMs };
+    return { timeMs: START_MS + this.elapsedMs + this.clockErrorMs, monotonicMs: this.elapsedMs };
   }
 
   state(key: SharePartitionKey): ShareState | undefined {

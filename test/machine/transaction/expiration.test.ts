@@ -16,6 +16,30 @@ describe('the deadlines of the transaction coordinator', () => {
     expect(stateAfter(TWO_PHASE_TIMEOUT_MS, 2 * TWO_PHASE_TIMEOUT_MS)).to.equal('Ongoing');
   });
 
+  it('abort a transaction in time after the clock was set back behind its start', () => {
+    const coordinator = loadedIn('Ongoing', { timeoutMs: 60_000 });
+    coordinator.clockErrorMs = -24 * HOUR_MS;
+
+    const states = [60_000, 30_000].map((ms) => {
+      coordinator.advance(ms);
+      return coordinator.transaction('id').state;
+    });
+
+    expect(states).to.deep.equal(['Ongoing', 'PrepareAbort']);
+  });
+
+  it('expire an id in time after the clock was set back behind its last use', () => {
+    const coordinator = loadedIn('Empty', {}, { transactionalIdExpirationMs: 2 * HOUR_MS });
+    coordinator.clockErrorMs = -24 * HOUR_MS;
+
+    const counts = [2 * HOUR_MS - 1, HOUR_MS + 1].map((ms) => {
+      coordinator.advance(ms);
+      return coordinator.machine.durable.transactions.size;
+    });
+
+    expect(counts).to.deep.equal([1, 0]);
+  });
+
   it('check for timeouts only while a transaction is open', () => {
     const coordinator = loadedIn('Ongoing');
     coordinator.advance(70_000);

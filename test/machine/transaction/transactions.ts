@@ -39,6 +39,8 @@ export class Transactions {
   readonly log: TransactionRecord[] = [];
   readonly effects: TransactionEffect[] = [];
   elapsedMs = 0;
+  /** How far the wall clock is ahead. */
+  clockErrorMs = 0;
   wakeAtMs = Number.POSITIVE_INFINITY;
   /** Every append fails. */
   isRefusing = false;
@@ -53,7 +55,7 @@ export class Transactions {
   }
 
   get now() {
-    return { timeMs: START_MS + this.elapsedMs, monotonicMs: this.elapsedMs };
+    return { timeMs: START_MS + this.elapsedMs + this.clockErrorMs, monotonicMs: this.elapsedMs };
   }
 
   transaction(transactionalId: string): Transaction {

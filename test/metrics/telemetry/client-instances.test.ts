@@ -57,6 +57,20 @@ describe('client telemetry', () => {
     await subscribe('three', { metrics: 'never', 'interval.ms': '100', match: 'client_id=other' });
   }
 
+  it('throttles a client for only one interval after the clock was set back', async () => {
+    await subscribeThree();
+    await broker.time.advance('5m');
+    await ask();
+    expect(await push()).to.equal(ErrorCode.NONE);
+
+    broker.time.reset();
+    await broker.time.advance(500);
+    expect(await push()).to.equal(ErrorCode.NONE);
+
+    await broker.time.advance(500);
+    expect((await ask()).errorCode).to.equal(ErrorCode.NONE);
+  });
+
   it('does not delay the shutdown of the broker, even with several instances', async () => {
     for (const id of [ID, ZERO_UUID, ZERO_UUID]) expect((await ask(id)).errorCode).to.equal(ErrorCode.NONE);
     client.close();
