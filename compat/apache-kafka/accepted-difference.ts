@@ -1,6 +1,7 @@
 /** How the list of accepted differences describes each of them. */
 import type { FactDiffers } from './damaged-logs/conditions.ts';
-import type { AnswersDiffer } from './differential/stream/conditions.ts';
+import type { Plain } from './differential/plain.ts';
+import type { AnswersDiffer, GroupRequestCondition } from './differential/stream/conditions.ts';
 import type * as tools from './tool-lines.ts';
 
 export interface AcceptedDifference {
@@ -41,6 +42,12 @@ export type How =
   | { readonly without: readonly string[] }
   /** Compares the text after this replacement. */
   | { readonly replace: RegExp; readonly by: string }
+  /** Compares the result of this function, which receives the field. */
+  | { readonly map: (value: Plain) => Plain }
+  /** Leaves a request out of a random stream if this condition holds for it and its group. */
+  | { readonly unsent: GroupRequestCondition }
+  /** Leaves out a random input of one of Apache Kafka's classes if this condition holds. */
+  | { readonly unasked: (input: unknown) => boolean }
   /** Compares the result of this function, which receives the lines that the tool printed. */
   | { readonly lines: (lines: tools.Lines) => tools.Lines }
   /** Ignores these values of the setting. */

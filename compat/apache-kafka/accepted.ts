@@ -3,6 +3,7 @@
  * any other difference.
  */
 import type { AcceptedDifference } from './accepted-difference.ts';
+import { ACCEPTED_CORRECTIONS } from './accepted-corrections.ts';
 import { ACCEPTED_OLDER } from './accepted-older.ts';
 import * as logs from './damaged-logs/conditions.ts';
 import * as streams from './differential/stream/conditions.ts';
@@ -520,6 +521,7 @@ export const ACCEPTED: readonly AcceptedDifference[] = [
     reason: 'Blumfeld preserves more of the log, which affects offsets, timestamps, epochs and appends',
   },
 
+  ...ACCEPTED_CORRECTIONS,
   ...ACCEPTED_OLDER,
 ];
 

@@ -45,7 +45,9 @@ async function askForAlterations(broker: Broker): Promise<Answer[]> {
     const connect = (): PlainClient => new PlainClient(address(broker.address));
     await makeTopic(connect);
     const answers = await answersOf(connect, allProbes);
-    return answers.map((answer) => ({ compared: withoutAccepted('config-values', JSON.stringify(answer)) }));
+    return answers.map((answer, index) => ({
+      compared: withoutAccepted('config-values', JSON.stringify(answer), allProbes[index]?.title),
+    }));
   } finally {
     await broker.stop();
   }

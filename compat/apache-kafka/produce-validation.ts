@@ -74,8 +74,8 @@ function validated(scenario: Scenario, firstOffset: number): Answer & { readonly
   return { error: ERROR_NAMES.get(result.error) as string, message: result.message, recordErrors, stored: null };
 }
 
-const comparable = (answer: Answer): string =>
-  withoutAccepted('produce-validation', JSON.stringify([answer.error, answer.message, answer.recordErrors]));
+const comparable = (answer: Answer, { name }: Scenario): string =>
+  withoutAccepted('produce-validation', JSON.stringify([answer.error, answer.message, answer.recordErrors]), name);
 
 /**
  * Returns the part of a stored batch that must be equal: its bytes if `exact` is true. Otherwise its content, because the broker
@@ -105,7 +105,7 @@ function fault(scenario: Scenario, theirs: Answer & { readonly baseOffset: numbe
   const ours = validated(scenario, Math.max(0, theirs.baseOffset));
   const differs = (what: string, a: string, b: string): string | undefined =>
     a === b ? undefined : `${what}\nApache Kafka: ${a}\nBlumfeld:     ${b}`;
-  const answer = differs('answer', comparable(theirs), comparable(ours));
+  const answer = differs('answer', comparable(theirs, scenario), comparable(ours, scenario));
   if (answer !== undefined || theirs.error !== 'NONE' || ours.stored === null) return answer;
   const stored = storedBatch(logDir, scenario.topic, theirs.baseOffset);
   if (stored.equals(ours.stored)) return undefined;

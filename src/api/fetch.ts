@@ -220,7 +220,7 @@ function buildFetchResponse(
   // incremental responses would omit changes that the client has never seen.
   const sessionResponse =
     throttleTimeMs > 0
-      ? fetchSessions.answerNothing(session)
+      ? fetchSessions.answerNothing(session, results)
       : fetchSessions.answer(session, results);
 
   const response = {

@@ -48,7 +48,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   const member = validateShareMember(request, context);
   if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
-  if (request.isRenewAck && isRequestingRecords(request)) {
+  if (!hasValidLimits(request) || (request.isRenewAck && isRequestingRecords(request))) {
     return respondWithError(ErrorCode.INVALID_REQUEST);
   }
 
@@ -94,14 +94,6 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     : NO_ACKNOWLEDGE_RESULTS;
 
   const shouldFetch = !request.isRenewAck && sessionPartitions.length > 0;
-  const isKnownAcquireMode =
-    request.shareAcquireMode === BATCH_OPTIMIZED_ACQUIRE_MODE ||
-    request.shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE;
-  if (shouldFetch && !isKnownAcquireMode) {
-    await pendingAcknowledgements;
-    return respondWithError(ErrorCode.UNKNOWN_SERVER_ERROR);
-  }
-
   const pendingFetch = shouldFetch
     ? fetchSharePartitions(
         member,
@@ -132,6 +124,13 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     context,
   );
 };
+
+function hasValidLimits({ maxRecords, shareAcquireMode }: Request<'shareFetch'>): boolean {
+  const isKnownAcquireMode =
+    shareAcquireMode === BATCH_OPTIMIZED_ACQUIRE_MODE ||
+    shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE;
+  return maxRecords >= 0 && isKnownAcquireMode;
+}
 
 function isRequestingRecords({
   maxBytes,

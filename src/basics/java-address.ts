@@ -17,8 +17,13 @@ export function formatJavaAddress(text: string): string {
   return extractMappedIpv4(groups) ?? groups.map((group) => group.toString(16)).join(':') + zone;
 }
 
-/** The same key for all spellings of one address. As in Java, the zone (`%eth0`) is ignored. */
+/**
+ * The same key for all spellings of one address. As in Java, the zone (`%eth0`) is ignored, and a
+ * part of IPv4 with leading zeros is decimal.
+ */
 export function toNormalizedAddressKey(text: string): string {
+  if (/^(?:\d+\.){3}\d+$/.test(text)) return text.split('.').map(Number).join('.');
+
   const address = formatJavaAddress(text);
   return address.includes(':') ? (address.split('%', 1)[0] as string) : address;
 }

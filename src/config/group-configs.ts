@@ -4,6 +4,7 @@
  */
 import { ConfigSource } from '../wire/config-resource.ts';
 import { type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
+import { findTopicNameError } from '../wire/topic-name.ts';
 import {
   ORDERED_GROUP_CONFIGS,
   findUnknownConfigName,
@@ -193,10 +194,13 @@ function validateTimeouts(
 }
 
 function validateDeadLetterTopic(configs: ReadonlyMap<string, string>): string | null {
-  const isInternal = configs.get('errors.deadletterqueue.topic.name')?.startsWith('__') === true;
-  return isInternal
-    ? "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'"
-    : null;
+  const configName = 'errors.deadletterqueue.topic.name';
+  const topic = configs.get(configName)?.trim() ?? '';
+  if (topic === '') return null;
+  if (topic.startsWith('__')) return `${configName}: DLQ topic name must not start with '__'`;
+
+  const nameError = findTopicNameError(topic);
+  return nameError === null ? null : `${configName}: DLQ topic name is not valid - ${nameError}`;
 }
 
 function getBrokerValue(name: string, layers: ConfigLayers): string | null {

@@ -10,6 +10,8 @@
  *   starve the partitions after it;
  * - there are at most `slots` sessions. A new session replaces one that was idle for
  *   EVICTION_AGE_MS, or a smaller one that is older than EVICTION_AGE_MS;
+ * - a session ends with the first response that has a partition which the client may not read, or
+ *   for a consumer one that does not exist. So a client cannot fill the memory with invented names;
  * - an idle session that contains a deleted topic ends within twice ABANDONED_AFTER_MS.
  */
 import type { MetadataImage } from '../machine/metadata/image.ts';
@@ -187,10 +189,10 @@ export class FetchSessions {
           results,
         };
       case 'incremental':
-        if (isSuperseded(context)) return this.answerNothing(context);
+        if (isSuperseded(context)) return this.answerNothing(context, results);
         return {
           error: ErrorCode.NONE,
-          sessionId: context.session.id,
+          sessionId: this.#keepOrClose(context.session, results),
           results: this.#collectChangedResults(context.session, results),
         };
     }
@@ -206,13 +208,22 @@ export class FetchSessions {
    * Builds a response without partitions, in place of `answer`. For a throttled client, which gets
    * the results with its next request.
    */
-  answerNothing(context: FetchContext): FetchSessionResponse {
-    const error = isSuperseded(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
-    return {
-      error,
-      sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION,
-      results: [],
-    };
+  answerNothing(context: FetchContext, results: readonly FetchedData[]): FetchSessionResponse {
+    if (context.kind !== 'incremental') {
+      return { error: ErrorCode.NONE, sessionId: NO_SESSION, results: [] };
+    }
+
+    const { session } = context;
+    return isSuperseded(context)
+      ? { error: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: session.id, results: [] }
+      : { error: ErrorCode.NONE, sessionId: this.#keepOrClose(session, results), results: [] };
+  }
+
+  /** For an error that a test injects into a partition. Returns whether it has ended the session. */
+  closeIfEndedBy(sessionId: number, errorCode: number): boolean {
+    const session = this.#sessions.get(sessionId);
+    if (session === undefined || !endsSession(errorCode, session.isFromFollower)) return false;
+    return this.#sessions.delete(sessionId);
   }
 
   /**
@@ -277,6 +288,14 @@ export class FetchSessions {
     };
   }
 
+  /** Returns the session id for the response. */
+  #keepOrClose({ id, isFromFollower }: FetchSession, results: readonly FetchedData[]): number {
+    if (canKeepInSession(results, isFromFollower)) return id;
+
+    this.#sessions.delete(id);
+    return NO_SESSION;
+  }
+
   #collectChangedResults(
     session: FetchSession,
     results: readonly FetchedData[],
@@ -305,6 +324,8 @@ export class FetchSessions {
     isFromFollower: boolean,
     results: readonly FetchedData[],
   ): number {
+    if (results.length === 0 || !canKeepInSession(results, isFromFollower)) return NO_SESSION;
+
     const isCacheFull = this.#sessions.size >= this.#maxSessions;
     if (isCacheFull && !this.#tryEvictSession(isFromFollower, results.length)) return NO_SESSION;
 
@@ -378,6 +399,21 @@ export class FetchSessions {
     if (compareEvictionOrder(newSessionKey, evictionCandidate) < 0) return false;
     return this.#sessions.delete(evictionCandidate.id);
   }
+}
+
+function canKeepInSession(results: readonly FetchedData[], isFromFollower: boolean): boolean {
+  for (const { data } of results) {
+    if (data.errorCode !== ErrorCode.NONE && endsSession(data.errorCode, isFromFollower))
+      return false;
+  }
+  return true;
+}
+
+/** A follower keeps its session for an unknown topic, which it may know before its leader. */
+function endsSession(errorCode: number | undefined, isFromFollower: boolean): boolean {
+  const isUnknown =
+    errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || errorCode === ErrorCode.UNKNOWN_TOPIC_ID;
+  return errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED || (isUnknown && !isFromFollower);
 }
 
 type EvictionKey = Pick<FetchSession, 'isFromFollower' | 'size' | 'id'>;

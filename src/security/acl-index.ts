@@ -2,6 +2,7 @@
  * Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by
  * wildcard.
  */
+import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import { appendToMultiMap, getOrAdd } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
 import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-range.ts';
@@ -41,7 +42,10 @@ function parseHostRange({ host }: Acl): AddressRangeMatcher {
 }
 
 export function toAclKey(principal: string, host: string): string {
-  return `${host.includes(ADDRESS_RANGE_KEY) ? ADDRESS_RANGE_KEY : host} ${principal}`;
+  if (host.includes(ADDRESS_RANGE_KEY)) return `${ADDRESS_RANGE_KEY} ${principal}`;
+
+  // In an ACL, Apache Kafka does not read text in brackets as an address.
+  return `${host.startsWith('[') ? host : toNormalizedAddressKey(host)} ${principal}`;
 }
 
 /** The maximum number of cached resource names, and of cached decisions. */

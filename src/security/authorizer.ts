@@ -6,7 +6,7 @@
  * resources that have no ACL at all: everyone may access them if `allow.everyone.if.no.acl.found`
  * is true.
  */
-import { formatJavaAddress } from '../basics/java-address.ts';
+import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -244,7 +244,7 @@ export class StandardAuthorizer {
 
     const { principal, host } = requester;
     const principalName = `${principal.type}:${principal.name}`;
-    const address = formatJavaAddress(host);
+    const address = toNormalizedAddressKey(host);
     const keys = [principalName, ANY_PRINCIPAL].flatMap((name) =>
       [WILDCARD, address, ADDRESS_RANGE_KEY].map((aclHost) => toAclKey(name, aclHost)),
     );

@@ -586,11 +586,11 @@ describe('Fetch', () => {
       expect(ask(session(sessionId, 1)).answer.errorCode).to.equal(ErrorCode.NONE);
     });
 
-    it('find a topic that did not exist when the session began', async () => {
+    it('begin only once their topics exist', async () => {
       const first = ask(requestFor('late', [{}], { sessionEpoch: 0, maxWaitMs: 0 })).answer;
-      expect(only(first).errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_ID);
+      expect([only(first).errorCode, first.sessionId]).to.deep.equal([ErrorCode.UNKNOWN_TOPIC_ID, 0]);
       await broker.createTopic('late');
-      expect(only(ask(session(first.sessionId, 1)).answer).errorCode).to.equal(ErrorCode.NONE);
+      expect(ask(requestFor('late', [{}], { sessionEpoch: 0, maxWaitMs: 0 })).answer.sessionId).to.be.above(0);
     });
 
     it('forget a partition that the same request both adds and forgets, even if its topic id is zero', async () => {

@@ -150,6 +150,15 @@ describe('ShareFetch', () => {
     expect(acquiredIn(rest.answer)).to.deep.equal(['4-4x1']);
   });
 
+  for (const fields of [{ maxRecords: -1 }, { shareAcquireMode: 2 }]) {
+    it(`refuses ${JSON.stringify(fields)}`, async () => {
+      const refused = anna.fetch({ ...fields, maxWaitMs: 0 });
+      await broker.turn();
+
+      expect(refused.answer.errorCode).to.equal(ErrorCode.INVALID_REQUEST);
+    });
+  }
+
   it('skips small batches and records of other members until it has enough records', async () => {
     const many = Array.from({ length: 150 }, (_, index) => String(index).padEnd(1000, '.'));
     await broker.append('orders', ['small']);

@@ -41,12 +41,10 @@ describe('a deleted topic', function () {
     expect((await fetch(idOf('kept'), kept.sessionId, 1)).errorCode).to.equal(ErrorCode.NONE);
   });
 
-  it('ends an abandoned fetch session that began after the deletion', async () => {
+  it('gets no fetch session after the deletion', async () => {
     const topicId = idOf('deleted');
     await remove('deleted');
-    await broker.time.advance('5m');
-    expect((await fetch(topicId)).sessionId).to.be.above(0);
-    await broker.time.advance('61s');
+    expect((await fetch(topicId)).sessionId).to.equal(0);
     expect(broker.services.fetchSessions.size).to.equal(0);
   });
 

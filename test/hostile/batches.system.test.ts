@@ -216,7 +216,7 @@ describe('a broker that receives invalid record batches', function () {
     expect(victim.peakBytes() / MIB, 'peak of resident MiB').to.be.below(1000);
   });
 
-  it('counts six million invalid records in one batch, but lists only some of them', async () => {
+  it('lists only three of six million invalid records in one batch', async () => {
     const nullKey = Buffer.from('0c000000010100', 'hex');
     const perMember = 2_000_000;
     const member = gzipSync(Buffer.alloc(perMember * nullKey.length, nullKey));
@@ -224,7 +224,7 @@ describe('a broker that receives invalid record batches', function () {
     const count = perMember * members.length;
     const answer = await victim.produce('compacted', bomb(1, Buffer.concat(members), count), client);
     expect(answer.errorCode).to.equal(ErrorCode.INVALID_RECORD);
-    expect(answer.errorMessage).to.contain(`${count} record errors in total`);
-    expect(answer.recordErrors.length).to.be.within(1000, 100_000);
+    expect(answer.errorMessage).to.contain('at least 3 record errors in total');
+    expect(answer.recordErrors).to.have.length(3);
   });
 });

@@ -157,14 +157,18 @@ describe('Fetch sessions', () => {
     const changes = (context: FetchContext) => context.partitions.map((partition) => dataFor(partition, partition.index * 5));
     const waiting = sessions.open(requestOf(id, 1));
     expect(sessions.preview(waiting, changes(waiting)).map(({ partition }) => partition.index)).to.deep.equal([1]);
-    expect(sessions.answerNothing(waiting)).to.deep.equal({ error: ErrorCode.NONE, sessionId: id, results: [] });
+    expect(sessions.answerNothing(waiting, changes(waiting))).to.deep.equal({
+      error: ErrorCode.NONE,
+      sessionId: id,
+      results: [],
+    });
     const next = sessions.open(requestOf(id, 2));
     expect(sessions.preview(waiting, changes(waiting)), 'overtaken').to.deep.equal([]);
-    expect(sessions.answerNothing(waiting).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+    expect(sessions.answerNothing(waiting, changes(waiting)).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     expect(sessions.answer(next, changes(next)).results.map(({ partition }) => partition.index)).to.deep.equal([1]);
     const full = sessions.open(requestOf(0, 0, { partitions: [wanted(0)] }));
     expect(sessions.preview(full, changes(full))).to.have.length(1);
-    expect(sessions.answerNothing(full)).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
+    expect(sessions.answerNothing(full, changes(full))).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
     expect(sessions.size, 'a session is opened by an answer alone').to.equal(1);
   });
 
@@ -182,6 +186,31 @@ describe('Fetch sessions', () => {
     ).to.deep.equal([3]);
     expect(respond(5, (p) => dataFor(p, p.index === 2 ? 9 : 0))).to.deep.equal([3]);
     expect(respond(6, (p) => dataFor(p, p.index === 2 ? 9 : 0))).to.deep.equal([]);
+  });
+
+  for (const [errorName, isFromFollower, isKept] of [
+    ['TOPIC_AUTHORIZATION_FAILED', true, false],
+    ['UNKNOWN_TOPIC_OR_PARTITION', false, false],
+    ['UNKNOWN_TOPIC_ID', false, false],
+    ['UNKNOWN_TOPIC_ID', true, true],
+  ] as const) {
+    it(`of a ${isFromFollower ? 'follower' : 'consumer'} ${isKept ? 'outlast' : 'end with'} ${errorName}`, () => {
+      const failAll = (context: FetchContext) => context.partitions.map((one) => dataFor(one, 0, 0, ErrorCode[errorName]));
+      const full = sessions.open(requestOf(0, 0, { isFromFollower, partitions: [wanted(0)] }));
+      const openedId = sessions.answer(full, failAll(full)).sessionId;
+      const incremental = sessions.open(requestOf(open([0], { isFromFollower }), 1));
+
+      const { sessionId, results } = sessions.answer(incremental, failAll(incremental));
+
+      expect([openedId !== 0, sessionId !== 0, sessions.size, results.length]).to.deep.equal([isKept, isKept, isKept ? 2 : 0, 1]);
+    });
+  }
+
+  it('end with an unknown partition even if the client is throttled', () => {
+    const context = sessions.open(requestOf(open([0]), 1));
+    const results = context.partitions.map((one) => dataFor(one, 0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+
+    expect([sessions.answerNothing(context, results).sessionId, sessions.size]).to.deep.equal([0, 0]);
   });
 
   it('continue with epoch 1 after the largest int32', () => {

@@ -57,6 +57,21 @@ describe('StandardAuthorizer', () => {
     expect(may(authorizer, READ, 'orders2', from('alice', '10.0.0.1'))).to.equal(false);
   });
 
+  it('applies an ACL to its address in every spelling', () => {
+    for (const [host, clientHost] of [
+      ['::1', '::1'],
+      ['2001:DB8::A', '2001:db8:0:0:0:0:0:a'],
+      ['::ffff:10.0.0.1', '10.0.0.1'],
+      ['010.0.0.1', '::ffff:10.0.0.1'],
+      ['fe80::1%2', 'fe80::1%eth0'],
+    ] as const) {
+      const authorizer = authorizerWith([{}, { host, permissionType: DENY }]);
+
+      expect(may(authorizer, READ, 'orders', from('alice', clientHost)), host).to.equal(false);
+      expect(may(authorizer, READ, 'orders', from('alice', '10.0.0.2')), host).to.equal(true);
+    }
+  });
+
   it('applies ACL changes immediately, even if many prefixes match', () => {
     const prefixes = Array.from({ length: 20 }, (_, index) => 'orders-of-everybody'.slice(0, index + 1));
     const authorizer = authorizerWith(

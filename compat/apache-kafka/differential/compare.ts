@@ -28,6 +28,7 @@ function maskedArray(how: How & object, elements: Plain[], prefix: string): Plai
 
 function masked(how: How, value: Plain, prefix: string): Plain {
   if (typeof how === 'object') {
+    if ('map' in how) return how.map(value);
     if (typeof value === 'string' && 'replace' in how) return value.replace(how.replace, how.by);
     return Array.isArray(value) ? maskedArray(how, value, prefix) : value;
   }

@@ -220,8 +220,8 @@ async function live(beside: Beside): Promise<BesideThread[]> {
   await awaitTopics(clients, LINES);
   await a.beat('joins, and internal topics are missing');
   await awaitTopics(clients, WORDS, COUNTS);
-  await a.beat('gets all tasks', { endpointInformationEpoch: 0 });
-  await a.beat('runs all tasks', { endpointInformationEpoch: 1 }, true);
+  await a.beatWithKnownEndpoints('gets all tasks', false);
+  await a.beatWithKnownEndpoints('runs all tasks', true);
   await b.beat('a second one joins');
   await a.beat('gives up tasks');
   await b.beat('waits for tasks');

@@ -10,6 +10,7 @@ import { type Subtopology, fromTopologyValue } from '../../../src/machine/group/
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
+import { ACCEPTED } from '../../apache-kafka/accepted.ts';
 import { jarsOf } from '../../apache-kafka/java.ts';
 
 const SOURCE = 'compat/streams/beside/TopologyAnswers.java';
@@ -84,7 +85,10 @@ function question(): Question {
   };
 }
 
-const questions = Array.from({ length: Number(count) }, question);
+const isUnasked = ({ asked }: Question): boolean =>
+  ACCEPTED.some(({ what, how }) => what === 'topologies' && typeof how === 'object' && 'unasked' in how && how.unasked(asked));
+
+const questions = Array.from({ length: Number(count) }, question).filter((one) => !isUnasked(one));
 const checks = new Checks();
-await compareAnswers(checks, `${count} topologies beside their topics`, [jars, SOURCE], questions);
+await compareAnswers(checks, `${questions.length} topologies beside their topics`, [jars, SOURCE], questions);
 checks.end();

@@ -6,7 +6,6 @@ import { type RequestContext, type Handler, NO_REPLY, type Reply } from '../cont
 import { toGroupClientInfo } from '../shared/group-client.ts';
 
 const COMPLETING_REBALANCE_STATE = 'CompletingRebalance';
-const EMPTY_BUFFER = Buffer.alloc(0);
 
 /**
  * After offsets were deleted, runs the group's expiry at once. So an empty group is deleted with
@@ -107,10 +106,7 @@ function replaceErrorCodes(
   return { ...reply, topics };
 }
 
-/**
- * Empties the members' assignments unless the group is stable. For some releases, also renames the
- * state CompletingRebalance to AwaitingSync.
- */
+/** For some releases, renames the state CompletingRebalance to AwaitingSync. */
 export function withOlderGroupDescriptions(
   handler: Handler<'describeGroups'>,
 ): Handler<'describeGroups'> {
@@ -119,17 +115,13 @@ export function withOlderGroupDescriptions(
     if (reply === NO_REPLY) return reply;
 
     const { awaitsSync: usesAwaitingSyncName = false } = context.olderRelease?.behaviourFlags ?? {};
-    const groups = reply.groups.map((group) => {
-      if (group.groupState === 'Stable') return group;
+    if (!usesAwaitingSyncName) return reply;
 
-      const isAwaitingSync =
-        usesAwaitingSyncName && group.groupState === COMPLETING_REBALANCE_STATE;
-      return {
-        ...group,
-        groupState: isAwaitingSync ? 'AwaitingSync' : group.groupState,
-        members: group.members.map((member) => ({ ...member, memberAssignment: EMPTY_BUFFER })),
-      };
-    });
+    const groups = reply.groups.map((group) =>
+      group.groupState === COMPLETING_REBALANCE_STATE
+        ? { ...group, groupState: 'AwaitingSync' }
+        : group,
+    );
     return { ...reply, groups };
   };
 }

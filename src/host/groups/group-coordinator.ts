@@ -421,7 +421,12 @@ export class GroupCoordinator {
       kind: 'sync',
       request,
     });
-    return result.reply?.response ?? buildErrorResponse(result.error);
+    if (result.reply !== undefined) return result.reply.response;
+
+    // Classic consumers fail if SyncGroup reports a loading coordinator. Their rebalance is lost, so
+    // they have to join again.
+    const isLoading = result.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    return buildErrorResponse(isLoading ? ErrorCode.REBALANCE_IN_PROGRESS : result.error);
   }
 
   /**
@@ -548,11 +553,9 @@ export class GroupCoordinator {
     request: Request<'offsetCommit'>,
     client: GroupClient,
   ): Promise<Response<'offsetCommit'>> {
-    const result = await this.#submit('commit', this.topic.partitionOf(request.groupId), {
-      kind: 'commit',
-      request,
-      client,
-    });
+    const index = this.topic.partitionOf(request.groupId);
+    const input: GroupInput = { kind: 'commit', request, client };
+    const result = await this.#submit('commit', index, input, toOffsetCommitError);
     if (result.reply !== undefined) return result.reply.response;
     return buildCommitErrorResponse(request, result.error);
   }
@@ -595,7 +598,7 @@ export class GroupCoordinator {
       'commitInTransaction',
       index,
       input,
-      toCoordinatorError,
+      toOffsetCommitError,
       transaction,
     );
     return result.reply?.response ?? buildErrorResponse(result.error);
@@ -756,6 +759,13 @@ function buildErrorDescription(
   errorCode: ErrorCode,
 ): Response<'describeGroups'>['groups'][number] {
   return { errorCode, groupId, groupState: '', protocolType: '', protocolData: '', members: [] };
+}
+
+/** The offsets of a commit are one batch, so a batch that is too large is the client's fault. */
+function toOffsetCommitError(error: ErrorCode): ErrorCode {
+  return error === ErrorCode.MESSAGE_TOO_LARGE || error === ErrorCode.RECORD_LIST_TOO_LARGE
+    ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+    : toCoordinatorError(error);
 }
 
 /**

@@ -10,7 +10,7 @@ import { OriginalRecordReader } from './original-records.ts';
 
 interface DeadLetterBatchOptions {
   readonly clock: Clock;
-  /** max.message.bytes of the queue. A larger dead letter gets neither key nor value. */
+  /** max.message.bytes of the queue. A larger dead letter gets nothing of the original record. */
   readonly maxBytes: number;
   readonly shouldCopyRecords: boolean;
   /** Called if an original record cannot be read. It may throw to end the work. */
@@ -59,12 +59,22 @@ export async function* buildDeadLetterBatches(
     const original = await originals.find(offset);
     if (original === undefined) options.onMissingOriginal();
 
-    const { key = null, value = null } = original ?? {};
-    const recordBytes = measureRecordBytes({ key, value, timestamp, headers }, 0);
-    if (BATCH_HEADER_BYTES + recordBytes > maxBytes) return headersOnlyRecord;
+    const { key = null, value = null, headers: originalHeaders = [] } = original ?? {};
+    // A record that was sent back from a queue may still have the headers of its last dead letter.
+    const copiedHeaders = originalHeaders.filter(
+      (header) => !headers.some((ownHeader) => ownHeader.key === header.key),
+    );
+    const copy = { key, value, timestamp, headers: [...copiedHeaders, ...headers] };
+    if (BATCH_HEADER_BYTES + measureRecordBytes(copy, 0) > maxBytes) return headersOnlyRecord;
 
-    // Copy key and value, because a view would keep its whole decompressed batch in memory.
-    return { key: key && Buffer.from(key), value: value && Buffer.from(value), timestamp, headers };
+    // Copy the bytes, because a view would keep its whole decompressed batch in memory.
+    const copyBytes = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes);
+    return {
+      key: copyBytes(key),
+      value: copyBytes(value),
+      timestamp,
+      headers: copy.headers.map((header) => ({ key: header.key, value: copyBytes(header.value) })),
+    };
   };
 
   for (const [changeIndex, change] of changes.entries()) {

@@ -304,11 +304,14 @@ async function respondWithPartialError(
   }
 
   if (name === 'fetch') {
+    const sessionId = Number(baseResponse['sessionId']);
+    if (services.fetchSessions.closeIfEndedBy(sessionId, errorCode)) {
+      response = { ...response, sessionId: NO_SESSION };
+    }
+
     const matchedKeys = new Set(failedResources.map(buildResourceKey));
     // Makes the next response of the fetch session include the partition again.
-    for (const sessionPartition of services.fetchSessions.partitionsOf(
-      Number(baseResponse['sessionId']),
-    )) {
+    for (const sessionPartition of services.fetchSessions.partitionsOf(sessionId)) {
       const key = buildResourceKey({
         topic: sessionPartition.topic,
         partition: sessionPartition.index,

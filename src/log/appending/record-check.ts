@@ -31,21 +31,14 @@ import {
 } from './validator-contract.ts';
 
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
-const MAX_ERRORS_IN_MESSAGE = 3;
-/**
- * Maximum number of listed errors per batch, since a compressed megabyte can have thirty million
- * errors. All errors are counted.
- */
-const MAX_LISTED_ERRORS = 10_000;
+/** The validation of a batch ends with this many errors, since the batch is refused anyway. */
+const MAX_RECORD_ERRORS = 3;
 
 const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
   batch.buffer.readBigInt64BE(batch.position + fieldPosition);
 
 export interface CheckedRecords {
   readonly maxTimestamp: number;
-  /** Whether the records' offsets are 0, 1, 2 and so on. */
-  readonly hasContiguousOffsets: boolean;
-  readonly errorCount: number;
   readonly recordErrors: RecordError[];
   readonly hasInvalidTimestamp: boolean;
   readonly uncompressedBytes: Buffer;
@@ -139,14 +132,7 @@ function tryFastValidation(
     nowMs - baseTimestamp <= beforeMaxMs && maxTimestamp - nowMs <= afterMaxMs;
   if (config.messageTimestampType === 'CreateTime' && !areTimestampsInRange) return undefined;
 
-  return {
-    maxTimestamp,
-    hasContiguousOffsets: true,
-    errorCount: 0,
-    recordErrors: [],
-    hasInvalidTimestamp: false,
-    uncompressedBytes,
-  };
+  return { maxTimestamp, recordErrors: [], hasInvalidTimestamp: false, uncompressedBytes };
 }
 
 /**
@@ -202,7 +188,7 @@ function validateEachRecord(
   uncompressedBytes: Buffer,
   options: ValidationOptions,
 ): CheckedRecords {
-  const { count, baseOffset, baseTimestamp } = batch;
+  const { count, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, 0);
 
   const { config, nowMs, recordCheck } = options;
@@ -216,17 +202,18 @@ function validateEachRecord(
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
 
   let maxTimestamp = NO_TIMESTAMP;
-  let hasContiguousOffsets = true;
   let hasInvalidTimestamp = false;
-  let errorCount = 0;
   const recordErrors: RecordError[] = [];
 
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < count && recordErrors.length < MAX_RECORD_ERRORS; i++) {
     cursor.next();
     const timestamp = appendTime ?? baseTimestamp + cursor.timestampDelta;
 
     let message: string | undefined;
-    if (isCompacted && cursor.keyLength < 0) {
+    if (cursor.offsetDelta !== i) {
+      // Readers and compaction rely on offsets that rise, and that stay within their batch.
+      message = `Record ${i} has offset delta ${cursor.offsetDelta} but expected ${i} in topic partition ${options.topicPartition}`;
+    } else if (isCompacted && cursor.keyLength < 0) {
       message = missingKeyMessage;
     } else if (usesCreateTime && timestamp !== NO_TIMESTAMP) {
       const ageMs = nowMs - timestamp;
@@ -238,14 +225,11 @@ function validateEachRecord(
         !Number.isSafeInteger(timestamp) ||
         !Number.isSafeInteger(cursor.timestampDelta);
       if (isOutOfRange) {
-        message =
-          errorCount < MAX_LISTED_ERRORS
-            ? formatTimestampRangeError(batch, cursor, appendTime !== undefined, options)
-            : '';
+        message = formatTimestampRangeError(batch, cursor, appendTime !== undefined, options);
         hasInvalidTimestamp = true;
       }
     } else if (appendTime !== undefined) {
-      message = errorCount < MAX_LISTED_ERRORS ? formatLogAppendTimeError(batch, cursor) : '';
+      message = formatLogAppendTimeError(batch, cursor);
       hasInvalidTimestamp = true;
     }
 
@@ -256,27 +240,15 @@ function validateEachRecord(
       }
     }
 
-    if (message !== undefined) {
-      if (errorCount < MAX_LISTED_ERRORS) recordErrors.push({ batchIndex: i, message });
-      errorCount++;
-    }
-
+    if (message !== undefined) recordErrors.push({ batchIndex: i, message });
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    if (baseOffset + cursor.offsetDelta !== i) hasContiguousOffsets = false;
   }
 
-  if (count > 0 && !cursor.isAtEnd) {
+  if (count > 0 && recordErrors.length < MAX_RECORD_ERRORS && !cursor.isAtEnd) {
     throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
   }
 
-  return {
-    maxTimestamp,
-    hasContiguousOffsets,
-    errorCount,
-    recordErrors,
-    hasInvalidTimestamp,
-    uncompressedBytes,
-  };
+  return { maxTimestamp, recordErrors, hasInvalidTimestamp, uncompressedBytes };
 }
 
 function formatTimestampRangeError(
@@ -332,7 +304,6 @@ function formatRecord(
 }
 
 export function buildRecordsRejection({
-  errorCount,
   recordErrors,
   hasInvalidTimestamp,
 }: CheckedRecords): Rejected {
@@ -344,15 +315,15 @@ export function buildRecordsRejection({
     );
   }
 
-  const formattedErrors = recordErrors
-    .slice(0, MAX_ERRORS_IN_MESSAGE)
-    .map(
-      ({ batchIndex, message }) => `RecordError(batchIndex=${batchIndex}, message='${message}')`,
-    );
+  const formattedErrors = recordErrors.map(
+    ({ batchIndex, message }) => `RecordError(batchIndex=${batchIndex}, message='${message}')`,
+  );
+  const { length } = recordErrors;
+  const errorCount = length < MAX_RECORD_ERRORS ? length : `at least ${length}`;
   return new Rejected(
     ErrorCode.INVALID_RECORD,
     `One or more records have been rejected due to ${errorCount} record errors in total, ` +
-      `and only showing the first three errors at most: [${formattedErrors.join(', ')}]`,
+      `and only showing the first ${MAX_RECORD_ERRORS} errors at most: [${formattedErrors.join(', ')}]`,
     recordErrors,
   );
 }

@@ -96,7 +96,7 @@ export function runRecordCheck(
   try {
     const isAppendedInPlace = batch.codec === resolveTargetCodec(options.config, batch.codec);
     const checkResult = checkRecords(batch, isAppendedInPlace, options);
-    if (checkResult.errorCount === 0) return undefined;
+    if (checkResult.recordErrors.length === 0) return undefined;
 
     return toValidationFailure(buildRecordsRejection(checkResult));
   } catch (error) {
@@ -192,14 +192,8 @@ function validateAndAssignOffsets(
   const isAppendedInPlace =
     recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
   const checkResult = checkRecords(batch, isAppendedInPlace, options);
-  if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
+  if (checkResult.recordErrors.length > 0) throw buildRecordsRejection(checkResult);
 
-  if (isAppendedInPlace && recordSet.sourceCodec !== 0 && !checkResult.hasContiguousOffsets) {
-    throw new Rejected(
-      ErrorCode.UNKNOWN_SERVER_ERROR,
-      `Offsets of the compressed records for ${options.topicPartition} are not 0, 1, 2 and so on`,
-    );
-  }
   if (!isAppendedInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
     const exactTimestamp = readHeaderInt64(batch, BASE_TIMESTAMP_POSITION);
     throw new Rejected(
@@ -309,7 +303,7 @@ function recompressBatch(
   options: ValidationOptions,
 ): RecordBatch {
   const { messageTimestampType, maxMessageBytes } = options.config;
-  const { uncompressedBytes, hasContiguousOffsets } = checkResult;
+  const { uncompressedBytes } = checkResult;
   const level = compressionLevelOf(options.config);
   const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
 
@@ -333,7 +327,7 @@ function recompressBatch(
     timestampType: messageTimestampType,
   };
 
-  const canReuseRecordBytes = hasContiguousOffsets && batch.timestampType === 'CreateTime';
+  const canReuseRecordBytes = batch.timestampType === 'CreateTime';
   let bytes: Buffer;
   if (canReuseRecordBytes) {
     bytes = assembleBatch(compress(codec, recordBytes, level), {

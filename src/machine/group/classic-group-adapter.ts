@@ -36,7 +36,7 @@ export class ClassicGroupAdapter implements Group {
     return this.classicGroup.phase.state === 'Empty';
   }
 
-  /** The members' metadata and the protocol's name are included only if the group is Stable. */
+  /** Only a Stable group has the protocol's name, and its members' metadata and assignments. */
   describe(): Response<'describeGroups'>['groups'][number] {
     const group = this.classicGroup;
     const isStable = group.phase.state === 'Stable';
@@ -54,7 +54,7 @@ export class ClassicGroupAdapter implements Group {
         clientId: member.clientId,
         clientHost: member.clientHost,
         memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
-        memberAssignment: member.assignment,
+        memberAssignment: isStable ? member.assignment : Buffer.alloc(0),
       })),
     };
   }

@@ -147,7 +147,8 @@ function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
   const key = `${record.kind} ${JSON.stringify(record.key)}`;
   // Deleting first moves the key to the end of the map, which keeps the records in log order.
   records.delete(key);
-  if (record.value !== null) records.set(key, record);
+  // A tombstone is kept, because it also ends records whose own tombstones compaction has removed.
+  records.set(key, record);
 }
 
 /** The types of the groups whose records wait in a `DeferredGroup` until their code is loaded. */

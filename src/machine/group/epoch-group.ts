@@ -7,6 +7,7 @@
  * own fields; `epochs/` contains the code that they have in common.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { measureAgeMs } from '../../basics/stored-time.ts';
 import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
 import type { EpochGroupType } from './record.ts';
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
@@ -70,7 +71,7 @@ export interface EpochGroupSettings {
 }
 
 /** A new group and its first, empty assignment have this epoch. */
-const FIRST_EPOCH = 1;
+export const FIRST_EPOCH = 1;
 
 export function newEpochGroup<Type extends EpochGroupType>(type: Type, groupId: string) {
   return {
@@ -164,8 +165,8 @@ export function hasAssignmentIntervalElapsed(
   { timeMs }: { readonly timeMs: number },
   { assignmentIntervalMs }: EpochGroupSettings,
 ): boolean {
-  // If the clock was set back, do not wait: members would get no partitions until it has caught up.
-  if (assignmentTimestampMs === 0 || timeMs < assignmentTimestampMs) return true;
-
-  return timeMs >= assignmentTimestampMs + assignmentIntervalMs;
+  return (
+    assignmentTimestampMs === 0 ||
+    measureAgeMs(assignmentTimestampMs, timeMs) >= assignmentIntervalMs
+  );
 }

@@ -17,7 +17,7 @@ import {
 import type { GroupFollowUp } from './input.ts';
 import { getEffectiveInstanceId } from './older-rules.ts';
 import {
-  dropAssignments,
+  failPendingSyncs,
   buildEvictionEffect,
   removeMemberAndFailRequests,
   prepareRebalance,
@@ -176,7 +176,7 @@ export function onAssignmentNotStored(
 ): void {
   const group = findGroupAwaitingAssignment(context, followUp);
   if (group === undefined) return;
-  dropAssignments(context, group, error);
+  failPendingSyncs(context, group, error);
   prepareRebalance(context, group);
 }
 

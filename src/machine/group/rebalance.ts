@@ -3,7 +3,6 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
   type ClassicGroup,
   type ClassicMember,
-  EMPTY_ASSIGNMENT,
   haveAllMembersJoined,
   updateSubscribedTopics,
   electLeaderAmongRejoinedMembers,
@@ -39,7 +38,7 @@ export function rebalanceOrCompleteJoin(context: GroupStepContext, group: Classi
 
 export function prepareRebalance(context: GroupStepContext, group: ClassicGroup): void {
   if (group.phase.state === 'CompletingRebalance') {
-    dropAssignments(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
+    failPendingSyncs(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
   }
   cancelDeadline(context, 'sync', group.groupId);
 
@@ -179,14 +178,16 @@ export function listJoinResponseMembers(
   }));
 }
 
-/** Clears all assignments, and answers pending syncs with `error`. */
-export function dropAssignments(
+/**
+ * Answers pending syncs with `error`. The members keep their last assignments, because cooperative
+ * members still consume those partitions, which an upgrade has to know.
+ */
+export function failPendingSyncs(
   context: GroupStepContext,
   group: ClassicGroup,
   error: ErrorCode,
 ): void {
   for (const member of group.members.values()) {
-    member.assignment = EMPTY_ASSIGNMENT;
     if (completePendingSync(context, member, buildSyncResponse(error))) {
       renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     }

@@ -253,10 +253,12 @@ describe('The group coordinator', () => {
     await one.commit('simple', 9, 3);
     one.restart();
     const early = one.send('heartbeat', heartbeat, 4, { groupId: 'g', generationId, memberId });
+    const syncing = one.send('syncGroup', syncGroup, 3, { groupId: 'g', generationId, memberId, assignments: [] });
     const describing = one.send('describeGroups', describeGroups, 6, { groups: ['g'] });
     const listing = one.send('listGroups', listGroups, 5, {});
     await one.broker.turn();
     expect(early.answer.errorCode).to.equal(ErrorCode.NONE);
+    expect(syncing.answer.errorCode).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);
     expect(describing.answer.groups[0]?.errorCode).to.equal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     expect(listing.answer.errorCode).to.equal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     for (let turn = 0; turn < 10; turn++) await one.broker.turn();
@@ -313,12 +315,12 @@ describe('The group coordinator', () => {
     expect(commit.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.NOT_COORDINATOR);
   });
 
-  it('maps a record that is too large to UNKNOWN_SERVER_ERROR, and a disk failure to NOT_COORDINATOR', async () => {
+  it('maps a commit that is too large to INVALID_COMMIT_OFFSET_SIZE, and a disk failure to NOT_COORDINATOR', async () => {
     const one = await ready();
     const partition = one.broker.partition(OFFSETS_TOPIC, computeCoordinatorPartition('g', 4));
     partition.log.updateConfig({ ...partition.log.config, maxMessageBytes: 10 });
     const large = await one.commit('g', 9, 1);
-    expect(large.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);
+    expect(large.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.INVALID_COMMIT_OFFSET_SIZE);
     partition.fail(ErrorCode.KAFKA_STORAGE_ERROR);
     const lost = await one.commit('g', 9, 1);
     expect(lost.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.NOT_COORDINATOR);

@@ -243,6 +243,18 @@ describe('dead-letter queues', () => {
       ]);
     });
 
+    it("copy a record's headers, apart from those of an earlier dead letter", async () => {
+      await createQueue();
+      const headers = ['trace', '__dlq.errors.offset'].map((key) => ({ key, value: Buffer.from('earlier') }));
+      const records = [{ key: null, value: null, timestamp: 0, headers }];
+      await appendAndAcquire(buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }));
+
+      acknowledge([REJECT]);
+
+      const copied = (await batches(0)).flatMap((batch) => decodeBatchRecords(batch)).flatMap((record) => record.headers);
+      expect(copied.filter(({ value }) => String(value) === 'earlier').map(({ key }) => key)).to.deep.equal(['trace']);
+    });
+
     it('copy the records that follow a deleted one', async () => {
       await createQueue();
       await appendAndAcquire(batchOf(['a']), batchOf(['b']));

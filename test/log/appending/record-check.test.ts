@@ -34,10 +34,10 @@ describe('Validating records', () => {
       const message = 'Compacted topic cannot accept message without key in topic partition orders-3';
       withError(
         ErrorCode.INVALID_RECORD,
-        'One or more records have been rejected due to 4 record errors in total, and only showing the first three errors at most: ' +
+        'One or more records have been rejected due to at least 3 record errors in total, and only showing the first 3 errors at most: ' +
           `[RecordError(batchIndex=0, message='${message}'), RecordError(batchIndex=2, message='${message}'), RecordError(batchIndex=3, message='${message}')]`,
       )(invalid);
-      expect(invalid.recordErrors.map((e) => e.batchIndex)).to.deep.equal([0, 2, 3, 4]);
+      expect(invalid.recordErrors.map((e) => e.batchIndex)).to.deep.equal([0, 2, 3]);
     });
 
     it(`refuses fewer or more records than the header declares (${CODEC_NAMES[codec]})`, () => {
@@ -154,15 +154,6 @@ describe('Validating a single record', () => {
       expect(recordErrors[1]?.message).to.include('is out of range');
     });
   }
-
-  it('lists at most 10,000 errors, but counts all', () => {
-    const invalid = refused(
-      produced({ records: Array(10_001).fill(record(null, null)) }),
-      options({ cleanupPolicy: ['compact'] }),
-    );
-    expect(invalid.recordErrors.length).to.equal(10_000);
-    expect(invalid.message).to.include('10001 record errors');
-  });
 });
 
 describe('Validating extreme records', () => {

@@ -102,7 +102,7 @@ describe('Validating produced records', () => {
     withError(ErrorCode.INVALID_RECORD, /Producer id 4611686018427387905/)(refused(id));
   });
 
-  it('refuses wrong offset deltas in a compressed batch, but keeps them in an uncompressed one, as Apache Kafka does', () => {
+  it('refuses wrong offset deltas, whether or not the batch is compressed or rebuilt', () => {
     const gap = (codec: CompressionCodec): Buffer => {
       const section = recordSection(produced());
       section[OFFSET_DELTA_AT] = 20;
@@ -116,10 +116,10 @@ describe('Validating produced records', () => {
         maxTimestamp: NOW + 7,
       });
     };
-    expect(accepted(gap(0)).lastOffset).to.equal(1002);
-    withError(ErrorCode.UNKNOWN_SERVER_ERROR, /Offsets of the compressed records/)(refused(gap(1)));
-    const rebuilt = accepted(gap(1), options({ compressionType: 'lz4' }));
-    expect(decodeBatchRecords(rebuilt.batch).map((r) => r.offset)).to.deep.equal([1000, 1001, 1002]);
+    const message = 'Record 0 has offset delta 10 but expected 0 in topic partition orders-3';
+
+    for (const invalid of [refused(gap(0)), refused(gap(1)), refused(gap(1), options({ compressionType: 'lz4' }))])
+      expect(invalid).to.deep.include({ error: ErrorCode.INVALID_RECORD, recordErrors: [{ batchIndex: 0, message }] });
   });
 });
 
@@ -195,14 +195,11 @@ describe('Validating the bounds of a batch header', () => {
       decodeBatchRecords(accepted(bytes, options({ compressionType: 'gzip', ...config })).batch).map(
         ({ timestamp }) => timestamp - NOW,
       );
-    const withGap = (): Buffer => altered(produced(), (bytes) => bytes.writeInt8(20, 61 + OFFSET_DELTA_AT));
     expect(timesOf(stamped)).to.deep.equal([3, 3, 3]);
-    expect(timesOf(withGap())).to.deep.equal([0, -5, 7]);
-    expect(timesOf(withGap(), { messageTimestampType: 'LogAppendTime' })).to.deep.equal([0, 0, 0]);
   });
 
-  it('renumbers a record with too low an offset when it rebuilds the batch', () => {
+  it('refuses a negative offset delta', () => {
     const bytes = altered(produced(), (batch) => batch.writeInt8(1, 61 + OFFSET_DELTA_AT));
-    expect(decodeBatchRecords(accepted(bytes, options({ compressionType: 'gzip' })).batch)[0]?.offset).to.equal(1000);
+    withError(ErrorCode.INVALID_RECORD, /Record 0 has offset delta -1 /)(refused(bytes));
   });
 });

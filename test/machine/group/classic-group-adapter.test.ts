@@ -75,3 +75,18 @@ describe('The offset of a topic that no member of a classic group names', () => 
     });
   }
 });
+
+describe('The description of a classic group', () => {
+  it('has assignments only while the group is Stable', () => {
+    const groups = new Groups();
+    groups.stable(1);
+    const client = { apiVersion: 5, clientId: 'c', host: '127.0.0.1' };
+    const describeAssignment = () =>
+      groups.call('describe', { kind: 'describe', groupIds: ['g'], client }).groups[0]?.members[0]?.memberAssignment;
+
+    expect(describeAssignment()).to.not.have.length(0);
+
+    groups.ask({ kind: 'rebalance', groupId: 'g' });
+    expect(describeAssignment()).to.have.length(0);
+  });
+});

@@ -234,6 +234,14 @@ describe('altering configs', () => {
       'consumer.session.timeout.ms must be in the range 45000 to 60000 inclusive.',
     ],
     [
+      'a dead-letter queue with an invalid name',
+      GROUP,
+      'g',
+      [['errors.deadletterqueue.topic.name', SET, '..']],
+      ErrorCode.INVALID_CONFIG,
+      "errors.deadletterqueue.topic.name: DLQ topic name is not valid - Topic name is invalid: '..' is not allowed",
+    ],
+    [
       'an unregistered assignor',
       GROUP,
       'g',

@@ -8,6 +8,22 @@ import type { StreamRequest } from './request.ts';
 
 export type AnswersDiffer = (request: StreamRequest, kafka: Plain, blumfeld: Plain) => boolean;
 
+export interface GroupView {
+  readonly type: 'classic' | 'consumer';
+  readonly members: readonly {
+    readonly memberId: string;
+    readonly instanceId?: string | null;
+    readonly rackId?: string | null;
+  }[];
+  /** Whether the target assignment certainly fits the members and topics. */
+  readonly isAssignmentCurrent: boolean;
+}
+
+export type Body = { readonly [name: string]: unknown };
+
+/** `body` has values in place of its symbols. */
+export type GroupRequestCondition = (body: Body, group: GroupView) => boolean;
+
 const UNKNOWN_SERVER_ERROR = /"errorCode":-1\b/;
 const ONE_OF_SEVERAL = /Invalid value|must be|is not a |Unknown|Cannot update these|Can't /;
 const MESSAGE = /"errorMessage":"(?:[^"\\]|\\.)*"/g;

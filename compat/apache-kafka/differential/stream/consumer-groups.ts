@@ -313,6 +313,8 @@ const plainBeat = (version: number, { group, member }: Who, memberId: Json, inst
 function withHeartbeats(request: StreamRequest): readonly StreamRequest[] {
   const { version, body, member = 0 } = request;
   const group = /^\$g:(\d)$/.exec(String(body.groupId))?.[1];
+  // Otherwise, `isUnsent` would leave most heartbeats of classic members out.
+  if (request.api === 'heartbeat' && group === '0') return [plainBeat(1, KEEPER, idOf(KEEPER), null), request];
   if (group === undefined || (body.subscribedTopicRegex ?? '') === '') return [request];
   const own = plainBeat(version, { group: Number(group), member }, body.memberId ?? '', body.instanceId ?? null);
   if (body.memberEpoch !== 0) return [own, request, own];

@@ -7,6 +7,7 @@ import { failsAlone, LATE_VIEW_ERRORS } from '../../failures.ts';
 import type { Plain } from '../plain.ts';
 import { isBefore4, isServed } from '../versions.ts';
 import { unexplained } from './differences.ts';
+import { isUnsent } from './group-view.ts';
 import type { StreamRequest } from './request.ts';
 import { type Sent, Side } from './side.ts';
 import { pause } from '../../../until.ts';
@@ -71,6 +72,10 @@ const exchanged = (text: string, one: string, other: string): string =>
 const outcomeOf = (answer: Plain): Plain =>
   answer !== null && typeof answer === 'object' && !Array.isArray(answer) ? (answer.errorCode ?? null) : answer;
 
+type Struct = { readonly [name: string]: Plain };
+
+const hasSession = (answer: Plain): boolean => ((answer as Struct | null)?.sessionId ?? 0) !== 0;
+
 /**
  * Returns whether the broker must verify a transaction for this request. Apache Kafka verifies all waiting transactions with a
  * single request to the coordinator. The version of the first client request then determines the error for all of them:
@@ -112,6 +117,8 @@ export class Play {
   private readonly kafkaViews = new Map<number, string>();
 
   private readonly user: string | undefined;
+  /** The group of the last request, if that was a successful heartbeat of the consumer protocol. */
+  private refreshedGroup: unknown;
 
   /** `user` sends the requests, if the stream is about a user with ACLs. */
   constructor(brokers: Brokers, prefix: string, timestamp: number, user?: string) {
@@ -128,6 +135,8 @@ export class Play {
     let held: (() => Promise<void>) | undefined;
     if (this.user !== undefined) await this.forgetAcls(`User:${this.user}`);
     for (const [index, request] of requests.entries()) {
+      if (await isUnsent(this.sides[1], request, this.refreshedGroup)) continue;
+
       if (request.held === true) {
         // Both would use the same connection, and the broker's speed would decide which of them gets which response.
         await held?.();
@@ -151,8 +160,11 @@ export class Play {
     return async () => {
       const [kafka = null, blumfeld = null] = await Promise.all(sent.map(({ answer }) => answer));
       await this.compare(index, request, kafka, blumfeld);
-      if (request.api === 'fetch' && outcomeOf(kafka) !== outcomeOf(blumfeld))
+      if (request.api === 'fetch' && (outcomeOf(kafka) !== outcomeOf(blumfeld) || hasSession(kafka) !== hasSession(blumfeld)))
         for (const side of this.sides) side.forgetSession();
+
+      const isRefresh = request.api === 'consumerGroupHeartbeat' && Number((blumfeld as Struct | null)?.memberEpoch) > 0;
+      this.refreshedGroup = isRefresh ? request.body.groupId : undefined;
 
       await this.settle(index, request, blumfeld);
       this.reportFailures(index, request);

@@ -231,7 +231,8 @@ export class Side {
     }
   }
 
-  private resolve(value: Json): unknown {
+  /** Replaces the symbols in a request with this broker's values. */
+  resolve(value: Json): unknown {
     if (typeof value === 'string') return this.resolveText(value);
     if (Array.isArray(value)) return value.map((one) => this.resolve(one as Json));
     if (value === null || typeof value !== 'object') return value;

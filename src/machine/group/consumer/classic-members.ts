@@ -39,8 +39,12 @@ import type { ConsumerMember } from './member.ts';
 import { type ReportedOwnedPartitions, reconcileConsumerMember } from './reconcile.ts';
 import { CONSUMER_RECORD_CODEC } from './records.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
-import { updateMemberSubscription, updateSubscriptionMetadata } from './subscribe.ts';
-import { getOrComputeTargetAssignment } from './target.ts';
+import {
+  hasStaticMemberMoved,
+  updateMemberSubscription,
+  updateSubscriptionMetadata,
+} from './subscribe.ts';
+import { checkAssignmentStorable, getOrComputeTargetAssignment } from './target.ts';
 import { rollBackStep } from './undo.ts';
 
 /**
@@ -160,8 +164,10 @@ function joinClassicMember(
   );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
 
-  const bumpsEpoch =
+  const hasSubscriptionChanged =
     subscriptionChange.haveTopicNamesChanged || subscriptionChange.regexChange !== 'none';
+  const bumpsEpoch =
+    hasSubscriptionChanged || hasStaticMemberMoved(group, oldMember, updatedMember);
   const pendingGroupState = updateSubscriptionMetadata(
     context,
     group,
@@ -185,7 +191,7 @@ function joinClassicMember(
           group,
           updatedMember,
           inheritedTarget,
-          bumpsEpoch,
+          hasSubscriptionChanged,
           ownedPartitions,
         );
     if (isGroupRequestError(member)) return member;
@@ -209,7 +215,7 @@ function joinClassicMember(
     group,
     updatedMember,
     target,
-    bumpsEpoch,
+    hasSubscriptionChanged,
     ownedPartitions,
   );
   if (isGroupRequestError(member)) return member;
@@ -317,8 +323,18 @@ export function handleClassicMemberHeartbeat(
     member.memberId,
     member.classicProtocolMetadata?.sessionTimeoutMs ?? 0,
   );
-  const mustRejoin =
-    member.epoch < group.assignmentEpoch || canAdvanceReconciliation(group, member);
+
+  // If all members use the classic protocol, no other request notices new partitions or computes
+  // the assignment of a new group epoch.
+  const pendingGroupState = updateSubscriptionMetadata(context, group, false, member, member);
+  const assignmentStorageError = checkAssignmentStorable(context, groupId, pendingGroupState);
+  if (assignmentStorageError !== undefined) {
+    rollBackStep(context);
+    return replyWithError(context, requestId, assignmentStorageError.error);
+  }
+  const target = getOrComputeTargetAssignment(context, group, pendingGroupState, member, member);
+
+  const mustRejoin = member.epoch < target.epoch || canAdvanceReconciliation(group, member);
   if (mustRejoin) scheduleRejoinTimeout(context, groupId, member);
 
   const errorCode = mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;

@@ -4,6 +4,7 @@
  * client whose heartbeat caused it, and only topics that this client may describe can match. Until
  * the result arrives, a new expression matches no topics.
  */
+import { measureAgeMs } from '../../../basics/stored-time.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { findPatternError } from '../../../wire/re2-pattern.ts';
 import { findGroupOfType } from '../epochs/members.ts';
@@ -87,10 +88,11 @@ function maybeRequestRegexResolution(
   if (topics.groupsResolvingRegexes.has(groupId)) return;
 
   const [lastResolution] = resolvedRegexes.values();
-  const { timeMs } = context.now;
-  const wasResolvedRecently =
-    lastResolution !== undefined && timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS;
-  if (wasResolvedRecently) return;
+  const resolutionAgeMs =
+    lastResolution === undefined
+      ? undefined
+      : measureAgeMs(lastResolution.timestampMs, context.now.timeMs);
+  if (resolutionAgeMs !== undefined && resolutionAgeMs <= MIN_REFRESH_INTERVAL_MS) return;
 
   const subscriberCountByRegex = new Map(group.subscriptions.memberCountByRegex);
   if (oldRegex !== '') adjustCount(subscriberCountByRegex, oldRegex, -1);
@@ -100,8 +102,7 @@ function maybeRequestRegexResolution(
     isNewRegexUnresolved ||
     subscriberCountByRegex.size !== resolvedRegexes.size ||
     (lastResolution?.version ?? 0) < topics.lastTopicCreationVersion ||
-    (lastResolution !== undefined &&
-      timeMs > lastResolution.timestampMs + context.config.consumer.regexRefreshIntervalMs);
+    (resolutionAgeMs ?? 0) > context.config.consumer.regexRefreshIntervalMs;
   if (!isOutdated || subscriberCountByRegex.size === 0) return;
 
   topics.groupsResolvingRegexes.add(groupId);
@@ -134,6 +135,10 @@ export function handleRegexesResolved(
   for (const [regex, resolvedRegex] of resolvedRegexes) {
     // The last subscriber may have left while the expression was being resolved.
     if (!subscriptions.memberCountByRegex.has(regex)) continue;
+
+    // The heartbeat with a new expression raises no epoch. So its first result must, even if it has
+    // no topics: the member has given up its former partitions.
+    if (!group.resolvedRegexes.has(regex)) bumpsEpoch = true;
 
     const oldTopics = group.resolvedRegexes.get(regex)?.topics ?? NO_TOPICS;
     const haveTopicsChanged =

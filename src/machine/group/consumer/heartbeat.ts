@@ -28,7 +28,11 @@ import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';
 import { reconcileConsumerMember, ownsOnlyAssignedPartitions } from './reconcile.ts';
 import { CONSUMER_RECORD_CODEC, buildCurrentAssignmentRecord } from './records.ts';
-import { updateMemberSubscription, updateSubscriptionMetadata } from './subscribe.ts';
+import {
+  hasStaticMemberMoved,
+  updateMemberSubscription,
+  updateSubscriptionMetadata,
+} from './subscribe.ts';
 import {
   getOrComputeTargetAssignment,
   selectPreferredAssignor,
@@ -136,6 +140,7 @@ function processHeartbeat(
   const bumpsEpoch =
     subscriptionChange.haveTopicNamesChanged ||
     subscriptionChange.regexChange === 'resolved' ||
+    hasStaticMemberMoved(group, oldMember, updatedMember) ||
     changesPreferredAssignor(context, group, oldMember, updatedMember);
   const pendingGroupState = updateSubscriptionMetadata(
     context,

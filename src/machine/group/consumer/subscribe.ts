@@ -46,6 +46,15 @@ export function updateMemberSubscription(
   };
 }
 
+/** Whether a static member has returned in another rack, which an assignor may take into account. */
+export function hasStaticMemberMoved(
+  { staticMembers }: ConsumerGroup,
+  oldMember: ConsumerMember,
+  { instanceId, rackId }: ConsumerMember,
+): boolean {
+  return oldMember.rackId !== rackId && instanceId !== null && staticMembers.has(instanceId);
+}
+
 /** The group's state once the records of this step are applied. */
 export interface PendingGroupState {
   readonly epoch: number;

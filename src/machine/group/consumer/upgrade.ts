@@ -2,14 +2,18 @@
  * Turns a classic group of consumers into a consumer group when the first member that uses the
  * consumer protocol (KIP-848) joins it.
  */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
-import { type ClassicGroup, type ClassicMember, getProtocolMetadata } from '../classic-group.ts';
+import type { TopicLookup } from '../../topics.ts';
+import type { Assignment } from '../assignor/assignor.ts';
+import type { ClassicGroup, ClassicMember } from '../classic-group.ts';
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
   decodeSubscription,
 } from '../../../wire/consumer-protocol.ts';
+import { FIRST_EPOCH, MemberState } from '../epoch-group.ts';
+import type { OwnedPartitionEpochs } from '../epochs/owned.ts';
 import { buildAssignmentEpochRecord, buildGroupEpochRecord } from '../epochs/records.ts';
 import { resumeRebalance } from '../rebalance.ts';
 import { buildGroupMetadataRecord } from '../record.ts';
@@ -27,6 +31,7 @@ import { type ConsumerMember, newConsumerMember } from './member.ts';
 import { CONSUMER_RECORD_CODEC, buildConsumerGroupRecords } from './records.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
+import { iterateSubscribedTopics } from '../subscriptions.ts';
 
 /**
  * Converts a classic group to a consumer group. The records of this step store the consumer group.
@@ -81,8 +86,24 @@ function convertClassicGroup(
   if (classicGroup.members.size > context.config.consumer.maxSize) {
     return buildUpgradeError('the group size exceeds the consumer group maximum size');
   }
-  // A group has no protocol during its first rebalance. Apache Kafka fails in that case, too.
-  if (protocol === null) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+
+  const classicMembers: DecodedClassicMember[] = [];
+  for (const classicMember of classicGroup.members.values()) {
+    const decodedMember = decodeClassicMember(classicMember, protocol);
+    if (typeof decodedMember === 'string') return buildUpgradeError(decodedMember);
+    classicMembers.push(decodedMember);
+  }
+
+  // All assignments come first, so that a partition belongs to the member that it is assigned to,
+  // even if an earlier member still reports it as owned.
+  const claimedPartitions: ClaimedPartitions = new Map();
+  const assignedMembers = classicMembers.map((member) => ({
+    ...member,
+    ...claimPartitions(context.topics, claimedPartitions, member.assignedPartitions),
+  }));
+  const assignedCountByTopicId = new Map(
+    [...claimedPartitions].map(([topicId, partitions]) => [topicId, partitions.size]),
+  );
 
   const group = newConsumerGroup(groupId);
   const {
@@ -91,87 +112,157 @@ function convertClassicGroup(
     buildTargetAssignmentRecord,
     buildCurrentAssignmentRecord,
   } = CONSUMER_RECORD_CODEC;
+  // A group has generation 0 during its first rebalance, but epoch 0 means that a member joins.
+  const assignmentEpoch = Math.max(generation, FIRST_EPOCH);
 
-  for (const classicMember of classicGroup.members.values()) {
-    const subscription = decodeSubscription(getProtocolMetadata(classicMember, protocol));
-    const target = decodeTargetAssignment(context, classicMember.assignment);
-    if (subscription === null || target === 'malformed') {
-      return buildUpgradeError('the embedded consumer protocol is malformed');
-    }
-    if (target === 'custom') return buildUpgradeError(CUSTOM_ASSIGNOR_MESSAGE);
+  for (const { claimed: target, ...decodedMember } of assignedMembers) {
+    // A cooperative rebalance leaves a moving partition out of all assignments, while its last
+    // owner still consumes it.
+    const { ownedPartitions } = decodedMember.subscription;
+    const unrevoked = claimPartitions(context.topics, claimedPartitions, ownedPartitions).claimed;
 
-    const member = convertClassicMember(
-      classicMember,
-      new Set(subscription.topics),
-      subscription.rackId,
-      generation,
-      target,
-    );
+    const member = convertClassicMember(decodedMember, assignmentEpoch, target, unrevoked);
     apply(group, buildSubscriptionRecord(groupId, member));
-    apply(group, buildTargetAssignmentRecord(groupId, classicMember.memberId, target));
+    apply(group, buildTargetAssignmentRecord(groupId, member.memberId, target));
     apply(group, buildCurrentAssignmentRecord(groupId, member));
   }
 
+  // The joining member need not raise the epoch, since it may only replace a static member.
+  const needsNewAssignment =
+    classicGroup.phase.state !== 'Stable' ||
+    assignedMembers.some(({ hasOverlap }) => hasOverlap) ||
+    hasUnassignedPartitions(context.topics, group, assignedCountByTopicId);
+  const groupEpoch = needsNewAssignment ? assignmentEpoch + 1 : assignmentEpoch;
+
   const metadataHash = computeMetadataHash(context, group.subscriptions);
-  apply(group, buildGroupEpochRecord('consumer', groupId, generation, { metadataHash }));
-  apply(group, buildAssignmentEpochRecord('consumer', groupId, generation, 0));
+  apply(group, buildGroupEpochRecord('consumer', groupId, groupEpoch, { metadataHash }));
+  apply(group, buildAssignmentEpochRecord('consumer', groupId, assignmentEpoch, 0));
   return group;
 }
+
+const MALFORMED_PROTOCOL_MESSAGE = 'the embedded consumer protocol is malformed';
 
 const CUSTOM_ASSIGNOR_MESSAGE =
   'an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before ' +
   're-attempting the upgrade';
 
-/**
- * Decodes a classic member's assignment into partitions by topic id. Returns 'custom' if it has
- * user data, as those of custom assignors do, because the upgrade would lose that data.
- */
-function decodeTargetAssignment(
-  { topics }: GroupStepContext,
-  assignment: Buffer,
-): Assignment | 'custom' | 'malformed' {
-  if (assignment.length === 0) return NO_PARTITIONS;
-  const decodedAssignment = decodeAssignment(assignment);
-  if (decodedAssignment === null) return 'malformed';
-  if (decodedAssignment.userData !== null && decodedAssignment.userData.length > 0) return 'custom';
+type NamedPartitions = readonly {
+  readonly topic: string;
+  readonly partitions: readonly number[];
+}[];
 
-  return new Map(
-    decodedAssignment.assignedPartitions.flatMap(({ topic, partitions }) => {
-      const id = topics.getByName(topic)?.id;
-      return id === undefined ? [] : [[id, new Set(partitions)] as const];
-    }),
-  );
+interface DecodedClassicMember {
+  readonly classicMember: ClassicMember;
+  /** The protocol that the group has selected is first, because a SyncGroup must name the first. */
+  readonly protocols: ClassicMember['protocols'];
+  readonly subscription: NonNullable<ReturnType<typeof decodeSubscription>>;
+  readonly assignedPartitions: NamedPartitions;
+}
+
+/** Returns the reason as text if the member cannot be converted. */
+function decodeClassicMember(
+  classicMember: ClassicMember,
+  selectedProtocol: string | null,
+): DecodedClassicMember | string {
+  const protocols = [
+    ...classicMember.protocols.filter(({ name }) => name === selectedProtocol),
+    ...classicMember.protocols.filter(({ name }) => name !== selectedProtocol),
+  ];
+  const subscription = decodeSubscription(protocols[0]?.metadata ?? Buffer.alloc(0));
+  const assignment =
+    classicMember.assignment.length === 0
+      ? { assignedPartitions: [], userData: null }
+      : decodeAssignment(classicMember.assignment);
+  if (subscription === null || assignment === null) return MALFORMED_PROTOCOL_MESSAGE;
+
+  // The assignments of custom assignors have user data, which the upgrade would lose.
+  if (assignment.userData !== null && assignment.userData.length > 0) {
+    return CUSTOM_ASSIGNOR_MESSAGE;
+  }
+
+  const { assignedPartitions } = assignment;
+  return { classicMember, protocols, subscription, assignedPartitions };
+}
+
+/** By topic id, the partitions that have an owner. */
+type ClaimedPartitions = Map<string, Set<number>>;
+
+/**
+ * Adds the partitions that exist and have no owner yet to `claimedPartitions`, and returns them.
+ * `hasOverlap` tells whether any of the others had an owner.
+ */
+function claimPartitions(
+  topics: TopicLookup,
+  claimedPartitions: ClaimedPartitions,
+  namedPartitions: NamedPartitions,
+): { readonly claimed: Assignment; readonly hasOverlap: boolean } {
+  const claimed: ClaimedPartitions = new Map();
+  let hasOverlap = false;
+
+  for (const { topic: name, partitions } of namedPartitions) {
+    const topic = topics.getByName(name);
+    if (topic === undefined) continue;
+
+    const ownedPartitions = getOrAdd(claimedPartitions, topic.id, () => new Set());
+    for (const partition of partitions) {
+      // The topic may have been created again with fewer partitions.
+      if (partition < 0 || partition >= topic.partitions) continue;
+
+      if (ownedPartitions.has(partition)) {
+        hasOverlap = true;
+      } else {
+        ownedPartitions.add(partition);
+        getOrAdd(claimed, topic.id, () => new Set()).add(partition);
+      }
+    }
+  }
+
+  return { claimed, hasOverlap };
+}
+
+function hasUnassignedPartitions(
+  topics: TopicLookup,
+  { subscriptions }: ConsumerGroup,
+  assignedCountByTopicId: ReadonlyMap<string, number>,
+): boolean {
+  for (const name of iterateSubscribedTopics(subscriptions)) {
+    const topic = topics.getByName(name);
+    if (topic === undefined) continue;
+    if ((assignedCountByTopicId.get(topic.id) ?? 0) < topic.partitions) return true;
+  }
+  return false;
 }
 
 function convertClassicMember(
-  classicMember: ClassicMember,
-  topicNames: ReadonlySet<string>,
-  rackId: string | null,
+  { classicMember, protocols, subscription }: DecodedClassicMember,
   epoch: number,
-  target: Assignment,
+  assigned: Assignment,
+  unrevoked: Assignment,
 ): ConsumerMember {
-  const assignedPartitions = new Map<string, ReadonlyMap<number, number>>();
-  for (const [topicId, partitions] of target) {
-    assignedPartitions.set(
-      topicId,
-      new Map([...partitions].map((partition) => [partition, epoch])),
+  const withEpoch = (assignment: Assignment): OwnedPartitionEpochs =>
+    new Map(
+      [...assignment].map(([topicId, partitions]) => [
+        topicId,
+        new Map([...partitions].map((partition) => [partition, epoch])),
+      ]),
     );
-  }
 
   return {
     ...newConsumerMember(classicMember.memberId),
     epoch,
     previousEpoch: epoch,
+    state: unrevoked.size === 0 ? MemberState.STABLE : MemberState.UNREVOKED,
     instanceId: classicMember.groupInstanceId,
-    rackId: rackId === '' ? null : rackId,
+    rackId: subscription.rackId === '' ? null : subscription.rackId,
     rebalanceTimeoutMs: classicMember.rebalanceTimeoutMs,
     clientId: classicMember.clientId,
     clientHost: classicMember.clientHost,
-    topicNames,
-    assignedPartitions,
+    topicNames: new Set(subscription.topics),
+    assignedPartitions: withEpoch(assigned),
+    partitionsPendingRevocation: withEpoch(unrevoked),
     classicProtocolMetadata: {
       sessionTimeoutMs: classicMember.sessionTimeoutMs,
-      supportedProtocols: classicMember.protocols.map(({ name, metadata }) => ({ name, metadata })),
+      supportedProtocols: protocols.map(({ name, metadata }) => ({ name, metadata })),
     },
   };
 }

@@ -98,8 +98,11 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
   codec: MemberRecordCodec<Member, Target>,
   { isClassic = false } = {},
 ): Member | GroupRequestError {
+  const knownMember = group.members.get(memberId);
+  if (knownMember !== undefined) return getRejoiningMember(knownMember, instanceId);
+
   const instanceOwner = findStaticMember(group, instanceId);
-  if (instanceOwner === undefined) return group.members.get(memberId) ?? codec.newMember(memberId);
+  if (instanceOwner === undefined) return codec.newMember(memberId);
 
   // The owner of the instance id must have left first, or two processes would consume the same
   // partitions. A static member of the classic protocol does not announce that it leaves, so with
@@ -115,12 +118,7 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
     return { error: ErrorCode.UNRELEASED_INSTANCE_ID, message };
   }
 
-  const member = {
-    ...instanceOwner,
-    memberId,
-    epoch: JOIN_GROUP_MEMBER_EPOCH,
-    previousEpoch: JOIN_GROUP_MEMBER_EPOCH,
-  };
+  const member = { ...instanceOwner, memberId, ...JOINING_EPOCHS };
 
   const { groupId, type } = group;
   const target = group.targetAssignments.get(instanceOwner.memberId) ?? codec.emptyTarget;
@@ -131,6 +129,29 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
     codec.buildCurrentAssignmentRecord(groupId, member),
   );
   return member;
+}
+
+const JOINING_EPOCHS = { epoch: JOIN_GROUP_MEMBER_EPOCH, previousEpoch: JOIN_GROUP_MEMBER_EPOCH };
+
+/** A member joins with its own id again if it has missed a response, was fenced, or has left. */
+function getRejoiningMember<Member extends EpochMember>(
+  member: Member,
+  instanceId: string | null,
+): Member | GroupRequestError {
+  if (instanceId === null) return member;
+
+  if (instanceId !== member.instanceId) {
+    const user =
+      member.instanceId === null
+        ? 'a dynamic member'
+        : `a static member with instance id ${member.instanceId}`;
+    const message = `Member ${member.memberId} with instance id ${instanceId} cannot join the group because the member id is already used by ${user}.`;
+    return { error: ErrorCode.INVALID_REQUEST, message };
+  }
+
+  return member.epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH
+    ? { ...member, ...JOINING_EPOCHS }
+    : member;
 }
 
 /**

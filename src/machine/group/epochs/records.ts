@@ -126,6 +126,8 @@ export function createGroupRecordCodec<
             return putMember(group, converters.withMetadata(oldMember, value as never));
           }
 
+          // Compaction may have removed the tombstones of the member's assignments.
+          group.targetAssignments.delete(memberId);
           if (member === undefined) return;
           removeStaticMember(group, member);
           group.members.delete(memberId);
@@ -154,6 +156,7 @@ export function createGroupRecordCodec<
           return;
 
         case kinds.assignment:
+          if (value === null) group.targetAssignments.clear();
           group.assignmentEpoch = value?.assignmentEpoch ?? -1;
           group.assignmentTimestampMs = Number(value?.assignmentTimestamp ?? 0);
           return;

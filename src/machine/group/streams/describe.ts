@@ -12,7 +12,7 @@ import { type GroupStepContext, queueReply } from '../step-context.ts';
 import { type TaskOffsets, getStreamsLiveStates, getMemberTaskOffsets } from './live-streams.ts';
 import type { StreamsMember } from './member.ts';
 import { type StreamsGroup, computeStreamsGroupState } from './streams-group.ts';
-import { NO_TASKS, toTaskIdLists } from './tasks.ts';
+import { NO_TASKS, mergeTasks, toTaskIdLists } from './tasks.ts';
 import type { Subtopology } from './topology.ts';
 
 type StreamsGroupDescription = Response<'streamsGroupDescribe'>['groups'][number];
@@ -76,7 +76,7 @@ function describeMember(member: StreamsMember) {
     processId: member.processId,
     userEndpoint: member.userEndpoint,
     clientTags: [...member.clientTags].map(([key, value]) => ({ key, value })),
-    assignment: toTaskIdLists(member.assignedTasks),
+    assignment: toTaskIdLists(mergeTasks(member.assignedTasks, member.tasksPendingRevocation)),
     isClassic: false,
   };
 }

@@ -17,6 +17,8 @@ export function listPartitionsByEndpoint(
   topology: ConfiguredTopology,
   topics: TopicLookup,
 ): Endpoints {
+  if (topology.notReadyStatus !== undefined) return [];
+
   return [...members].flatMap(({ userEndpoint, assignedTasks }) => {
     if (userEndpoint === null) return [];
 

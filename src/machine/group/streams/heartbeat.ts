@@ -51,7 +51,6 @@ import {
   NO_OWNED_TASKS,
   type TasksByRole,
   ownsOnlyAssignedTasks,
-  matchesOwnedTasks,
   fromTaskIdLists,
   toTaskIdLists,
 } from './tasks.ts';
@@ -208,9 +207,6 @@ function processHeartbeat(
   if (request.shutdownApplication) liveState.shutdownRequesterId ??= memberId;
 
   const hasNewTasks = !isDeepStrictEqual(oldMember.assignedTasks, reconciledMember.assignedTasks);
-  // If the member reports other tasks than it is assigned, it has missed a response.
-  const hasMissedResponse =
-    reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assignedTasks);
   const status = [
     getStaleTopologyStatus(group, updatedMember),
     target.delayStatus,
@@ -221,7 +217,8 @@ function processHeartbeat(
       : undefined,
   ].filter((memberStatus) => memberStatus !== undefined);
 
-  const shouldSendTasks = isJoining || hasNewTasks || hasMissedResponse;
+  // A member reports all its tasks after a failed heartbeat, whose response may have had new ones.
+  const shouldSendTasks = isJoining || hasNewTasks || reportedTasks !== null;
   const response: HeartbeatResponse = {
     ...buildBaseResponse(memberId, reconciledMember.epoch),
     heartbeatIntervalMs: settings.heartbeatIntervalMs,
@@ -271,18 +268,16 @@ function applyHeartbeatToMember(
 ): StreamsMember {
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
   const endpoint = userEndpoint && { host: userEndpoint.host, port: userEndpoint.port };
+  const isJoining = request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
 
   return withMemberChanges(oldMember, {
     instanceId: request.instanceId ?? oldMember.instanceId,
-    rackId: request.rackId ?? oldMember.rackId,
+    rackId: isJoining ? request.rackId : (request.rackId ?? oldMember.rackId),
     rebalanceTimeoutMs:
       rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? oldMember.topologyEpoch,
     processId: request.processId ?? oldMember.processId,
-    userEndpoint:
-      request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH
-        ? endpoint
-        : (endpoint ?? oldMember.userEndpoint),
+    userEndpoint: isJoining ? endpoint : (endpoint ?? oldMember.userEndpoint),
     clientTags:
       clientTags === null
         ? oldMember.clientTags

@@ -177,8 +177,8 @@ function resolveCopartitionGroups(subtopology: Subtopology): ReadonlySet<string>
 
 /**
  * The number of partitions that joined topics must have. It is that of `externalTopics`, the source
- * topics that the group does not create. Without those, it is that of the repartition topics whose
- * number the application sets. Without those either, it is the largest number among
+ * topics that the group does not create. Without those, it is that of the `adjustableTopics`
+ * whose number the application sets. Without those either, it is the largest number among
  * `adjustableTopics`.
  */
 function computeCommonPartitionCount(
@@ -187,15 +187,17 @@ function computeCommonPartitionCount(
   fixedCountTopics: ReadonlySet<string>,
   getPartitionCount: PartitionCountLookup,
 ): number | TopologyProblem {
-  const referenceTopics = externalTopics.length > 0 ? externalTopics : [...fixedCountTopics];
+  const referenceTopics =
+    externalTopics.length > 0
+      ? externalTopics
+      : adjustableTopics.filter((name) => fixedCountTopics.has(name));
   const [firstTopic] = referenceTopics;
   if (firstTopic !== undefined) {
     const count = getPartitionCount(firstTopic);
     if (referenceTopics.every((name) => getPartitionCount(name) === count)) return count;
 
-    const listedTopics = externalTopics.length > 0 ? externalTopics : adjustableTopics;
-    const formattedCounts = [...listedTopics]
-      .sort()
+    const formattedCounts = referenceTopics
+      .toSorted()
       .map((name) => `${name}=${getPartitionCount(name)}`);
     return buildIncorrectPartitioningStatus(
       `Following topics do not have the same number of partitions: [{${formattedCounts.join(', ')}}]`,

@@ -3,7 +3,6 @@
  * A member runs active tasks. It also keeps copies of the state of other tasks: as standby tasks,
  * or as warm-up tasks until it can take over the active task.
  */
-import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../assignor/assignor.ts';
 import type { OwnedPartitionEpochs } from '../epochs/owned.ts';
 
@@ -37,18 +36,20 @@ export const NO_OWNED_TASKS: OwnedTasks = {
   warmup: EMPTY_TASK_SET,
 };
 
-/** Whether the member owns exactly these tasks, regardless of their epochs. */
-export function matchesOwnedTasks(
-  { active, standby, warmup }: TasksByRole,
-  ownedTasks: OwnedTasks,
-): boolean {
-  const activeTaskSet = new Map(
-    [...ownedTasks.active].map(([id, epochs]) => [id, new Set(epochs.keys())]),
-  );
-  return isDeepStrictEqual(
-    { active, standby, warmup },
-    { active: activeTaskSet, standby: ownedTasks.standby, warmup: ownedTasks.warmup },
-  );
+export function mergeTasks(first: OwnedTasks, second: OwnedTasks): TasksByRole {
+  const mergeRole = (role: keyof OwnedTasks): TaskSet => {
+    const merged = new Map<string, ReadonlySet<number>>();
+    for (const [subtopologyId, tasks] of [...first[role], ...second[role]]) {
+      merged.set(subtopologyId, new Set([...(merged.get(subtopologyId) ?? []), ...tasks.keys()]));
+    }
+    return merged;
+  };
+
+  return {
+    active: mergeRole('active'),
+    standby: mergeRole('standby'),
+    warmup: mergeRole('warmup'),
+  };
 }
 
 export function hasNoTasks({ active, standby, warmup }: OwnedTasks | TasksByRole): boolean {

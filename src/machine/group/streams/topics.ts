@@ -1,5 +1,4 @@
 /** The topology of a group or of a joining member, combined with the topics that exist now. */
-import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
@@ -16,6 +15,7 @@ import {
   normalizeTopologyValue,
   collectRequiredTopics,
   fromTopologyValue,
+  isSameTopology,
 } from './topology.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
@@ -65,14 +65,20 @@ export function refreshTopology(
       : configureTopology(topology, context.topics);
   if (isGroupRequestError(configuredTopology)) return configuredTopology;
 
+  // A topology that is not ready has no endpoints, so the members need them again after a change.
+  if (cachedTopology !== undefined && isReady(cachedTopology) !== isReady(configuredTopology)) {
+    liveState.endpointEpoch++;
+  }
+
   liveState.configuredTopology = configuredTopology;
   return { epoch, configuredTopology, metadataHash, hasChanged };
 }
 
+const isReady = ({ notReadyStatus }: ConfiguredTopology): boolean => notReadyStatus === undefined;
+
 /**
  * Returns the group's topology, after checking the one in the request. The first member sets the
- * topology. Members that join later must have the same topology or an older one. The order of the
- * subtopologies does not matter, but the order of the topics within each subtopology does.
+ * topology. Members that join later must have the same topology or an older one.
  */
 function resolveTopology(
   context: GroupStepContext,
@@ -96,8 +102,15 @@ function resolveTopology(
     return requestedTopology;
   }
 
-  if (topology.epoch > requestedTopology.epoch || isDeepStrictEqual(topology, requestedTopology)) {
+  if (topology.epoch > requestedTopology.epoch || isSameTopology(topology, requestedTopology)) {
     return topology;
+  }
+
+  if (topology.epoch === requestedTopology.epoch) {
+    const message =
+      `The topology sent by the member differs from the group's topology with the same epoch ${topology.epoch}. ` +
+      'Make sure all members of the group run the same topology.';
+    return { error: ErrorCode.STREAMS_INVALID_TOPOLOGY_EPOCH, message };
   }
   return { error: ErrorCode.INVALID_REQUEST, message: 'Topology updates are not supported yet.' };
 }

@@ -3,6 +3,7 @@
  * topics that they read and write. Repartition topics connect subtopologies, and changelog topics
  * store their state. The group creates both kinds of topics.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type {
   StreamsGroupTopologyValue,
   StreamsGroupTopologyValueSubtopology,
@@ -74,6 +75,30 @@ export function normalizeTopologyValue({
       ),
     })),
   };
+}
+
+/**
+ * The order of subtopologies, of copartition groups and of the indexes within these groups does not
+ * matter. That of a subtopology's topics does, because the indexes refer to it.
+ */
+export function isSameTopology(a: Topology, b: Topology): boolean {
+  return a.epoch === b.epoch && isDeepStrictEqual(toComparable(a), toComparable(b));
+}
+
+function toComparable({ subtopologies }: Topology): ReadonlyMap<string, object> {
+  const comparableSubtopologies = [...subtopologies.values()].map((subtopology) => ({
+    ...subtopology,
+    copartitionGroups: subtopology.copartitionGroups
+      .map(({ sourceTopics, sourceTopicRegex, repartitionSourceTopics }) =>
+        [sourceTopics, sourceTopicRegex, repartitionSourceTopics]
+          .map((indexes) => indexes.toSorted((a, b) => a - b).join())
+          .join('/'),
+      )
+      .sort(),
+  }));
+  return new Map(
+    comparableSubtopologies.map((subtopology) => [subtopology.subtopologyId, subtopology]),
+  );
 }
 
 const getTopicName = ({ name }: TopicInfo): string => name;

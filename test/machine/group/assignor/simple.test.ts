@@ -4,6 +4,15 @@ import { randomOf } from '../../../support/property.ts';
 import { groupOf, plain } from './groups.ts';
 
 describe('The assignor of share groups', () => {
+  it('takes a topic away that no member subscribes to any more', () => {
+    const assignment = new Map([['gone', new Set([0])]]);
+    const members = new Map(['t', 'u'].map((topicId) => [`of ${topicId}`, { topicIds: new Set([topicId]), assignment }]));
+
+    const assignments = assignShareGroupPartitions({ members, isHomogeneous: false, listAssignablePartitions: () => [0] });
+
+    expect([...assignments.values()].map((own) => [...own.keys()])).to.deep.equal([['t'], ['u']]);
+  });
+
   it('assigns every partition, and gives no member two partitions more than another', () => {
     const random = randomOf(7);
     const below = (bound: number): number => Math.floor(random() * bound);

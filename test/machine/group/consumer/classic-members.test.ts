@@ -171,4 +171,38 @@ describe('A classic member of a consumer group', () => {
     expect(groups.leave({ memberId: 'c' }, { instanceId: 'i' })).to.deep.equal([ErrorCode.NONE, ErrorCode.NONE]);
     expect([...groups.stored.members.keys()]).to.deep.equal(['n']);
   });
+
+  it('is asked to join again for new partitions, even if no other member sends heartbeats', () => {
+    const groups = mixedGroup();
+    expect(groups.heartbeat('c', 3)).to.equal(ErrorCode.NONE);
+
+    groups.grow('t', 3);
+
+    expect(groups.heartbeat('c', 3)).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);
+  });
+
+  it('is asked to join again when the last other member leaves a group that cannot be downgraded', () => {
+    const groups = mixedGroup({ canDowngrade: false });
+
+    groups.beat('n', { memberEpoch: -1 });
+
+    expect(groups.heartbeat('c', 3)).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);
+  });
+
+  it('raises the group epoch if it is static and returns in another rack', () => {
+    const groups = mixedGroup();
+    const joinIn = (rackId: string) =>
+      groups.joined(groups.join({ instanceId: 'i', metadata: encodeSubscription({ topics: ['u'], rackId }) })).generationId;
+
+    expect(['r1', 'r1', 'r2'].map(joinIn)).to.deep.equal([4, 4, 5]);
+  });
+
+  it('keeps an empty consumer group if it joins with an unknown member id', () => {
+    const groups = new ConsumerGroups();
+    groups.add('n');
+    groups.beat('n', { memberEpoch: -1 });
+
+    expect(groups.errorOf(groups.join({ memberId: 'c' }))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
+    expect(groups.list()).to.deep.equal(['consumer Empty']);
+  });
 });

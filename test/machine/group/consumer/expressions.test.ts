@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { ConsumerGroups } from './consumer-groups.ts';
+import { ConsumerGroups, owning } from './consumer-groups.ts';
 import { mapOf } from '../kafka-answers.ts';
 
 describe('Regular expressions of a consumer group', () => {
@@ -141,4 +141,29 @@ describe('Regular expressions of a consumer group', () => {
 
     expect(groups.show('a')).to.equal('3 STABLE');
   });
+
+  it('give the partitions of a member to others when its new expression matches no topic', () => {
+    add('b', 't.*');
+    groups.beat('a', owning([0]));
+    groups.beat('b');
+    expect(groups.show('b')).to.equal('3 STABLE t1');
+
+    groups.beat('b', { subscribedTopicRegex: 'nothing', topicPartitions: [] });
+    resolve({ 't.*': ['t'], nothing: [] });
+    groups.beat('a');
+
+    expect(groups.show('a')).to.equal('4 STABLE t0 t1');
+  });
+
+  for (const [cause, topic] of [
+    ['a new topic', 't2'],
+    ['the refresh interval', undefined],
+  ] as const) {
+    it(`are matched again for ${cause} after the clock was set back`, () => {
+      groups.clockErrorMs = -8 * 24 * 3600_000;
+      if (topic !== undefined) groups.grow(topic, 1);
+
+      expect(requestsAfter(topic === undefined ? 20_001 : 10_001)).to.deep.equal([['t.*']]);
+    });
+  }
 });

@@ -52,6 +52,16 @@ describe('ConsumerGroupHeartbeat', () => {
     }
   });
 
+  it('raises no epoch while the votes for the assignors are tied, and prefers the first configured one', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a', { serverAssignor: 'range' });
+    groups.add('b', { serverAssignor: 'uniform' });
+
+    for (const memberId of ['a', 'b', 'a']) groups.beat(memberId);
+
+    expect(groups.describe()).to.include({ groupEpoch: 3, assignorName: 'uniform' });
+  });
+
   it('raises the group epoch when most members prefer another assignor', () => {
     const groups = new ConsumerGroups().beginHandover();
     const vote = (memberId: string, serverAssignor: string): string => {

@@ -12,6 +12,8 @@ const ASSIGNMENT = encodeAssignment(
   0,
 );
 
+const assignmentOf = (...partitions: number[]): Buffer => encodeAssignment([{ topic: 't', partitions }], 0);
+
 /** The user data is the last field. */
 const withUserData = (...bytes: number[]) => Buffer.from([...ASSIGNMENT.subarray(0, -4), 0, 0, 0, bytes.length, ...bytes]);
 
@@ -68,12 +70,82 @@ describe('The upgrade of a classic group', () => {
     }
   });
 
-  it('fails during the first rebalance', () => {
-    const groups = new ConsumerGroups();
-    groups.enter();
+  it('works during the first rebalance, and gives no member epoch 0', () => {
+    const groups = new ConsumerGroups({ maxInlineAssignmentSize: 0 });
+    const { memberId } = groups.enter();
 
-    expect(groups.add('n')?.errorCode).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);
+    expect(groups.add('n')).to.include({ errorCode: ErrorCode.NONE, memberEpoch: 1 });
+    expect(groups.show(memberId)).to.equal('1 STABLE');
   });
+
+  it('works while a member lacks the protocol of the last generation', () => {
+    const groups = new ConsumerGroups();
+    stabilize(groups, ASSIGNMENT, { protocols: ['range', 'sticky'] });
+    groups.enter({ protocols: ['sticky'] });
+
+    expect(groups.add('n')?.errorCode).to.equal(ErrorCode.NONE);
+  });
+
+  it('accepts a SyncGroup with the protocol that the classic group has selected', () => {
+    const groups = new ConsumerGroups({ maxInlineAssignmentSize: 0 });
+    const join = groups.join({ instanceId: 'i', protocols: ['range', 'sticky'] });
+    groups.join({ instanceId: 'j', protocols: ['sticky'] });
+    groups.pass(6000);
+    const { memberId, protocolName } = groups.joined(join);
+
+    groups.add('n');
+
+    expect(protocolName).to.equal('sticky');
+    expect(groups.errorOf(groups.sync({ memberId, generation: 1, name: 'sticky' }))).to.equal(ErrorCode.NONE);
+  });
+
+  it('leaves the members their partitions if a second rebalance has interrupted the first', () => {
+    const groups = new ConsumerGroups();
+    const memberId = stabilize(groups);
+    groups.join({ memberId, instanceId: 'i' });
+    expect(groups.state()).to.equal('CompletingRebalance');
+    groups.ask({ kind: 'rebalance', groupId: 'g' });
+
+    groups.add('n');
+
+    expect([groups.show(memberId), groups.show('n')]).to.deep.equal(['2 STABLE t0 t1', '4 UNRELEASED']);
+  });
+
+  it('reserves a partition that a cooperative member still has to revoke', () => {
+    const groups = new ConsumerGroups();
+    const metadata = encodeSubscription({ topics: ['t'], ownedPartitions: [{ topic: 't', partitions: [0, 1, 2] }] });
+    const memberId = stabilize(groups, assignmentOf(0), { metadata });
+
+    groups.add('n');
+
+    expect([groups.show(memberId), groups.show('n')]).to.deep.equal(['1 UNREVOKED t0 -t1', '3 UNRELEASED']);
+  });
+
+  it('leaves a partition of two assignments to the first member, and asks for a new assignment', () => {
+    const groups = new ConsumerGroups();
+    const [first = '', second = ''] = groups.joinStatic(['i', 'j']);
+    groups.sync({ memberId: first, generation: 1, assignments: { [first]: assignmentOf(0, 1), [second]: assignmentOf(1) } });
+
+    groups.add('n', { instanceId: 'j' });
+
+    expect([groups.show(first), groups.show('n')]).to.deep.equal(['1 STABLE t0 t1', '2 UNRELEASED']);
+  });
+
+  for (const [name, partitions, isRebalancing, shown] of [
+    ['drops partitions that do not exist', [-1, 0, 1, 2], false, '1 STABLE t0 t1'],
+    ['assigns a partition that had no owner', [0], false, '2 STABLE t0 t1'],
+    ['computes the assignment that a rebalance was waiting for', [0, 1], true, '2 STABLE t0 t1'],
+  ] as const) {
+    it(`${name}, although the new member only replaces a static one`, () => {
+      const groups = new ConsumerGroups();
+      stabilize(groups, assignmentOf(...partitions));
+      if (isRebalancing) groups.ask({ kind: 'rebalance', groupId: 'g' });
+
+      groups.add('n', { instanceId: 'i' });
+
+      expect(groups.show('n')).to.equal(shown);
+    });
+  }
 
   it('resumes the rebalance if it cannot be stored', () => {
     const groups = new ConsumerGroups();

@@ -84,4 +84,38 @@ describe('A member of a group with epochs', () => {
     expect(groups.writtenBy(() => groups.add('a'))[0]).to.equal('-GroupMetadata');
     expect(groups.list()).to.deep.equal(['consumer Stable']);
   });
+
+  it('gets its partitions again if it is static and repeats its join', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a', { instanceId: 'i' });
+
+    expect(groups.add('a', { instanceId: 'i' })).to.deep.include({ memberEpoch: 2, assignment: owning([0, 1]) });
+
+    groups.beat('a', { memberEpoch: -2, instanceId: 'i' });
+    expect(groups.writtenBy(() => groups.add('a', { instanceId: 'i' }))).to.deep.equal(['CurrentMemberAssignment a']);
+    expect(groups.show('a')).to.equal('2 STABLE t0 t1');
+  });
+
+  it('cannot join with another instance id than it has', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a', { instanceId: 'i' });
+    groups.add('b');
+
+    expect(['a', 'b'].map((memberId) => groups.add(memberId, { instanceId: 'j' })?.errorCode)).to.deep.equal([
+      ErrorCode.INVALID_REQUEST,
+      ErrorCode.INVALID_REQUEST,
+    ]);
+  });
+
+  it('raises the group epoch if it is static and returns in another rack', () => {
+    const groups = new ConsumerGroups();
+
+    const epochs = ['r1', 'r1', 'r2'].map((rackId, index) => {
+      const epoch = groups.add(`m${index}`, { instanceId: 'i', rackId })?.memberEpoch;
+      groups.beat(`m${index}`, { memberEpoch: -2, instanceId: 'i' });
+      return epoch;
+    });
+
+    expect(epochs).to.deep.equal([2, 2, 3]);
+  });
 });

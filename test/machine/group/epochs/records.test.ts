@@ -3,6 +3,9 @@ import { buildCurrentAssignmentRecord, buildSubscriptionRecord } from '../../../
 import { toOwnedPartitionEpochs } from '../../../../src/machine/group/epochs/owned.ts';
 import { ConsumerGroups, idOf } from '../consumer/consumer-groups.ts';
 import { buildMemberTombstones } from '../../../../src/machine/group/epochs/records.ts';
+import { applyRecord, createGroupDurableState, replayDeferredGroups } from '../../../../src/machine/group/durable-state.ts';
+import { STREAMS_RECORD_CODEC } from '../../../../src/machine/group/streams/records.ts';
+import { TwoTasks } from '../streams/applications.ts';
 
 describe('The replay of a group with epochs', () => {
   it('ignores tombstones whose records have been compacted', () => {
@@ -65,5 +68,40 @@ describe('The replay of a group with epochs', () => {
       groups.restart();
       expect(groups.writtenBy(() => groups.beat('a'))).to.deep.equal(written);
     }
+  });
+
+  it("removes a member's target assignment with the member, if compaction has removed its own tombstone", () => {
+    const groups = new ConsumerGroups().beginHandover();
+
+    groups.append(...buildMemberTombstones('consumer', 'g', 'a').slice(2));
+    expect([...groups.stored.targetAssignments.keys()]).to.deep.equal(['b']);
+
+    groups.append({ kind: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId: 'g' }, value: null });
+    expect(groups.stored.targetAssignments.size).to.equal(0);
+  });
+
+  it('removes a member of a group whose code is loaded later, if compaction has removed the other tombstones', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    const state = createGroupDurableState();
+
+    for (const record of [...streams.log, ...buildMemberTombstones('streams', 'g', 'a').slice(2)])
+      applyRecord(state, () => undefined, record, { offset: 0, producerId: -1 });
+    replayDeferredGroups(state, () => STREAMS_RECORD_CODEC);
+
+    expect(state.groups.get('g')).to.deep.include({ members: new Map(), targetAssignments: new Map() });
+  });
+
+  it('replaces a group with one of another type, if compaction has removed the tombstones between them', () => {
+    const consumers = new ConsumerGroups();
+    consumers.offset();
+    consumers.add('a');
+    const streams = new TwoTasks();
+    streams.add('b');
+
+    streams.log.unshift(...consumers.log, ...streams.log, ...consumers.log);
+    streams.restart();
+
+    expect(streams.list()).to.deep.equal(['streams Stable']);
   });
 });

@@ -121,4 +121,17 @@ describe('Streams topologies', () => {
 
     expect(created(found)).to.deep.equal({ first: 3, second: 3 });
   });
+
+  it('give joined repartition topics a number of partitions that other fixed topics do not affect', () => {
+    const copartitionGroups = [{ sourceTopics: [], sourceTopicRegex: [], repartitionSourceTopics: [0, 1] }];
+    const found = configured(
+      { a: 2, b: 4 },
+      subtopology('0', { sourceTopics: ['a'], repartitionSinkTopics: ['left', 'fixed3'] }),
+      subtopology('1', { sourceTopics: ['b'], repartitionSinkTopics: ['right', 'fixed5'] }),
+      subtopology('2', { reads: { left: 0, right: 0 }, copartitionGroups }),
+      subtopology('3', { reads: { fixed3: 3, fixed5: 5 } }),
+    );
+
+    expect(created(found)).to.deep.equal({ left: 4, right: 4, fixed3: 3, fixed5: 5 });
+  });
 });

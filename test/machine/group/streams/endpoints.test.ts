@@ -51,6 +51,18 @@ describe('The endpoints of a streams group', () => {
     expect(streams.send('b').partitionsByUserEndpoint?.[0]?.activePartitions).to.deep.equal([{ topic: 't', partitions: [1] }]);
 
     streams.remove('u');
-    expect(streams.send('a').partitionsByUserEndpoint?.[0]?.activePartitions).to.deep.equal([]);
+    expect(streams.send('a').partitionsByUserEndpoint).to.deep.equal([]);
+  });
+
+  it('are sent again when the topology becomes ready, even if no member with an endpoint gets a task', () => {
+    const streams = new TwoTasks();
+    const topology = { epoch: 0, subtopologies: [subtopology('0', { sourceTopics: ['u'] })] };
+    streams.add('a', { topology });
+    const { endpointInformationEpoch, partitionsByUserEndpoint } = streams.add('b', { topology, userEndpoint });
+    expect(partitionsByUserEndpoint).to.deep.equal([]);
+
+    streams.grow('u', 1);
+
+    expect(streams.send('a', { endpointInformationEpoch }).partitionsByUserEndpoint).to.have.length(1);
   });
 });

@@ -70,8 +70,11 @@ describe('Heartbeats of streams groups', () => {
     streams.beat({ ...joining, topology: current });
     const other = { epoch: 3, subtopologies: [subtopology('0', { sourceTopics: ['lines'] })] };
     const refused = streams.beat({ ...joining, memberId: 'n', topology: other });
-    expect(refused.errorCode).to.equal(ErrorCode.INVALID_REQUEST);
-    expect(refused.errorMessage).to.equal('Topology updates are not supported yet.');
+    expect(refused.errorCode).to.equal(ErrorCode.STREAMS_INVALID_TOPOLOGY_EPOCH);
+    expect(streams.beat({ ...joining, memberId: 'n', topology: { ...other, epoch: 4 } })).to.include({
+      errorCode: ErrorCode.INVALID_REQUEST,
+      errorMessage: 'Topology updates are not supported yet.',
+    });
     const outdated = streams.beat({ ...joining, memberId: 'n', topology: { ...other, epoch: 2 } });
     expect(outdated.status?.[0]).to.deep.equal({
       statusCode: StreamsStatusCode.STALE_TOPOLOGY,
@@ -173,9 +176,7 @@ describe('A member of a streams application', () => {
       expect(streams.writtenBy(() => streams.send('a', { ...running(0), [role]: null }))).to.deep.equal([]);
     }
 
-    expect(streams.send('a', running(0)))
-      .to.include({ memberEpoch: 3 })
-      .and.not.have.property('activeTasks');
+    expect(streams.send('a', running(0))).to.deep.include({ memberEpoch: 3, activeTasks: task(0) });
     expect(streams.add('b').activeTasks).to.deep.equal(task(1));
     expect(streams.add('c').activeTasks).to.deep.equal([]);
   });
@@ -303,5 +304,50 @@ describe('A member of a streams application', () => {
 
     for (const report of [{}, running(0)]) expect(streams.send('a', report).errorCode).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
     expect(streams.add('a').errorCode).to.equal(ErrorCode.NONE);
+  });
+});
+
+describe('Heartbeats of a streams group with two tasks', () => {
+  it('repeat the tasks whenever a member reports all of its own', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+
+    expect(streams.send('a', running(0, 1)).activeTasks).to.deep.equal([{ subtopologyId: '0', partitions: [0, 1] }]);
+  });
+
+  it('accept a topology that lists the same joins in another order', () => {
+    const streams = new TwoTasks();
+    const joinOf = (sourceTopics: number[]) => ({ sourceTopics, sourceTopicRegex: [], repartitionSourceTopics: [] });
+    const add = (memberId: string, ...joins: number[][]) => {
+      const subtopologies = [subtopology('0', { sourceTopics: ['t', 'u', 'v'], copartitionGroups: joins.map(joinOf) })];
+      return streams.add(memberId, { topology: { epoch: 0, subtopologies } }).errorCode;
+    };
+
+    expect([add('a', [0, 1], [2]), add('b', [2], [1, 0]), add('c', [0], [1, 2])]).to.deep.equal([
+      ErrorCode.NONE,
+      ErrorCode.NONE,
+      ErrorCode.STREAMS_INVALID_TOPOLOGY_EPOCH,
+    ]);
+  });
+
+  it('remove the rack of a static member that returns without one', () => {
+    const streams = new TwoTasks();
+    streams.add('a', { instanceId: 'i', rackId: 'r' });
+    streams.send('a', { instanceId: 'i', memberEpoch: -2 });
+
+    streams.add('b', { instanceId: 'i' });
+
+    expect(streams.describe()?.members[0]?.rackId).to.equal(null);
+  });
+
+  it('leave a task in the description of its member until that has revoked it', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    streams.add('b');
+
+    expect(streams.send('a').activeTasks).to.deep.equal([{ subtopologyId: '0', partitions: [0] }]);
+    expect(streams.describe()?.members.find(({ memberId }) => memberId === 'a')?.assignment.activeTasks).to.deep.equal([
+      { subtopologyId: '0', partitions: [0, 1] },
+    ]);
   });
 });
