@@ -193,7 +193,24 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'upgrade-forgets-partitions': {
     workload: 'groups',
     firstSeed: 75,
-    changes: [['machine/group/consumer/upgrade.js', '[topicId, partitions] of target', '[topicId, partitions] of []']],
+    changes: [['machine/group/consumer/upgrade.js', '[...assignment].map(', '[].map(']],
+  },
+  'second-rebalance-forgets-partitions': {
+    workload: 'groups',
+    maxSeeds: 50,
+    changes: [
+      [
+        'machine/group/rebalance.js',
+        'if (completePendingSync(',
+        'if ((member.assignment = Buffer.alloc(0)) && completePendingSync(',
+      ],
+      ['machine/group/consumer/upgrade.js', 'claimedPartitions, ownedPartitions)', 'claimedPartitions, [])'],
+    ],
+  },
+  'pattern-without-topics-starts-no-rebalance': {
+    workload: 'groups',
+    maxSeeds: 50,
+    changes: [['machine/group/consumer/expressions.js', '!group.resolvedRegexes.has(regex)', 'false']],
   },
   'downgrade-starts-no-rebalance': {
     workload: 'groups',

@@ -16,10 +16,13 @@ export async function administrateGroups(client: Client, busy: GroupOwners, isOv
   for (let round = 0; round < ROUNDS && !isOver(); round++) {
     await client.pause(2000);
     client.refreshMetadata();
-    await callCoordinator(client, busy.groupId, (coordinator) => coordinator.rebalance(busy.groupId));
+    await startRebalance(client, busy.groupId);
     await changeOffset(client, `idle-${round}`, random.pick(busy.targets));
   }
 }
+
+export const startRebalance = (client: Client, groupId: string): Promise<unknown> =>
+  callCoordinator(client, groupId, (coordinator) => coordinator.rebalance(groupId));
 
 async function changeOffset(client: Client, groupId: string, target: Target): Promise<void> {
   const { topic, index } = target;

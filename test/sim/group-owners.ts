@@ -33,6 +33,8 @@ export class GroupOwners {
   readonly groupId: string;
   readonly targets: readonly Target[];
   readonly downgrades: GroupDowngrades;
+  /** While set, no member lets its session expire, since that rebalance would give every partition an owner. */
+  isSettling = false;
   private readonly world: SimulatedWorld;
   private readonly leases = new Map<Client, Lease>();
 
@@ -70,6 +72,10 @@ export class GroupOwners {
     return this.world.scheduler.nowMs < (this.leases.get(member)?.endMs ?? 0);
   }
 
+  listOwnedBy(member: Client): readonly Target[] {
+    return this.targets.filter((target) => this.ownerOf(target) === member);
+  }
+
   /** Must be called before the member tells the coordinator. */
   keepOnly(member: Client, kept: readonly Target[]): void {
     const lease = this.leases.get(member);
@@ -78,8 +84,11 @@ export class GroupOwners {
     this.leases.set(member, { ...lease, targets: lease.targets.filter((target) => kept.includes(target)) });
   }
 
-  listUnowned(): readonly string[] {
-    return this.targets.filter((target) => this.ownerOf(target) === undefined).map((target) => this.nameOf(target));
+  /** The partitions of `unsubscribed` count as unowned, since it has to give them up. */
+  listUnowned(unsubscribed?: Client): readonly string[] {
+    return this.targets
+      .filter((target) => [undefined, unsubscribed].includes(this.ownerOf(target)))
+      .map((target) => this.nameOf(target));
   }
 
   async commit(member: Client, memberId: string, epoch: number, target: Target): Promise<void> {

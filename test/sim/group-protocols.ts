@@ -2,6 +2,7 @@
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
+  decodeSubscription,
   encodeAssignment,
   encodeSubscription,
 } from '../../src/wire/consumer-protocol.ts';
@@ -20,6 +21,10 @@ export interface Membership {
   /** The generation of a classic member. Each protocol joins and leaves with the epochs of the consumer protocol. */
   epoch: number;
   assigned: readonly Target[];
+  /** Replaces the pattern of a member that subscribes with one. */
+  readonly getNewPattern?: (() => string | undefined) | undefined;
+  /** Runs when the member leads a classic group, before it sends the assignments. */
+  readonly beforeAssigning?: (() => Promise<void>) | undefined;
 }
 
 /** Updates the membership. Resolves with the error code, or with undefined if the request has to be repeated. */
@@ -29,7 +34,8 @@ export type Heartbeat = () => Promise<number | undefined>;
 const PATTERNS = ['in-.*', 'in-[a-z]{1,900}'];
 
 export const PROTOCOLS = {
-  classic: createClassicHeartbeat,
+  classic: (member) => createClassicHeartbeat(member, false),
+  cooperative: (member) => createClassicHeartbeat(member, true),
   consumer: (member) => createConsumerHeartbeat(member, null),
   pattern: (member) => createConsumerHeartbeat(member, member.client.random.pick(PATTERNS)),
   streams: createStreamsHeartbeat,
@@ -66,16 +72,16 @@ function createConsumerHeartbeat(member: Membership, pattern: string | null): He
   let hasFailed = false;
 
   return async () => {
+    const newPattern = member.getNewPattern?.();
     const answer = await client.ask({ group: group.groupId }, 'consumerGroupHeartbeat', 1, {
       groupId: group.groupId,
       memberId: member.memberId,
       memberEpoch: member.epoch,
       topicPartitions: groupByTopic(member.assigned),
       ...((hasFailed || member.epoch === JOIN_GROUP_MEMBER_EPOCH) && subscription),
+      ...(newPattern !== undefined && { subscribedTopicRegex: newPattern }),
     });
     hasFailed = answer?.errorCode !== ErrorCode.NONE;
-    // Apache Kafka cannot convert a classic group during its first rebalance.
-    if (answer?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && member.epoch === JOIN_GROUP_MEMBER_EPOCH) return undefined;
     if (answer === undefined || hasFailed) return answer?.errorCode;
 
     member.epoch = answer.memberEpoch;
@@ -129,17 +135,31 @@ function createStreamsHeartbeat(member: Membership): Heartbeat {
   };
 }
 
-/** The member rebalances eagerly. The coordinator can read its subscription and assignments, which a migration requires. */
-function createClassicHeartbeat(member: Membership): Heartbeat {
+/**
+ * A cooperative member keeps its partitions during a rebalance, and joins again after it has revoked some (KIP-429). The
+ * coordinator can read the subscriptions and assignments, which a migration requires.
+ */
+function createClassicHeartbeat(member: Membership, isCooperative: boolean): Heartbeat {
   const { client, group } = member;
   const { groupId } = group;
   member.memberId = '';
 
-  return async () => {
+  let isRejoining = false;
+
+  const join = async (): Promise<number | undefined> => {
+    if (!group.hasLease(client)) member.assigned = [];
+    const before = member.assigned;
+
+    const errorCode = await joinAndSync(member);
+    isRejoining = errorCode !== ErrorCode.NONE || before.some((target) => !member.assigned.includes(target));
+    return errorCode;
+  };
+
+  const sendRequests: Heartbeat = async () => {
     const { memberId, epoch } = member;
-    if (epoch === JOIN_GROUP_MEMBER_EPOCH) return joinAndSync(member);
     if (epoch === LEAVE_GROUP_MEMBER_EPOCH)
       return (await client.ask({ group: groupId }, 'leaveGroup', 5, { groupId, members: [{ memberId }] }))?.errorCode;
+    if (epoch === JOIN_GROUP_MEMBER_EPOCH || isRejoining) return join();
 
     const downgrade = group.downgrades.current;
     const isCoordinator = client.roleGuard({ group: groupId });
@@ -155,6 +175,14 @@ function createClassicHeartbeat(member: Membership): Heartbeat {
     // As in Apache Kafka, a coordinator that is loading confirms any heartbeat, even that of a member that it has removed.
     const mustRejoin = !group.hasLease(client) || hasMissedDowngrade(member);
     return mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  };
+
+  return async () => {
+    const errorCode = await sendRequests();
+    if (!isCooperative || errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) return errorCode;
+
+    isRejoining = true;
+    return undefined;
   };
 }
 
@@ -175,7 +203,12 @@ async function joinAndSync(member: Membership): Promise<number | undefined> {
     ...identity,
     sessionTimeoutMs: MEMBER_TIMEOUT_MS,
     rebalanceTimeoutMs: MEMBER_TIMEOUT_MS,
-    protocols: [{ name: 'roundrobin', metadata: encodeSubscription({ topics: group.topicNames, ownedPartitions: [] }) }],
+    protocols: [
+      {
+        name: 'roundrobin',
+        metadata: encodeSubscription({ topics: group.topicNames, ownedPartitions: groupByTopic(member.assigned) }),
+      },
+    ],
   });
   if (joined?.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
     member.memberId = joined.memberId;
@@ -185,8 +218,15 @@ async function joinAndSync(member: Membership): Promise<number | undefined> {
   if (joined?.errorCode !== ErrorCode.NONE) return joined?.errorCode;
 
   const { generationId, members } = joined;
+  if (members.length > 0) await member.beforeAssigning?.();
+
+  const ownedByMember = members.map(({ metadata }) =>
+    selectTargets(group, decodeSubscription(metadata)?.ownedPartitions ?? [], ({ topic }) => topic),
+  );
   const assignments = members.map(({ memberId }, memberIndex) => {
-    const targets = group.targets.filter((_, index) => index % members.length === memberIndex);
+    // A partition that moves is in no assignment until its owner has revoked it.
+    const isFree = (target: Target) => ownedByMember.every((owned, index) => index === memberIndex || !owned.includes(target));
+    const targets = group.targets.filter((target, index) => index % members.length === memberIndex && isFree(target));
     return { memberId, assignment: encodeAssignment(groupByTopic(targets), 0) };
   });
   const request = { ...identity, generationId, protocolName: 'roundrobin', assignments };

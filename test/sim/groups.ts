@@ -6,9 +6,9 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../src/wire/special-values.ts';
 import { createTopic, moveLeaders } from './admin.ts';
 import { Client } from './client.ts';
-import { targetsOf } from './cluster-model.ts';
+import { type Target, targetsOf } from './cluster-model.ts';
 import { withLogDirectories } from './directory-moves.ts';
-import { administrateGroups } from './group-admin.ts';
+import { administrateGroups, startRebalance } from './group-admin.ts';
 import { GroupOwners, MEMBER_TIMEOUT_MS, MEMBERSHIP_ERRORS } from './group-owners.ts';
 import { type Membership, PROTOCOLS } from './group-protocols.ts';
 import { type Settings, WITH_BROKERS } from './layouts.ts';
@@ -34,6 +34,7 @@ export const GROUPS: Workload = {
     'offset deleted',
     'classic group becomes consumer',
     'consumer group becomes classic',
+    'upgrade during a second rebalance',
   ],
   run(given, random) {
     const plan = withLogDirectories(withSizes(given));
@@ -84,7 +85,8 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   const staying: Promise<void>[] = [];
   const passing: Promise<void>[] = [];
   for (const group of groups) {
-    const protocols: readonly Protocol[] = group === streams ? ['streams'] : ['classic', 'classic', 'consumer', 'pattern'];
+    const protocols: readonly Protocol[] =
+      group === streams ? ['streams'] : ['classic', 'cooperative', 'cooperative', 'consumer', 'pattern'];
     for (let index = random.between(1, 2); index > 0; index--) {
       const client = new Client(world, `${group.groupId}-staying-${index}`);
       staying.push(world.supervise(runMember(client, group, random.pick(protocols), () => isStopped)));
@@ -98,18 +100,81 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   ]);
   if (random.oneIn(2)) await restartOne(world, random);
 
-  const listUnowned = (): readonly string[] => groups.flatMap((group) => group.listUnowned());
-  await world.within(
-    SETTLE_TIMEOUT_MS,
-    () => `nobody owns ${listUnowned().join(', ')}`,
-    () => listUnowned().length === 0,
-  );
+  await waitForOwners(world, groups);
   isStopped = true;
   await Promise.all(staying);
 
   for (const group of groups)
     for (const target of targets) while (!(await group.checkOffset(admin, target))) await admin.pause(100);
+
+  await upgradeAndUnsubscribe(world, targets);
   await finish(world);
+}
+
+/** Once a group has settled, each partition has an owner. `GroupOwners` checks at all times that it has no second one. */
+async function waitForOwners(world: SimulatedWorld, groups: readonly GroupOwners[], unsubscribed?: Client): Promise<void> {
+  for (const group of groups) group.isSettling = true;
+
+  const listUnowned = (): readonly string[] => groups.flatMap((group) => group.listUnowned(unsubscribed));
+  await world.within(
+    SETTLE_TIMEOUT_MS,
+    () => `nobody owns ${listUnowned().join(', ')}`,
+    () => listUnowned().length === 0,
+  );
+}
+
+/**
+ * Chance seldom takes these steps, and any later rebalance would hide their result. A member upgrades a cooperative group whose
+ * rebalance another one has interrupted. Then it changes its pattern to one without topics.
+ */
+async function upgradeAndUnsubscribe(world: SimulatedWorld, targets: readonly Target[]): Promise<void> {
+  const group = new GroupOwners(world, 'upgraded', targets);
+  const newcomer = new Client(world, 'upgraded-newcomer');
+  const classicClients = [1, 2].map((index) => new Client(world, `upgraded-classic-${index}`));
+  const ownsAny = (client: Client): boolean => group.listOwnedBy(client).length > 0;
+  const members: Promise<void>[] = [];
+  let isStopped = false;
+  let isUpgradeDue = false;
+  let isUnsubscribed = false;
+
+  const start = (client: Client, protocol: Protocol, hooks: MemberHooks): void =>
+    void members.push(world.supervise(runMember(client, group, protocol, () => isStopped, hooks)));
+  const beforeAssigning = async (): Promise<void> => {
+    if (!isUpgradeDue) return;
+
+    isUpgradeDue = false;
+    await startRebalance(newcomer, group.groupId);
+    start(newcomer, 'pattern', { getNewPattern: () => (isUnsubscribed ? 'nothing-.*' : undefined) });
+    world.count('upgrade during a second rebalance');
+    await world.scheduler.sleep(MEMBER_TIMEOUT_MS / 4);
+  };
+
+  group.isSettling = true;
+  world.checkers.push(group.downgrades);
+  for (const client of classicClients) start(client, 'cooperative', { beforeAssigning });
+  await world.within(
+    SETTLE_TIMEOUT_MS,
+    () => `a member of ${group.groupId} owns nothing`,
+    () => classicClients.every(ownsAny),
+  );
+  await waitForOwners(world, [group]);
+
+  isUpgradeDue = true;
+  while (members.length === classicClients.length) {
+    if (isUpgradeDue) await startRebalance(newcomer, group.groupId);
+    await world.scheduler.sleep(MEMBER_TIMEOUT_MS / 4);
+  }
+  await world.within(
+    SETTLE_TIMEOUT_MS,
+    () => `${newcomer.name} owns nothing`,
+    () => ownsAny(newcomer),
+  );
+  await waitForOwners(world, [group]);
+
+  isUnsubscribed = true;
+  await waitForOwners(world, [group], newcomer);
+  isStopped = true;
+  await Promise.all(members);
 }
 
 async function comeAndGo(client: Client, group: GroupOwners, protocols: readonly Protocol[]): Promise<void> {
@@ -121,10 +186,18 @@ async function comeAndGo(client: Client, group: GroupOwners, protocols: readonly
   }
 }
 
-async function runMember(client: Client, group: GroupOwners, protocol: Protocol, isOver: () => boolean): Promise<void> {
+type MemberHooks = Pick<Membership, 'getNewPattern' | 'beforeAssigning'>;
+
+async function runMember(
+  client: Client,
+  group: GroupOwners,
+  protocol: Protocol,
+  isOver: () => boolean,
+  hooks: MemberHooks = {},
+): Promise<void> {
   const { random, world } = client;
   const memberId = `${client.name}-${random.below(2 ** 30)}`;
-  const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [] };
+  const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [], ...hooks };
   const sendHeartbeat = PROTOCOLS[protocol](member);
 
   while (!isOver()) {
@@ -134,13 +207,13 @@ async function runMember(client: Client, group: GroupOwners, protocol: Protocol,
 
     if (errorCode === ErrorCode.NONE) {
       // The member uses revoked partitions until its next heartbeat.
-      const used = [...new Set([...before, ...member.assigned])];
+      const used = [...new Set([...(group.hasLease(client) ? before : []), ...member.assigned])];
       confirmLease(member.memberId, member.epoch, used);
       if (used.length > before.length) world.count(`${protocol} member assigned`);
       if (used.length > member.assigned.length) world.count('partition revoked');
 
       // A member that pauses for this long may commit after it has lost its partitions.
-      if (random.oneIn(60)) await client.pause(2 * MEMBER_TIMEOUT_MS);
+      if (random.oneIn(60) && !group.isSettling) await client.pause(2 * MEMBER_TIMEOUT_MS);
       if (used.length > 0 && random.oneIn(3)) await group.commit(client, member.memberId, member.epoch, random.pick(used));
     } else if (errorCode === undefined || RETRIABLE.has(errorCode)) {
       client.refreshMetadata();
