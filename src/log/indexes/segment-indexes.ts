@@ -21,8 +21,12 @@ import { readInt64 } from '../../wire/int64.ts';
 import { TIME_ENTRY_SIZE, type TimeIndexEntry, TimeIndex } from './time-index.ts';
 import {
   type AbortedTransaction,
+  areMarkersAscending,
   formatTransactionIndex,
+  iterateTransactionsFrom,
   parseTransactionIndex,
+  readTransactionsFrom,
+  TRANSACTION_ENTRY_SIZE,
   clampLastStableOffsets,
 } from './transaction-index.ts';
 
@@ -110,7 +114,7 @@ export class SegmentIndexes {
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     if (files.stat(path) !== undefined) {
       const transactions = parseTransactionIndex(files.readFile(path), baseOffset);
-      if (transactions === undefined) return false;
+      if (transactions === undefined || !areMarkersAscending(transactions)) return false;
     }
 
     const offsetIndex = new OffsetIndex(baseOffset, offsetEntries);
@@ -183,6 +187,22 @@ export class SegmentIndexes {
       this.#cachedAbortedTransactions = transactions;
     }
     return transactions;
+  }
+
+  /**
+   * The aborted transactions whose markers are at or after `startOffset`. Iterate at once: the
+   * result may keep a file open, and does not follow changes of the index.
+   */
+  iterateAbortedTransactions(startOffset: number): Iterable<AbortedTransaction> {
+    if (this.#cachedAbortedTransactions === undefined && this.#loadedIndexes === undefined) {
+      const { files, baseOffset } = this.#segment;
+      const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+      const hasEntries = (files.stat(path)?.size ?? 0) >= TRANSACTION_ENTRY_SIZE;
+      if (hasEntries) return readTransactionsFrom(files, path, baseOffset, startOffset);
+    }
+
+    const entries = this.getAbortedTransactions();
+    return entries.length === 0 ? entries : iterateTransactionsFrom(entries, startOffset);
   }
 
   /**

@@ -154,22 +154,20 @@ function collectAbortedTransactions(
 ): NonNullable<LogReadResult['abortedTransactions']> {
   const startOffset = Math.max(offset, baseOffset);
   const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
-  let abortedTransactions = reader.findAbortedTransactions(startOffset, endOffset, offset);
+  let abortedTransactions = reader.findAbortedTransactions(startOffset, nextOffset, offset);
 
   // The offset index gives a bound between `nextOffset` and `endOffset`. If these two give the same
-  // transactions, the lookup can be skipped.
-  const abortedCount = abortedTransactions.length;
+  // transactions, the lookup can be skipped. One more transaction shows that they do not.
+  const { length } = abortedTransactions;
   const needsOffsetIndex =
-    abortedCount > 0 &&
-    abortedCount !== reader.findAbortedTransactions(startOffset, nextOffset, offset).length;
+    nextOffset < endOffset &&
+    reader.findAbortedTransactions(startOffset, endOffset, offset, length + 1).length > length;
   if (needsOffsetIndex) {
     const segment = segments.floorSegment(startOffset) ?? segments.first;
     const { indexes } = segment;
     const startPosition = segment.findPositionOfOffset(startOffset, segment.size);
-    const upperBound = indexes.findUpperBoundOffset(startPosition + sizeInBytes);
-    if (upperBound !== undefined) {
-      abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
-    }
+    const upperBound = indexes.findUpperBoundOffset(startPosition + sizeInBytes) ?? endOffset;
+    abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
   }
 
   return abortedTransactions.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));

@@ -500,20 +500,22 @@ export class LogReader {
 
   /**
    * The aborted transactions that ended at or after `startOffset` and began before `toOffset`.
-   * Searches from the segment that contains `fromOffset`.
+   * Searches from the segment that contains `fromOffset`, and stops after `maxCount` of them.
    */
   findAbortedTransactions(
     fromOffset: number,
     toOffset: number,
     startOffset: number,
+    maxCount?: number,
   ): AbortedTransaction[] {
     const transactions: AbortedTransaction[] = [];
     for (const segment of this.#segments.listFromOffset(fromOffset)) {
       const isComplete = collectOverlappingAbortedTransactions(
-        segment.indexes.getAbortedTransactions(),
+        segment.indexes.iterateAbortedTransactions(startOffset),
         startOffset,
         toOffset,
         transactions,
+        maxCount,
       );
       if (isComplete) break;
     }

@@ -47,6 +47,17 @@ describe('Indexes of a segment', () => {
     expect(again().lookupTimestamp(999)).to.deep.equal({ timestamp: -1, offset: BASE });
   });
 
+  it('are invalid unless the markers of aborted transactions ascend', () => {
+    const areValidWith = (lastOffset: number): boolean => {
+      const { indexes, again } = filled(8);
+      indexes.addAbortedTransaction(ABORTED);
+      indexes.addAbortedTransaction({ ...ABORTED, producerId: 8, lastOffset });
+      indexes.finalizeAndUnload();
+      return again().areFilesValid(400);
+    };
+    expect([105, 106, 107].map(areValidWith)).to.deep.equal([false, false, true]);
+  });
+
   it('have a transaction index only if there are aborted transactions', () => {
     const { files, indexes, again } = filled(8);
     indexes.addAbortedTransaction(ABORTED);
