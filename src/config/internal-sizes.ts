@@ -30,7 +30,10 @@ const DEFAULT_SIZES = {
   minFileRangeBytes: 64 * KIB,
   /** A scan of a segment reads this much at once, which bounds its memory. */
   scanChunkBytes: MIB,
-  /** Up to this size, a scan reads synchronously, which is faster than using another thread. */
+  /**
+   * Up to this size, scans and reads from the page cache are synchronous, which is faster than using
+   * another thread.
+   */
   maxSyncScanBytes: 64 * KIB,
   /** A read-ahead loads this much at once, so that the readers of a disk take turns. */
   readAheadChunkBytes: 2 * MIB,

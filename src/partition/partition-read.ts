@@ -8,7 +8,10 @@
  *
  * The newest records come from memory. Many older records are returned as a file range
  * (`segment-slice.ts`), which saves copying them. A smaller read is synchronous only if its records
- * were written recently, since it then does not wait for the disk.
+ * are in the page cache, since it then does not wait for the disk.
+ *
+ * While one partition waits for the disk, the reads of the next ones are started early. Their
+ * results count only if the limits, which are not known until then, would give the same ones.
  *
  * A fetch looks up all its partitions at once, and reads them in time slices. With thousands of
  * partitions, it also yields to the event loop after it is decoded, after its session is opened,
@@ -29,6 +32,11 @@ import type { Partition } from './partition.ts';
 import type { Replication } from './replication.ts';
 
 const NO_RECORDS = Buffer.alloc(0);
+
+/** Syncs and other clients' reads queue behind these reads, for the same few disk threads. */
+const MAX_CONCURRENT_READS = 32;
+/** So many bytes are read early even if they may not fit. That costs less than a wait for each. */
+const MAX_SURPLUS_BYTES = 64 * 1024;
 
 /** The consumer or follower that fetches, and the records that it may read. */
 export interface FetcherInfo {
@@ -95,6 +103,9 @@ export class MultiPartitionRead {
   readonly #fetcher: FetcherInfo;
   readonly #scheduler: YieldScheduler;
   readonly #results: FetchedData[] = [];
+  /** The results of early reads, for the partitions that follow those of `#results`. */
+  #earlyResults: FetchedData[] | undefined;
+  #lastReadIndex = -1;
   #remainingBytes: number;
   #minOneBatch = true;
   #timeSlicer: ClockTimeSlicer | undefined;
@@ -131,14 +142,8 @@ export class MultiPartitionRead {
     const { clock } = this.#scheduler;
 
     for (let index = this.#results.length; index < length; index++) {
-      const partitionRequest = this.#partitions[index] as FetchedPartition;
-      const limits = {
-        maxBytes: Math.min(partitionRequest.maxBytes, this.#remainingBytes),
-        minOneBatch: this.#minOneBatch,
-      };
-      const replica = this.#resolvedPartitions[index] as PartitionOrError;
-      const result = readPartition(partitionRequest, replica, this.#fetcher, limits);
-      if (result instanceof Promise) return result;
+      const result = this.#takeEarlyResult() ?? this.#readAt(index, this.#minOneBatch);
+      if (result instanceof Promise) return this.#startEarlyReads(index, result);
       this.#addResult(result);
 
       if (index === length - 1) continue;
@@ -152,6 +157,73 @@ export class MultiPartitionRead {
       }
     }
 
+    return undefined;
+  }
+
+  #readAt(index: number, minOneBatch: boolean): FetchedData | Promise<FetchedData> {
+    const partitionRequest = this.#partitions[index] as FetchedPartition;
+    const replica = this.#resolvedPartitions[index] as PartitionOrError;
+    const maxBytes = Math.min(partitionRequest.maxBytes, this.#remainingBytes);
+
+    // A follower's fetch offset is recorded once. One with a stale epoch has to be refused again.
+    const isRecorded = index <= this.#lastReadIndex && this.#fetcher.isReplicaEpochStale !== true;
+    const fetcher = isRecorded ? { ...this.#fetcher, isFetchOffsetRecorded: true } : this.#fetcher;
+    this.#lastReadIndex = Math.max(this.#lastReadIndex, index);
+
+    return readPartition(partitionRequest, replica, fetcher, { maxBytes, minOneBatch });
+  }
+
+  /**
+   * Reads the partitions after `waitingIndex` while that one waits for the disk, as far as their
+   * records are sure to fit. Resolves with the result of `waitingRead` when all have ended.
+   */
+  #startEarlyReads(waitingIndex: number, waitingRead: Promise<FetchedData>): Promise<FetchedData> {
+    const earlyReads: Promise<FetchedData>[] = [];
+    let unclaimedBytes =
+      Math.max(this.#remainingBytes, MAX_SURPLUS_BYTES) - this.#estimateMaxBytes(waitingIndex);
+    let readCount = 1;
+
+    for (let index = waitingIndex + 1; index < this.#partitions.length; index++) {
+      const maxBytes = this.#estimateMaxBytes(index);
+      unclaimedBytes -= maxBytes;
+      if (maxBytes > 0) readCount++;
+      if (unclaimedBytes < 0 || readCount > MAX_CONCURRENT_READS) break;
+      if (hasEnoughItemsToYield(this.#scheduler.clock, earlyReads.length)) break;
+
+      earlyReads.push(Promise.resolve(this.#readAt(index, false)));
+    }
+    if (earlyReads.length === 0) return waitingRead;
+
+    return Promise.all([waitingRead, ...earlyReads]).then(([result, ...earlyResults]) => {
+      this.#earlyResults = earlyResults;
+      return result;
+    });
+  }
+
+  /** The most bytes that a read of the partition would return now, apart from a first batch. */
+  #estimateMaxBytes(index: number): number {
+    const { fetchOffset, maxBytes } = this.#partitions[index] as FetchedPartition;
+    const replica = this.#resolvedPartitions[index] as PartitionOrError;
+    if (typeof replica === 'number' || replica.unavailabilityError !== ErrorCode.NONE) return 0;
+    if (fetchOffset >= getReadableEndOffset(replica, this.#fetcher)) return 0;
+
+    return Math.max(0, Math.min(maxBytes, this.#remainingBytes, replica.log.sizeInBytes));
+  }
+
+  /**
+   * Returns the next early result if the present limits would give the same one. Otherwise drops
+   * all early results, so that their partitions are read again.
+   */
+  #takeEarlyResult(): FetchedData | undefined {
+    const result = this.#earlyResults?.shift();
+    if (result === undefined || result.data.errorCode !== ErrorCode.NONE) return result;
+
+    const { sizeInBytes } = result;
+    const fits = this.#remainingBytes > 0 && sizeInBytes <= this.#remainingBytes;
+    const lacksFirstBatch = this.#minOneBatch && sizeInBytes === 0;
+    if (fits && !lacksFirstBatch) return result;
+
+    this.#earlyResults = undefined;
     return undefined;
   }
 

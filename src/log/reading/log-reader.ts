@@ -4,9 +4,10 @@
  * timestamp.
  *
  * Recently written batches are still in the page cache and are read synchronously, which is faster
- * than using another thread. All other reads are asynchronous. The end position of each read is
- * remembered, so that a consumer that continues from there needs no index lookup, and so that the
- * disk can work ahead of it (read-ahead.ts).
+ * than using another thread. So are small reads whose bytes the system reports there. All other
+ * reads are asynchronous. The end position of each read is remembered, so that a consumer that
+ * continues from there needs no index lookup, and so that the disk can work ahead of it
+ * (read-ahead.ts).
  */
 import { internalSizes } from '../../config/internal-sizes.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
@@ -42,6 +43,7 @@ import {
   readSegmentAsync,
   readSegmentSync,
   computeReadSize,
+  isSmallCachedRead,
   type SegmentReadRequest,
 } from './segment-read.ts';
 import type { LogSegments } from '../segments/segments.ts';
@@ -101,7 +103,7 @@ export class LogReader {
    */
   #readAhead: ReadAhead | undefined;
 
-  /** `recentBytes` is limited to `maxRecentBytes`; 0 makes all reads asynchronous. */
+  /** `recentBytes` is limited to `maxRecentBytes`; with 0, no batch counts as recent. */
   constructor(
     segments: LogSegments,
     writer: WriterProgress,
@@ -365,7 +367,11 @@ export class LogReader {
     ) {
       return readSegmentSync(request, this.#onRangeVerified);
     }
-    return size < minFileRangeBytes ? this.#readAsync(request) : this.#findSliceAsync(request);
+    if (size >= minFileRangeBytes) return this.#findSliceAsync(request);
+
+    return isSmallCachedRead(request)
+      ? readSegmentSync(request, this.#onRangeVerified)
+      : this.#readAsync(request);
   }
 
   async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {

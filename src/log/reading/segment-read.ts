@@ -44,6 +44,17 @@ export function computeReadSize({ availableBytes, maxBytes }: SegmentReadRequest
   return Math.min(availableBytes, limitBytes);
 }
 
+/** Whether `readSegmentSync` would neither copy much nor wait for the disk. */
+export function isSmallCachedRead(request: SegmentReadRequest): boolean {
+  const { segment, position, minOneBatch, availableBytes } = request;
+  const size = computeReadSize(request);
+
+  // A first batch above the limit needs a second read, whose bytes may not be cached.
+  const mayReadMore = minOneBatch && size < availableBytes;
+  if (size > internalSizes.maxSyncScanBytes || mayReadMore) return false;
+  return segment.handles.getFile(segment.path).isInMemory(position, size);
+}
+
 export function readSegmentSync(
   request: SegmentReadRequest,
   onRangeVerified: RangeVerifiedCallback,

@@ -230,7 +230,8 @@ describe('A compaction', () => {
     const gates: (() => void)[] = [];
     let holds = 0;
     const pause = (): Promise<void> => (holds-- > 0 ? new Promise((resolve) => gates.push(resolve)) : Promise.resolve());
-    const fixture = await openCompacted({}, { files: new FakeFiles(() => NOW, { pause }) });
+    const pageCache = { has: () => false, canLoad: false };
+    const fixture = await openCompacted({}, { files: new FakeFiles(() => NOW, { pause, pageCache }) });
     const { log } = fixture;
     await transaction(log, 7, 0, 'a=1', 'abort');
     await transaction(log, 7, 1, 'b=1', 'commit');

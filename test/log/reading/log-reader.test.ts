@@ -65,11 +65,15 @@ describe('Every way to read a log', () => {
   for (const [source, budgetBytes, minFileRangeBytes] of [
     ['the cache', 10_000, 1],
     ['recent or older files', 500, 10_001],
+    ['the disk', 0, 10_001],
     ['file ranges', 0, 1],
   ] as const) {
+    const pageCache = { has: () => source !== 'the disk', canLoad: false };
+
     it(`obeys the limits, the high watermark and the end of the segment: ${source}`, async () => {
       const batches = stamped(1, 2, 3, 4, 5, 6);
       const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], {
+        files: new FakeFiles(undefined, { pageCache }),
         tailCacheMemory: new TailCacheMemory(budgetBytes),
       });
       for (const [offset, highWatermark] of [
@@ -96,7 +100,7 @@ describe('Every way to read a log', () => {
             sizeInBytes,
             nextOffset: offset + Math.floor(sizeInBytes / BATCH_BYTES),
             isSame: true,
-            isRange: budgetBytes === 0 && sizeInBytes > 0,
+            isRange: source === 'file ranges' && sizeInBytes > 0,
           });
         }
       }
@@ -131,6 +135,23 @@ describe('Every way to read a log', () => {
       expect(await Promise.all([0, 2, 7, 9].map(abortedAt))).to.deep.equal([[1, 2], [1, 2, 3], [2, 3], []]);
     });
   }
+
+  it('reads few old bytes at once if the page cache has them, and if their first batch needs no more', async () => {
+    let isCached = true;
+    const files = new FakeFiles(undefined, { pageCache: { has: () => isCached, canLoad: false } });
+    const segments = [stamped(1, 2), [batch({ size: 70_000 })], stamped(3)];
+    const { log } = await logWith(segments, { files, tailCacheMemory: new TailCacheMemory(0) });
+    const waitsFor = async (offset: number, maxBytes: number, minOneBatch: boolean): Promise<boolean> => {
+      const read = log.read(offset, { ...ALL, maxBytes, minOneBatch });
+      await read;
+      return read instanceof Promise;
+    };
+
+    expect([await waitsFor(0, 10_000, true), await waitsFor(2, 65_536, false)]).to.deep.equal([false, false]);
+    expect([await waitsFor(2, 65_537, false), await waitsFor(2, 10_000, true)]).to.deep.equal([true, true]);
+    isCached = false;
+    expect(await waitsFor(0, 10_000, true)).to.equal(true);
+  });
 
   it('returns a file range from exactly `minFileRangeBytes` on, also for a first batch above the limit', async () => {
     const { log } = await logWith([stamped(1, 2)], { tailCacheMemory: new TailCacheMemory(0) });
