@@ -19,6 +19,7 @@ import { withTimeoutFallback } from '../world/pause.ts';
 import { type AclFilter, listMatchingAcls } from './acls.ts';
 import { getDynamicConfigSource } from './configs.ts';
 import { QUOTA_MATCH_TYPE } from './quotas.ts';
+import { Refusal } from '../wire/refusal.ts';
 
 const TIMEOUT_MS = 3000;
 const INITIAL_BACKOFF_MS = 10;
@@ -83,10 +84,13 @@ export const waitForMetadataPropagation: ResponseHook = async (kafka, name, requ
     }
   };
 
-  const propagation = kafka.listBrokerIds().then(
-    (nodeIds) => requestFromEachBroker(nodeIds, waitForBroker),
-    () => undefined,
-  );
+  // The change is made, so a broker that cannot be asked is no error.
+  const propagation = kafka
+    .listBrokerIds()
+    .then((nodeIds) => requestFromEachBroker(nodeIds, waitForBroker))
+    .catch((error: unknown) => {
+      if (!(error instanceof Refusal)) throw error;
+    });
   await withTimeoutFallback(kafka.clock, TIMEOUT_MS, propagation, undefined);
 };
 

@@ -9,12 +9,17 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 import { startDelay } from '../world/pause.ts';
+import { ClusterIdentity, type IdentityConfig } from './cluster-identity.ts';
 import { withAbortSignal } from './connections/abortable.ts';
-import type { Address } from './connections/broker-connection.ts';
+import type { Address, BrokerConnection } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
-import { ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connections/connection-failure.ts';
+import {
+  ConnectionFailure,
+  AUTH_REJECTED_ERROR_CODE,
+  OTHER_CLUSTER_ERROR_CODE,
+} from './connections/connection-failure.ts';
 import { OutageReporter } from './connections/outages.ts';
-import type { ApiVersionRanges } from './connections/versions.ts';
+import { type ApiVersionRanges, findCommonVersion } from './connections/versions.ts';
 import { explainConnectionRefused, rejectOnControllerOutage } from './controller-outage.ts';
 import {
   type ApiResponse,
@@ -31,10 +36,11 @@ import { isRetriable, RetryBackoff } from './retries.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 
 export interface ClientConfig
-  extends Pick<
-    ChannelOptions,
-    'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'
-  > {
+  extends IdentityConfig,
+    Pick<
+      ChannelOptions,
+      'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'
+    > {
   readonly brokers: readonly Address[];
   /** How long to retry while a broker is not ready for a request. */
   readonly timeoutMs: number;
@@ -106,6 +112,11 @@ const RECONNECT_BACKOFF_MS = 50;
 const READ_ONLY_API_PATTERN =
   /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
 
+/** A listener that requires a login would close this connection at any other request. */
+const HANDSHAKE_CONNECTION_KEY = 'handshake';
+
+const NO_TOPICS: ApiRequest<'metadata'> = { topics: [], allowAutoTopicCreation: false };
+
 type ClusterMetadata = ApiResponse<'metadata'>;
 type ClientChannel = Channel<ApiName>;
 
@@ -118,6 +129,8 @@ export class KafkaClient implements Kafka {
   readonly #network: ClientWorld['network'];
   readonly #onResponse: ResponseHook | undefined;
   readonly #outageReporter: OutageReporter | undefined;
+  readonly #bootstrapAddresses: ReadonlySet<string>;
+  readonly #identity: ClusterIdentity;
   /** By address and connection key. */
   readonly #channels = new Map<string, ClientChannel>();
   /** The searches for brokers that are in progress, by node id and connection key. */
@@ -149,6 +162,10 @@ export class KafkaClient implements Kafka {
     this.clock = clock;
     this.random = random;
     this.bootstrapServers = config.brokers.map(formatHostAndPort).join(',');
+    this.#bootstrapAddresses = new Set(config.brokers.map(formatHostAndPort));
+    this.#identity = new ClusterIdentity(config, this.bootstrapServers, () =>
+      this.#askBootstrapServers(),
+    );
     this.backoff = config.backoff;
     this.#network = network;
     this.#outageReporter =
@@ -317,9 +334,7 @@ export class KafkaClient implements Kafka {
   }
 
   async #refreshMetadata(): Promise<ClusterMetadata> {
-    return this.#cacheMetadata(
-      await this.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false }),
-    );
+    return this.#cacheMetadata(await this.sendToAnyBroker('metadata', NO_TOPICS));
   }
 
   /**
@@ -382,6 +397,7 @@ export class KafkaClient implements Kafka {
       clock: this.clock,
       backoffMs,
       outageReporter: this.#outageReporter,
+      verifyPeer: connectionKey === HANDSHAKE_CONNECTION_KEY ? undefined : this.#verifyCluster,
     };
     const channel = new Channel<ApiName>(
       { ...options, address: { host, port } },
@@ -391,6 +407,52 @@ export class KafkaClient implements Kafka {
     if (this.#closeController.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
+  }
+
+  readonly #verifyCluster = (
+    connection: BrokerConnection,
+    versions: ApiVersionRanges,
+  ): Promise<void> =>
+    this.#identity.verify({
+      address: connection.name,
+      isBootstrapServer: this.#bootstrapAddresses.has(connection.name),
+      fetchClusterId: async () => {
+        const { apis = APIS, requestTimeoutMs } = this.config;
+        const version = findCommonVersion(apis.metadata, versions);
+        if (version === undefined) return null;
+
+        const response = await connection.request(
+          apis.metadata,
+          version,
+          { topics: [] },
+          requestTimeoutMs,
+        );
+        return response.clusterId;
+      },
+    });
+
+  /** Unlike `#withAnyBroker`, it never waits for an advertised address, whose check waits for it. */
+  async #askBootstrapServers(): Promise<void> {
+    let failure: unknown;
+    for (const address of this.config.brokers) {
+      try {
+        await this.#request(this.#getChannel(address), 'metadata', NO_TOPICS);
+        return;
+      } catch (error) {
+        if (!(error instanceof ConnectionFailure)) throw error;
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  #learnClusterId(channel: ClientChannel, { clusterId }: ClusterMetadata): void {
+    if (!this.#bootstrapAddresses.has(channel.name) || !this.#identity.learn(clusterId)) return;
+
+    // These connections were verified for the former cluster.
+    for (const other of this.#channels.values()) {
+      if (other.isOpen && !this.#bootstrapAddresses.has(other.name)) other.disconnect();
+    }
   }
 
   /** Tries the bootstrap servers, and then the other brokers, until one of them responds. */
@@ -562,6 +624,7 @@ export class KafkaClient implements Kafka {
       }
       const response = await pendingResponse;
 
+      if (name === 'metadata') this.#learnClusterId(channel, response as ClusterMetadata);
       if (name !== 'apiVersions') this.#isLoginRequirementMet = true;
       if (this.#onResponse !== undefined) await this.#onResponse(this, name, request, response);
       return response;
@@ -586,7 +649,7 @@ export class KafkaClient implements Kafka {
    * case from a lost connection.
    */
   async #assertLoginNotRequired(address: Address): Promise<void> {
-    const channel = this.#getChannel(address, 'handshake');
+    const channel = this.#getChannel(address, HANDSHAKE_CONNECTION_KEY);
     const response = await channel
       .request('saslHandshake', { mechanism: '' })
       .catch(() => undefined);
@@ -634,8 +697,9 @@ function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal
   const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
 
   const message =
-    errorCode === AUTH_REJECTED_ERROR_CODE
-      ? `${addresses} rejected this client`
-      : `No Kafka broker answers on ${addresses}`;
+    new Map<number, string>([
+      [AUTH_REJECTED_ERROR_CODE, `${addresses} rejected this client`],
+      [OTHER_CLUSTER_ERROR_CODE, `${addresses} leads to another cluster`],
+    ]).get(errorCode) ?? `No Kafka broker answers on ${addresses}`;
   return new Refusal('unavailable', `${message}: ${reasons}`, { subject: addresses, errorCode });
 }

@@ -6,6 +6,7 @@ import {
   Refusal,
   type RefusalKind,
 } from '../wire/refusal.ts';
+import { OTHER_CLUSTER_ERROR_CODE } from './connections/connection-failure.ts';
 
 interface ErrorExplanation {
   readonly kind: RefusalKind;
@@ -189,7 +190,7 @@ export function createProtocolRefusal(failureText: string, error: ProtocolError)
 
 /**
  * Asks several brokers at once. `refusals` contains the brokers that are unavailable or refuse, by
- * their ids.
+ * their ids. Rejects if an address leads to another cluster, because that is no passing outage.
  */
 export async function requestFromEachBroker<T>(
   nodeIds: Iterable<number>,
@@ -203,6 +204,7 @@ export async function requestFromEachBroker<T>(
       responses.push(await sendRequest(nodeId));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error.error?.errorCode === OTHER_CLUSTER_ERROR_CODE) throw error;
       refusals.set(nodeId, error);
     }
   });

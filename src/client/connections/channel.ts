@@ -44,6 +44,10 @@ export interface ChannelOptions {
   /** The TLS settings for connecting; undefined if the listener does not use TLS. */
   readonly tls?: TlsCaller | undefined;
   readonly outageReporter?: OutageReporter | undefined;
+  /** Runs after the login on each new connection of a client. If it rejects, no request is sent. */
+  readonly verifyPeer?:
+    | ((connection: BrokerConnection, versions: ApiVersionRanges) => Promise<void>)
+    | undefined;
 }
 
 /** What differs between clients and the nodes of a cluster. */
@@ -304,7 +308,7 @@ export class Channel<Names extends ApiName> {
   }
 
   async #connect(): Promise<Session> {
-    const { clock, backoffMs, outageReporter } = this.#options;
+    const { clock, backoffMs, outageReporter, verifyPeer } = this.#options;
     const waitMs = this.#failedAtMs + backoffMs - clock.monotonic();
     if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);
 
@@ -314,7 +318,10 @@ export class Channel<Names extends ApiName> {
       const { session, versions } = await (trackedHandshake ?? pendingHandshake);
 
       await this.#logIn(session, versions);
-      if (versions !== undefined) session.versions = versions;
+      if (versions === undefined) return session;
+
+      await verifyPeer?.(session.connection, versions);
+      session.versions = versions;
       return session;
     } catch (error) {
       this.#failedAtMs = clock.monotonic();
