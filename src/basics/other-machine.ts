@@ -13,6 +13,6 @@ export function namesOtherMachine(addresses: string): boolean {
   return addresses
     .split(/[\s,]+/)
     .filter((address) => !/^\d+$|^mock:/.test(address))
-    .map((address) => address.replace(/^[\w+.-]*:\/\/(?:[^/?#]*@)?/, '').replace(/[/?#].*/, ''))
+    .map((address) => address.replace(/^[\w+.-]*:\/\/(?:.*@)?/, '').replace(/[/?#].*/, ''))
     .some((hostAndPort) => !THIS_MACHINE_PATTERN.test(splitAddress(hostAndPort).host));
 }

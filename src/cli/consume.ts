@@ -26,7 +26,7 @@ import type { CommandOutput } from './client/output.ts';
 import { warn } from './framework/warn.ts';
 import { compileRecordFormat, type TopicRecord } from './client/record-format.ts';
 import { formatRecordAsJson } from './client/record-json.ts';
-import { SCHEMA_FLAGS, createRecordSchemasFactory } from './client/record-schemas.ts';
+import { SCHEMA_FLAGS, createRecordSchemas } from './client/record-schemas.ts';
 import {
   POSITION_HELP_TEXT,
   parseStartPosition,
@@ -79,6 +79,8 @@ export const CONSUME_COMMAND = defineClientCommand({
     ...FORMAT_FLAGS,
     ...SCHEMA_FLAGS,
   },
+  usesRegistry: (values) => !values.raw,
+  makesChanges: (values) => values.group !== undefined,
   createAction(values, positionals) {
     const topics = [...new Set(positionals)];
     if (topics.length === 0) throw new Error('Which topic? Write blumfeld consume TOPIC');
@@ -105,7 +107,6 @@ export const CONSUME_COMMAND = defineClientCommand({
       values.until === undefined ? undefined : parseStartPosition('--until', values.until, nowMs);
     const maxRecords = values.max ?? Infinity;
     const isolationLevel = values.uncommitted ? READ_UNCOMMITTED : READ_COMMITTED;
-    const createRecordSchemas = createRecordSchemasFactory(values);
     const formats = { key: values['key-format'], value: values['value-format'] };
     const partsWithoutFormat = RECORD_PARTS.filter((part) => formats[part] === undefined);
     const hasFormat = partsWithoutFormat.length < RECORD_PARTS.length;
@@ -121,7 +122,7 @@ export const CONSUME_COMMAND = defineClientCommand({
 
         const { isTerminal } = session.output;
         const isReadable = values.readable || (isTerminal && !session.isJson);
-        const schemas = createRecordSchemas(session.client);
+        const schemas = values.raw ? undefined : createRecordSchemas(session);
         const loadedFormats = await loadKeyAndValueFormats(formats);
         const decodeOptions = { isReadable };
         const decoder = new FormatDecoder(loadedFormats, decodeOptions);

@@ -18,7 +18,8 @@ import { getErrorMessage } from '../basics/thrown.ts';
 import { NodeDocumentFetcher } from '../world/node/node-documents.ts';
 import { defineCommand } from './framework/command.ts';
 import { CONNECTION_FLAGS, createKafkaClient } from './client/client-config.ts';
-import { findCommandConfig, FOLDER_FLAGS, readConfigVariable } from './client/config-variable.ts';
+import { readConfigVariable } from './client/client-source.ts';
+import { findTarget, FOLDER_FLAGS } from './client/target.ts';
 import { toCommandFailure } from './client/failure.ts';
 import { valueFlag, booleanFlag, type FlagValues } from './framework/flags.ts';
 import { getOwnValue } from '../basics/own-value.ts';
@@ -101,12 +102,8 @@ async function fetchExplanation(
     return fetchControlExplanation(controlUrl, question);
   }
 
-  const { config, variableFile } = await findCommandConfig(
-    { servers, file },
-    env,
-    flagValues.project,
-  );
-  const client = createKafkaClient(config);
+  const target = await findTarget({ servers, file, project: flagValues.project }, env);
+  const client = createKafkaClient(target.config);
   try {
     const { clusterId } = await client.getClusterMetadata();
     const queriedServer = `${client.bootstrapServers}, cluster ${clusterId}`;
@@ -115,7 +112,7 @@ async function fetchExplanation(
         question,
         client,
         undefined,
-        file ?? variableFile,
+        target.file?.value,
       );
       return { ...explanation, asked: queriedServer };
     }

@@ -31,11 +31,7 @@ import {
   requireValidTextLine,
   TextLineSplitter,
 } from './client/record-lines.ts';
-import {
-  type RecordSchemas,
-  SCHEMA_FLAGS,
-  createRecordSchemasFactory,
-} from './client/record-schemas.ts';
+import { type RecordSchemas, SCHEMA_FLAGS, createRecordSchemas } from './client/record-schemas.ts';
 import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
 import {
   assignTombstonesToPartitions,
@@ -143,6 +139,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
     'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
   commonFlags: ['bootstrap-server', 'key', 'key-separator', 'header', 'text', 'json'],
   flags: FLAGS,
+  usesRegistry: (values) => !values.raw,
   createAction(values, [topic, ...args]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
 
@@ -167,11 +164,10 @@ export const PRODUCE_COMMAND = defineClientCommand({
     if (!values.raw) warnAboutFileNames(args);
 
     const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
-    const createRecordSchemas = createRecordSchemasFactory(values);
     const loadEncoders = createEncoderLoader(values, topic);
 
     return async (session) => {
-      const schemas = createRecordSchemas(session.client);
+      const schemas = values.raw ? undefined : createRecordSchemas(session);
       const encoders = await loadEncoders(schemas);
       if (values.message !== undefined && encoders.value === undefined) {
         throw new IneffectiveFlag(

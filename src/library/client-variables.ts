@@ -8,6 +8,21 @@ import type { Broker } from './broker.ts';
 
 export const BOOTSTRAP_SERVERS_VARIABLE = 'KAFKA_BOOTSTRAP_SERVERS';
 
+/** These describe the connection to the brokers of KAFKA_BOOTSTRAP_SERVERS. */
+export const LOGIN_VARIABLES = {
+  securityProtocol: 'KAFKA_SECURITY_PROTOCOL',
+  caFile: 'KAFKA_SSL_CA_LOCATION',
+  mechanism: 'KAFKA_SASL_MECHANISM',
+  user: 'KAFKA_SASL_USERNAME',
+  password: 'KAFKA_SASL_PASSWORD',
+} as const;
+
+export const REGISTRY_VARIABLES = [
+  'SCHEMA_REGISTRY_URL',
+  'BLUMFELD_SCHEMA_REGISTRY',
+  'SPRING_KAFKA_PROPERTIES_SCHEMA_REGISTRY_URL',
+] as const;
+
 export type KafkaAddresses = Pick<Broker, 'bootstrapServers'> &
   Partial<Pick<Broker, 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl'>>;
 
@@ -24,18 +39,30 @@ const KNOWN_VARIABLES_BY_ADDRESS = [
       'SPRING_KAFKA_BOOTSTRAP_SERVERS',
     ],
   ],
-  [
-    'schemaRegistryUrl',
-    [
-      'SCHEMA_REGISTRY_URL',
-      'BLUMFELD_SCHEMA_REGISTRY',
-      'SPRING_KAFKA_PROPERTIES_SCHEMA_REGISTRY_URL',
-    ],
-  ],
+  ['schemaRegistryUrl', REGISTRY_VARIABLES],
   ['controlUrl', ['BLUMFELD_CONTROL']],
 ] as const;
 
 export const isVariableName = (name: string): boolean => /^[^=\s\0]+$/.test(name);
+
+/** The last words of variables in which programs look for code or settings. */
+const PROGRAM_VARIABLE_PATTERN =
+  /^(?:LD_|DYLD_|GIT_|NPM_CONFIG_|PIP_|UV_|CARGO_)|(?:PATH|HOME|ROOT|DIRS?|FILE|LIB|ENV|CONFIG|STARTUP|OPTS?|OPTIONS|FLAGS|SHELL|COMSPEC|COMMAND|CMD|EDITOR|PAGER|CERTS?|BUNDLE|PROXY)$|^(?:CC|CXX|MAKE)$/i;
+/** The files of released projects may have any such name, and still have to open. */
+const KAFKA_VARIABLE_PATTERN = /kafka|broker|bootstrap|servers/i;
+
+/**
+ * Checks a name in `env` of `blumfeld.json`. A clone can have a file with the name of an address. In
+ * a variable such as PATH, BASH_ENV or LD_PRELOAD, the address would run it.
+ */
+export function findVariableNameProblem(name: string): string | undefined {
+  if (!/^[a-z_][\w.-]*$/i.test(name)) {
+    return `write the name of a variable, such as KAFKA_BROKERS, not ${JSON.stringify(name)}`;
+  }
+  return PROGRAM_VARIABLE_PATTERN.test(name) && !KAFKA_VARIABLE_PATTERN.test(name)
+    ? `${name} tells programs what to run or to trust, so a file that comes with a clone cannot set it; pass it with --env`
+    : undefined;
+}
 
 /**
  * Returns the variables for the broker's address, login, registry and control interface, and those
@@ -50,7 +77,7 @@ export function buildClientVariables(
 ): Environment {
   return {
     ...buildRegistryVariables(broker),
-    ...replaceOtherMachines(broker, environment),
+    ...replaceKnownVariables(broker, environment, namesOtherMachine),
     ...Object.fromEntries(addressVariables.map((name) => [name, broker.bootstrapServers])),
     ...buildLoginVariables(broker, users),
     ...buildControlVariables(broker),
@@ -58,25 +85,28 @@ export function buildClientVariables(
 }
 
 /**
- * Returns new values for the known variables that name another machine. A shell often has those of
- * staging, whose topics and subjects the tests would then change.
+ * Returns new values for the known variables that are set. A shell often has those of staging, or of
+ * the broker for development, whose topics and subjects the tests would then change.
  */
-export function replaceOtherMachines(
+export function replaceKnownVariables(
   broker: KafkaAddresses,
   environment: Environment,
+  isReplaced: (value: string) => boolean = (value) => value !== '',
 ): Environment {
   const variables: Environment = Object.fromEntries(
     KNOWN_VARIABLES_BY_ADDRESS.flatMap(([address, names]) =>
       names
-        .filter((name) => namesOtherMachine(environment[name] ?? ''))
+        .filter((name) => isReplaced(environment[name] ?? ''))
         .map((name) => [name, broker[address]]),
     ),
   );
 
-  // The commands refuse a CA for a registry without TLS.
-  return 'BLUMFELD_SCHEMA_REGISTRY' in variables
-    ? { ...variables, BLUMFELD_SCHEMA_REGISTRY_CA: undefined }
-    : variables;
+  // A CA or a login belongs to the address that it came with.
+  const staleNames = [
+    ...('BLUMFELD_SCHEMA_REGISTRY' in variables ? ['BLUMFELD_SCHEMA_REGISTRY_CA'] : []),
+    ...(BOOTSTRAP_SERVERS_VARIABLE in variables ? Object.values(LOGIN_VARIABLES) : []),
+  ];
+  return { ...variables, ...Object.fromEntries(staleNames.map((name) => [name, undefined])) };
 }
 
 /**
@@ -92,17 +122,17 @@ function buildLoginVariables(
 
   const transport = ca === undefined ? 'PLAINTEXT' : 'SSL';
   const connectionVariables = {
-    KAFKA_SECURITY_PROTOCOL: user === undefined ? transport : `SASL_${transport}`,
-    ...(caFile === undefined ? {} : { KAFKA_SSL_CA_LOCATION: caFile, NODE_EXTRA_CA_CERTS: caFile }),
+    [LOGIN_VARIABLES.securityProtocol]: user === undefined ? transport : `SASL_${transport}`,
+    ...(caFile !== undefined && { [LOGIN_VARIABLES.caFile]: caFile, NODE_EXTRA_CA_CERTS: caFile }),
   };
   if (user === undefined) return connectionVariables;
 
   const [username, password] = user;
   return {
     ...connectionVariables,
-    KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512',
-    KAFKA_SASL_USERNAME: username,
-    KAFKA_SASL_PASSWORD: password,
+    [LOGIN_VARIABLES.mechanism]: 'SCRAM-SHA-512',
+    [LOGIN_VARIABLES.user]: username,
+    [LOGIN_VARIABLES.password]: password,
   };
 }
 

@@ -3,6 +3,7 @@
  * client: at least that of a Kafka listener on the same address. This matters in a container, where
  * these HTTP ports are open on all addresses, even if the listeners are not.
  */
+import { parseRegistryAddress } from '../registry/client/registry-address.ts';
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
@@ -82,9 +83,7 @@ export function decideHttpAccess(
  * it then requires its token on every address.
  */
 export const hasRegistryLogin = ({ schemaRegistry }: RegistryConfig): boolean =>
-  schemaRegistry !== undefined &&
-  URL.canParse(schemaRegistry) &&
-  new URL(schemaRegistry).username !== '';
+  parseRegistryAddress(schemaRegistry ?? '')?.login !== undefined;
 
 /**
  * Resolves the listeners' hosts, and returns a function that gives the `HttpAccess` for the local

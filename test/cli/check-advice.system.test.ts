@@ -125,6 +125,7 @@ function runCheck({ actions, createRandomText }: Project, { topics, grants }: Cl
       isComplete: true,
       hasStrictBrokers: false,
       hasBrokersWithoutProfile: false,
+      hasUsedRegistry: false,
     },
     production: describeProduction(profile, 'User:billing'),
     release: undefined,

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseBootstrapServers, loadClientConfig } from '../../src/cli/client/client-config.ts';
+import { findTarget } from '../../src/cli/client/target.ts';
 import { withTokenCache } from '../../src/cli/client/oauth-login.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { plainLoginOf } from '../support/logins.ts';
@@ -36,14 +37,18 @@ describe('a client configuration', () => {
     return loadClientConfig({ servers, file }, environment, (warning) => void warnings.push(warning.replace(file, 'FILE')));
   };
 
-  it('takes the servers from the flag, the file, the environment or the default, in this order', () => {
+  it('takes the servers from the flag, the file, the environment or the default, in this order', async () => {
     const variable = { KAFKA_BOOTSTRAP_SERVERS: 'variable:1' };
-    const hosts = (properties: string, servers?: string, environment = {}) =>
-      of(properties, servers, environment).brokers.map(({ host, port }) => `${host}:${port}`);
-    expect(hosts('bootstrap.servers=file:1', 'flag:1', variable)).to.deep.equal(['flag:1']);
-    expect(hosts('bootstrap.servers=file:1', undefined, variable)).to.deep.equal(['file:1']);
-    expect(hosts('', undefined, variable)).to.deep.equal(['variable:1']);
-    expect(hosts('')).to.deep.equal(['localhost:9092']);
+    const find = async (properties: string, servers?: string, environment = {}) => {
+      const file = join(folder, 'client.properties');
+      writeFileSync(file, properties);
+      const { config, clusterOrigin } = await findTarget({ servers, file, project: 'none' }, environment);
+      return [...config.brokers.map(({ host, port }) => `${host}:${port}`), clusterOrigin.kind];
+    };
+    expect(await find('bootstrap.servers=file:1', 'flag:1', variable)).to.deep.equal(['flag:1', 'flag']);
+    expect(await find('bootstrap.servers=file:1', undefined, variable)).to.deep.equal(['file:1', 'file']);
+    expect(await find('', undefined, variable)).to.deep.equal(['variable:1', 'variable']);
+    expect(of('').brokers).to.deep.equal([{ host: 'localhost', port: 9092 }]);
   });
 
   it('accepts addresses in several forms', () => {

@@ -2,7 +2,7 @@
  * Projects with `blumfeld.json`, as their teams use them. The commands run in a network namespace,
  * where they may take the default ports and cannot reach anybody's broker.
  */
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
@@ -71,6 +71,22 @@ describe('a project with blumfeld.json', function () {
     expect((await run('billing', `${consume} --project ../shop/blumfeld.json`)).stdout).to.equal('of-shop\n');
     await run('billing/src', 'stop --delete');
     expect((await run('shop/src', consume)).stdout).to.equal('of-shop\n');
+  });
+
+  it('is not needed to keep commands from port 9092 beside the stopped data of an earlier release', async () => {
+    write('old/.keep');
+    write('other/.keep');
+    execFileSync('tar', ['xzf', resolve('test/fixtures/released-1.6.0.tar.gz'), '-C', at('old'), './data']);
+    await run('other', 'start -d --topic orders');
+
+    expect((await run('old', 'topic delete orders', 3)).stderr).to.include(`it is not the broker of ${at('old/data')}`);
+    expect((await run('other', 'topic list')).stdout).to.include('orders');
+    await run('other', 'stop');
+
+    // So does a container whose volume is ./data, and whose lock this machine cannot see.
+    execFileSync('cp', ['-R', at('old/data'), at('other/volume')]);
+    await run('other', 'start -d --data-dir volume');
+    await run('old', 'topic delete orders');
   });
 
   it('gives commands and applications its CA, login and registry, and keeps the login unless the file is edited', async () => {

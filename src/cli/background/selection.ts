@@ -13,10 +13,12 @@ import { findProjectFileUnless, PROJECT_FLAGS } from '../project/location.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { listDataDirs, withoutDirectorySettings } from './data-dirs.ts';
 import { formatLocalCommand } from './local-command.ts';
+import { listBrokersOfProject } from './noted-brokers.ts';
+import { findFirstOccupant, isLaunching } from './occupant.ts';
 import { DEFAULT_PORT } from './option-summary.ts';
 import { findPortOwner } from './port-owner.ts';
 
-const DEFAULT_DATA_DIRS = ['data', 'cluster'];
+export const DEFAULT_DATA_DIRS = ['data', 'cluster'];
 
 export const SELECTION_FLAGS = {
   'data-dir': valueFlag('DIR', 'data directory of the broker or cluster', {
@@ -84,7 +86,34 @@ export async function selectDataDirs(
   if (dataDirs.length > 0) return { candidates: [dataDirs], isNamed: true };
   const names = propertiesFile === undefined ? DEFAULT_DATA_DIRS : DEFAULT_DATA_DIRS.slice(0, 1);
   const paths = await listDefaultDataDirs(projectFile, names);
-  return { candidates: paths.map((path) => [path]), isNamed: false, projectFile };
+  const otherCandidates = projectFile && (await findOtherDataDirs(projectFile, paths, willDelete));
+  return {
+    candidates: otherCandidates || paths.map((path) => [path]),
+    isNamed: false,
+    projectFile,
+  };
+}
+
+/**
+ * Finds the project's brokers that were started with `--data-dir` or `--temporary`. Undefined if
+ * there are none, or if one runs in the project's own directories.
+ */
+async function findOtherDataDirs(
+  projectFile: string,
+  ownDirs: readonly string[],
+  willDelete: boolean,
+): Promise<Selection['candidates'] | undefined> {
+  const brokers = listBrokersOfProject(projectFile);
+  if (brokers.length === 0) return undefined;
+  if ((await isLaunching(ownDirs)) || (await findFirstOccupant(ownDirs))) return undefined;
+
+  const lastingDir = brokers.find(({ isTemporary }) => !isTemporary)?.dataDir;
+  if (willDelete && lastingDir !== undefined) {
+    throw new Error(
+      `the project's broker has its data in ${lastingDir}, which this command does not name, so nothing was stopped or deleted; add ${formatLocalCommand(['--data-dir', lastingDir])}`,
+    );
+  }
+  return brokers.map(({ state }) => state.dataDirs);
 }
 
 export const listDefaultDataDirs = async (

@@ -16,6 +16,7 @@ import { observeLocks } from '../../world/node/node-lock.ts';
 import { getTemporaryFilePath } from '../../world/node/node-temporary.ts';
 import { warn } from '../framework/warn.ts';
 import type { ReadyMessageInfo } from '../start/ready-message.ts';
+import { buildBrokerNote } from './broker-note.ts';
 import type { OptionSummary } from './option-summary.ts';
 import { describeProgramFiles, type ProgramFiles } from './program-files.ts';
 
@@ -155,6 +156,9 @@ export class StateRecorder {
     for (const port of ports ?? []) {
       this.#tryAddLine(getPortNotePath(port), `${JSON.stringify(note)}\n`);
     }
+
+    const brokerNote = buildBrokerNote(dataDirs, ready);
+    if (brokerNote !== undefined) this.#tryAddLine(brokerNote.path, brokerNote.line);
 
     this.#log(`is ready on ${ready.addresses.bootstrapServers}`);
     const clock = new NodeClock();

@@ -11,6 +11,7 @@ import {
   mayBeOfApacheKafka,
   refuseLinkedDirectories,
 } from './deletion.ts';
+import { removeNotesOfKilledBrokers } from './noted-brokers.ts';
 import {
   describeOtherOccupant,
   findDisplacedState,
@@ -61,6 +62,7 @@ export const STOP_COMMAND = defineCommand({
     if (args.values.delete) refuseLinkedDirectories(dataDirs);
 
     const stoppedStates = await stopOccupants(dataDirs, args.values.delete);
+    removeNotesOfKilledBrokers();
     const hasDataToDelete = args.values.delete && dataDirs.some(hasBrokerData);
     if (stoppedStates.length === 0 && !hasDataToDelete) print(await formatNothingRuns(selection));
     if (!args.values.delete) return 0;

@@ -143,6 +143,9 @@ export function* listUnchecked(
   }
   if (gaps.has('settings')) yield "the brokers' settings";
   if (profile.schemas === undefined) yield 'schemas';
+  else if (profile.schemas.subjects.size > 0 && !usage.hasUsedRegistry) {
+    yield 'schemas (no client asked the schema registry of this run, which SCHEMA_REGISTRY_URL names)';
+  }
 
   const isConfigOfUsedTopic = (path: string): boolean =>
     usedTopics.has(/^topics\.(.+)\.configs\./.exec(path)?.[1] ?? '');

@@ -8,6 +8,7 @@ import type {
   RequestedTopic,
 } from '../../lab/needs-and-risks/client-requests.ts';
 import { UsedRights } from '../../lab/needs-and-risks/needed-acls.ts';
+import { REGISTRY_USED_FILE } from '../../library/run/registry-use.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from '../run/summaries.ts';
 import type { Usage } from './comparison.ts';
 
@@ -25,6 +26,8 @@ export interface RunUsage extends Usage {
    */
   readonly hasStrictBrokers: boolean;
   readonly hasBrokersWithoutProfile: boolean;
+  /** Whether a client has asked a schema registry of the run. */
+  readonly hasUsedRegistry: boolean;
   /**
    * Kafka's names of the APIs that clients have sent to brokers that imitate production's Kafka
    * release.
@@ -86,5 +89,6 @@ export function collectUsage(
     isComplete,
     hasStrictBrokers: usedProfiles.has('strict'),
     hasBrokersWithoutProfile: usedProfiles.has('none'),
+    hasUsedRegistry: [runBrokers, fixtures].some((one) => one.hasFile(REGISTRY_USED_FILE)),
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the connection settings of a client from a flag, a Java client's properties file, or an
- * environment variable. Reports configs that would silently make the connection less secure, or
+ * Reads the connection settings of a client from a flag and a Java client's properties file.
+ * Reports configs that would silently make the connection less secure, or
  * fail later with an obscure error. Ignores unknown configs, as Java clients do.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
@@ -15,7 +15,7 @@ import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { parseSystemProperties } from '../../security/java-options.ts';
 import { loadTlsOptions, TlsConfigError } from '../../security/tls-configs.ts';
-import { parseAddress } from '../../basics/host-and-port.ts';
+import { formatHostAndPort, parseAddress } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
@@ -43,7 +43,7 @@ export const CONNECTION_FLAGS = {
   ),
 };
 
-const DEFAULT_SERVERS = 'localhost:9092';
+export const DEFAULT_SERVERS = 'localhost:9092';
 const DEFAULT_PORT = 9092;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -89,26 +89,45 @@ export function readPropertiesFile(
   return values;
 }
 
+export interface ConnectionSources {
+  readonly servers: string | undefined;
+  readonly file: string | undefined;
+  /** Additional properties. They override the file. */
+  readonly properties?: Properties | undefined;
+}
+
+export interface ClientProperties {
+  readonly properties: Properties;
+  /** What error messages call the place of the properties. */
+  readonly sourceName: string;
+  readonly systemProperties: Properties;
+}
+
 /**
- * Builds the client's settings from `options` and the environment. For an invalid config, throws a
- * Failure that names it.
+ * Builds a client's settings from `sources` alone, as Java's clients do. Blumfeld's own commands call
+ * `findTarget`, which also knows variables and folders.
  */
 export function loadClientConfig(
-  options: {
-    readonly servers: string | undefined;
-    readonly file: string | undefined;
-    /** Additional properties. They override the file. */
-    readonly properties?: Properties;
-  },
+  sources: ConnectionSources,
   environment: Environment,
   warn: ConfigWarningHandler = warnOnStandardError,
 ): ClientConfig {
-  const fileProperties = readPropertiesFile(options.file, warn);
-  const sourceName = options.file ?? 'property';
+  const given = readClientProperties(sources, environment, warn);
+  const servers = sources.servers ?? given.properties.get('bootstrap.servers') ?? DEFAULT_SERVERS;
+  return buildClientConfig(servers, given, environment);
+}
+
+export function readClientProperties(
+  sources: ConnectionSources,
+  environment: Environment,
+  warn: ConfigWarningHandler = warnOnStandardError,
+): ClientProperties {
+  const fileProperties = readPropertiesFile(sources.file, warn);
+  const sourceName = sources.file ?? 'property';
   // Read Java's system properties from KAFKA_OPTS, as the scripts of Apache Kafka's tools do.
   const systemProperties = parseSystemProperties(environment['KAFKA_OPTS'] ?? '');
   const properties = resolveAndTrimProperties(
-    new Map([...fileProperties, ...(options.properties ?? [])]),
+    new Map([...fileProperties, ...(sources.properties ?? [])]),
     sourceName,
     environment,
     systemProperties,
@@ -116,7 +135,15 @@ export function loadClientConfig(
 
   warnAboutMisspeltConfigs(properties.keys(), sourceName, warn);
   warnAboutIgnoredConfigs(properties, IGNORED_CONNECTION_CONFIGS, warn);
+  return { properties, sourceName, systemProperties };
+}
 
+/** For an invalid config, throws a Failure that names it. */
+export function buildClientConfig(
+  servers: string,
+  { properties, sourceName, systemProperties }: ClientProperties,
+  environment: Environment,
+): ClientConfig {
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
   if (!SECURITY_PROTOCOLS.includes(protocol)) {
     throw createConfigFailure(
@@ -125,11 +152,6 @@ export function loadClientConfig(
       `${protocol} is not one of ${SECURITY_PROTOCOLS.join(', ')}`,
     );
   }
-
-  const servers =
-    options.servers ??
-    properties.get('bootstrap.servers') ??
-    (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
 
   const readMs = (name: string): number | undefined => readMsProperty(properties, name, sourceName);
 
@@ -229,6 +251,10 @@ export function parseBootstrapServers(servers: string): Address[] {
   });
 }
 
+/** Returns the addresses in one spelling, for comparisons. */
+export const listBrokerAddresses = (servers: string): string[] =>
+  parseBootstrapServers(servers).map((address) => formatHostAndPort(address).toLowerCase());
+
 export function readMsProperty(
   properties: Properties,
   name: string,
@@ -256,7 +282,7 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
  * Loads the TLS settings from the `ssl.*` configs. If a keystore or truststore is given both as
  * text and as a file, uses the text.
  */
-function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
+export function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
   const protocols = parseEnabledTlsProtocols(properties, sourceName);
 
   const effectiveProperties = new Map(properties);

@@ -12,19 +12,21 @@ import { type Command, defineCommand } from '../framework/command.ts';
 import { type Flags, booleanFlag, type FlagValues } from '../framework/flags.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { CONNECTION_FLAGS, createKafkaClient } from './client-config.ts';
-import {
-  COMMAND_CONFIG_VARIABLE,
-  findCommandConfig,
-  FOLDER_FLAGS,
-  loadCommandConfig,
-  readConfigVariable,
-} from './config-variable.ts';
+import { COMMAND_CONFIG_VARIABLE, readConfigVariable } from './client-source.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from './failure.ts';
 import { suggestForUnknownFlag } from './flag-suggestions.ts';
 import { CommandOutput } from './output.ts';
+import {
+  describeVariablesInUse,
+  findTarget,
+  FOLDER_FLAGS,
+  type Target,
+  type TargetRequest,
+} from './target.ts';
 import { warn } from '../framework/warn.ts';
 
 export interface CommandSession {
+  readonly target: Target;
   readonly client: KafkaClient;
   readonly output: CommandOutput;
   /** True if the command prints one JSON value per line, for programs. */
@@ -37,12 +39,16 @@ export type CommandAction = (session: CommandSession) => Promise<void>;
 /** These name their cluster unless the command line does, since it may not be the one that is meant. */
 const DESTRUCTIVE_SUBCOMMANDS = ['delete', 'clear', 'reset'];
 
+const READING_SUBCOMMANDS = ['list', 'describe', 'show', 'check', 'diff'];
+
 const SERVER_FLAGS = { ...CONNECTION_FLAGS, ...FOLDER_FLAGS };
 
 export const CLIENT_FLAGS = {
   ...SERVER_FLAGS,
   json: booleanFlag('prints one JSON value per line, for programs'),
 };
+
+type RegistryFlagValues = Partial<Record<'schema-registry' | 'schema-registry-ca', string>>;
 
 interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
   /**
@@ -55,8 +61,12 @@ interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
    * with a warning that names those brokers.
    */
   readonly warnsOfUnreachableBrokers?: boolean;
-  /** False if these flags make the session's client unnecessary. Default: true. */
-  usesCluster?(values: FlagValues<F>): boolean;
+  /** False if these flags, or a named registry, make the session's client unnecessary. Default: true. */
+  usesCluster?(values: FlagValues<F>, hasNamedRegistry: boolean): boolean;
+  /** For a command with `--schema-registry`: false if these flags leave out schemas. Default: true. */
+  usesRegistry?(values: FlagValues<F>): boolean;
+  /** Default: true, except for subcommands such as `list`. */
+  makesChanges?(values: FlagValues<F>): boolean;
   /** A server prints no data, so it has no `--json`. */
   readonly isServer?: boolean;
   /**
@@ -126,36 +136,55 @@ export function defineClientCommand<F extends Flags>(
       const values = args.values as FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>;
       const action = declaration.createAction(values, args.positionals);
 
-      const properties = declaration.readEnvProperties?.(process.env) ?? new Map<string, string>();
-      const sources = {
+      const [subcommand = ''] = declaration.positionalChoices ? args.positionals : [];
+      const makesChanges =
+        declaration.makesChanges?.(values) ?? !READING_SUBCOMMANDS.includes(subcommand);
+      const usesRegistry =
+        'schema-registry' in declaration.flags && (declaration.usesRegistry?.(values) ?? true);
+      const registryValues = values as RegistryFlagValues;
+      const usesCluster = (hasNamedRegistry: boolean): boolean =>
+        declaration.usesCluster?.(values, hasNamedRegistry) ?? true;
+
+      const request: TargetRequest = {
         servers: values['bootstrap-server'],
         file: values['command-config'],
-        properties,
+        properties: declaration.readEnvProperties?.(process.env),
+        project: values.project,
+        registry: usesRegistry
+          ? {
+              address: registryValues['schema-registry'],
+              caFile: registryValues['schema-registry-ca'],
+            }
+          : undefined,
+        makesChanges,
+        usesCluster,
       };
-      const environment = selectEnvironment(name, args.values);
-      const usesCluster = declaration.usesCluster?.(values) ?? true;
-      const { config, variableFile, dataDir } = usesCluster
-        ? await findCommandConfig(sources, environment, values.project)
-        : loadCommandConfig(sources, environment);
-
-      const [subcommand = ''] = args.positionals;
-      const isDestructive =
-        declaration.positionalChoices && DESTRUCTIVE_SUBCOMMANDS.includes(subcommand);
-      if (isDestructive && usesCluster && sources.servers === undefined) {
-        const servers = config.brokers.map(formatHostAndPort).join();
-        warn(
-          `${name} ${subcommand} uses ${servers}${dataDir ? `, with its data in ${dataDir}` : ''}`,
-        );
+      const target = await findTarget(request, selectEnvironment(name, args.values));
+      if (DESTRUCTIVE_SUBCOMMANDS.includes(subcommand)) {
+        announceTarget(`${name} ${subcommand}`, target, usesCluster(target.registry !== undefined));
       }
 
+      // A server outlives its cluster, and goes on with the next one on the same port.
+      const staysWithFirstCluster = makesChanges && !declaration.isServer;
       const session = {
-        client: createKafkaClient(config),
+        target,
+        client: createKafkaClient({ ...target.config, staysWithFirstCluster }),
         output: new CommandOutput(process.stdout),
         isJson: values.json,
       };
-      return runAction(action, session, variableFile, declaration.warnsOfUnreachableBrokers);
+      return runAction(action, session, declaration.warnsOfUnreachableBrokers);
     },
   });
+}
+
+function announceTarget(command: string, target: Target, usesCluster: boolean): void {
+  const { config, clusterOrigin, dataDir, registry } = target;
+  if (usesCluster && clusterOrigin.kind !== 'flag') {
+    const servers = config.brokers.map(formatHostAndPort).join();
+    warn(`${command} uses ${servers}${dataDir ? `, with its data in ${dataDir}` : ''}`);
+  } else if (!usesCluster && registry?.origin.kind !== 'flag') {
+    warn(`${command} uses ${registry?.client.address}`);
+  }
 }
 
 /**
@@ -177,14 +206,10 @@ function selectEnvironment(name: string, values: Readonly<Record<string, unknown
   return { ...env, [COMMAND_CONFIG_VARIABLE]: undefined };
 }
 
-/**
- * Runs the action, prints its error if it fails, closes the client, and returns the exit code.
- * `variableFile` is the file from BLUMFELD_COMMAND_CONFIG, if it was used.
- */
+/** Runs the action, prints its error if it fails, closes the client, and returns the exit code. */
 async function runAction(
   action: CommandAction,
   session: CommandSession,
-  variableFile: string | undefined,
   warnsOfUnreachableBrokers = false,
 ): Promise<number> {
   try {
@@ -199,9 +224,8 @@ async function runAction(
     if (exitCode !== EXIT_CODE.success) {
       process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
     }
-    if (exitCode === EXIT_CODE.unreachable && variableFile !== undefined) {
-      warn(`The connection has used ${variableFile}, which ${COMMAND_CONFIG_VARIABLE} names`);
-    }
+    const variablesInUse = describeVariablesInUse(session.target);
+    if (exitCode === EXIT_CODE.unreachable && variablesInUse !== undefined) warn(variablesInUse);
     return exitCode;
   } finally {
     session.client.close();

@@ -28,7 +28,7 @@ import { DEFAULT_CONTEXT } from '../../registry/subject.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { booleanFlag, type FlagValues } from '../framework/flags.ts';
+import { booleanFlag } from '../framework/flags.ts';
 import type { TopicRecord } from './record-format.ts';
 import {
   beginsArrayOfRecords,
@@ -38,11 +38,11 @@ import {
 } from './record-json.ts';
 import {
   mayTopicHaveSchemaSubjects,
-  createRegistryFromFlags,
   openRegistryUnlessOtherVendor,
   REGISTRY_FLAGS,
   fetchSchemasTopicErrorCode,
 } from './registry.ts';
+import type { CommandSession } from './command.ts';
 
 export const SCHEMA_FLAGS = {
   raw: booleanFlag(
@@ -52,16 +52,8 @@ export const SCHEMA_FLAGS = {
   'schema-registry': { ...REGISTRY_FLAGS['schema-registry'], notWith: ['raw'] },
 };
 
-/**
- * Returns a function that creates the `RecordSchemas` for a client. With `--raw`, that function
- * returns undefined.
- */
-export function createRecordSchemasFactory(
-  values: FlagValues<typeof SCHEMA_FLAGS>,
-): (client: KafkaClient) => RecordSchemas | undefined {
-  const explicitRegistry = createRegistryFromFlags(values, process.env);
-  return (client) => (values.raw ? undefined : new RecordSchemas(client, explicitRegistry));
-}
+export const createRecordSchemas = ({ client, target }: CommandSession): RecordSchemas =>
+  new RecordSchemas(client, target.registry?.client);
 
 /**
  * A schema that was not found is requested again after this time, because it may have been

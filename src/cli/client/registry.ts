@@ -1,17 +1,10 @@
 /**
- * Finds the schema registry for a command. Without an address, the command itself reads the topic
+ * The flags for a command's schema registry. Without an address, the command itself reads the topic
  * in which Blumfeld's registry stores the schemas. That needs only the Kafka connection that it has
  * already.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
-import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import type { RegistryConfig } from '../../library/laboratory/control-config.ts';
-import {
-  isRegistryAddress,
-  REGISTRY_ADDRESS_DESCRIPTION,
-  readRegistryCa,
-} from '../../library/laboratory/registry-config.ts';
 import { createInProcessHttpCaller } from '../../library/registry/in-process-http.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -20,12 +13,11 @@ import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { HttpClient } from '../../world/http.ts';
-import { NodeClock } from '../../world/node/node-clock.ts';
-import { createHttpClient } from '../../world/node/node-http-caller.ts';
-import { NodeRandom } from '../../world/node/node-random.ts';
-import { valueFlag, type FlagValues } from '../framework/flags.ts';
-import { REGISTRY_CA_FLAG, parseExternalRegistryConfig } from '../start/control-options.ts';
+import { valueFlag } from '../framework/flags.ts';
+import { REGISTRY_CA_FLAG } from '../start/control-options.ts';
 import type { CommandSession } from './command.ts';
+import { findNamedRegistry } from './named-registry.ts';
+import { fromFlag } from './origin.ts';
 
 export const REGISTRY_FLAGS = {
   'schema-registry': valueFlag(
@@ -33,7 +25,7 @@ export const REGISTRY_FLAGS = {
     'schema registry, such as `https://USER:PASSWORD@HOST:8081`',
     {
       defaultDescription:
-        '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
+        '`schema.registry.url` in the file of `--command-config`, else `BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
     },
   ),
   'schema-registry-ca': REGISTRY_CA_FLAG,
@@ -44,64 +36,15 @@ export interface RegistrySession extends CommandSession {
   readonly signal: AbortSignal;
 }
 
-/**
- * Returns a client for the registry that the flags or environment variables name; undefined if they
- * name none. Throws an Error if they are invalid.
- */
-export function createRegistryFromFlags(
-  values: FlagValues<typeof REGISTRY_FLAGS>,
-  environment: Environment,
-): SchemaRegistry | undefined {
-  return createRegistryFromAddress(
-    values['schema-registry'],
-    values['schema-registry-ca'],
-    environment,
-  );
-}
-
-/**
- * Creates a client for the registry at a URL, or at a port of this machine. `addressName` is what
- * error messages call the address.
- */
-export function createRegistryFromAddress(
-  urlOrPort: string | undefined,
-  ca: string | undefined,
-  environment: Environment = {},
-  addressName?: string,
-): SchemaRegistry | undefined {
-  const address = /^\d+$/.test(urlOrPort ?? '') ? `http://localhost:${urlOrPort}` : urlOrPort;
-  return createRegistryFromConfig(
-    parseExternalRegistryConfig(address, ca, environment, addressName),
-  );
-}
-
-/**
- * Creates the client for `--from-schema-registry`, the registry of the cluster from which records
- * are copied.
- */
-export function createSourceRegistry(values: {
+/** Creates the client for `--from-schema-registry`, from which `prove` copies schemas. */
+export const createSourceRegistry = (values: {
   readonly 'from-schema-registry': string | undefined;
   readonly 'from-schema-registry-ca': string | undefined;
-}): SchemaRegistry | undefined {
-  const schemaRegistry = values['from-schema-registry'];
-  if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry)) {
-    throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS_DESCRIPTION}`);
-  }
-
-  return createRegistryFromConfig({
-    schemaRegistry,
-    schemaRegistryCa: values['from-schema-registry-ca'],
-  });
-}
-
-/** Returns undefined if the config contains no address. */
-function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | undefined {
-  if (config.schemaRegistry === undefined) return undefined;
-  const retries = { clock: new NodeClock(), random: new NodeRandom() };
-  return new SchemaRegistry(config.schemaRegistry, createHttpClient(readRegistryCa(config)), {
-    retries,
-  });
-}
+}): SchemaRegistry | undefined =>
+  findNamedRegistry({
+    flag: fromFlag('--from-schema-registry', values['from-schema-registry']),
+    caFile: values['from-schema-registry-ca'],
+  })?.client;
 
 /** Opens a registry inside this process, which reads and writes the cluster's topic of schemas. */
 export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> =>

@@ -22,7 +22,9 @@ import {
   createKafkaClient,
   warnOnStandardError,
 } from '../client/client-config.ts';
-import { createLazyClusterRegistry, createRegistryFromAddress } from '../client/registry.ts';
+import { findNamedRegistry } from '../client/named-registry.ts';
+import { fromFlag, type Origin } from '../client/origin.ts';
+import { createLazyClusterRegistry } from '../client/registry.ts';
 import { getOwnValue } from '../../basics/own-value.ts';
 import { type ConfigProblem, InvalidConfigError } from '../../config/config-problem.ts';
 
@@ -235,19 +237,19 @@ function createNamedCluster(
   }
 
   const client = createKafkaClient(config);
+  const origin: Origin = { kind: 'file', name: file };
   const registry = withSettingLocation('schema.registry.url', () =>
-    createRegistryFromAddress(
-      getSetting('schema.registry.url'),
-      getSetting('schema.registry.ca'),
-      {},
-      'schema.registry.url',
-    ),
+    findNamedRegistry({
+      flag: fromFlag('schema.registry.url', getSetting('schema.registry.url')),
+      file: { properties: config.properties, sourceName: sources.file ?? file, origin },
+      caFile: getSetting('schema.registry.ca'),
+    }),
   );
   return {
     name,
     colour: parseColour(section, file),
     client,
-    registry: registry ?? createLazyClusterRegistry(client),
+    registry: registry?.client ?? createLazyClusterRegistry(client),
   };
 }
 

@@ -15,11 +15,7 @@ import {
   createIntegerParser,
 } from '../framework/flags.ts';
 import { defineClientCommand } from '../client/command.ts';
-import {
-  createLazyClusterRegistry,
-  createRegistryFromFlags,
-  REGISTRY_FLAGS,
-} from '../client/registry.ts';
+import { createLazyClusterRegistry, REGISTRY_FLAGS } from '../client/registry.ts';
 import { readClustersFile } from './clusters-file.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { findHostNameProblem } from '../../config/flag-parsers.ts';
@@ -105,6 +101,8 @@ export const CONSOLE_COMMAND = defineClientCommand({
   flags: FLAGS,
   isServer: true,
   usesCluster: (values) => values.clusters === undefined,
+  usesRegistry: (values) => values.clusters === undefined,
+  makesChanges: (values) => values['allow-changes'],
   createAction(values, positionals) {
     if (positionals.length > 0) {
       throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
@@ -129,14 +127,17 @@ export const CONSOLE_COMMAND = defineClientCommand({
 
     const namedClusters =
       clustersFile === undefined ? undefined : readClustersFile(clustersFile, process.env);
-    const registry = createRegistryFromFlags(values, clustersFile === undefined ? process.env : {});
 
-    return async ({ client }) => {
+    return async ({ client, target }) => {
       // Collects garbage earlier. Lists of thousands of topics would otherwise add 30 MB.
       setFlagsFromString('--heap-growing-percent=20');
 
       const clusters = namedClusters ?? [
-        { name: '', client, registry: registry ?? createLazyClusterRegistry(client) },
+        {
+          name: '',
+          client,
+          registry: target.registry?.client ?? createLazyClusterRegistry(client),
+        },
       ];
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
 

@@ -9,7 +9,7 @@ import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ByteRateLimiter } from '../../client/reader/read-rate.ts';
 import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
-import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
+import { createKafkaClient } from '../client/client-config.ts';
 import { defineClientCommand, type CommandSession } from '../client/command.ts';
 import {
   type ByRecordPart,
@@ -18,17 +18,14 @@ import {
   RECORD_PARTS,
 } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
+import { readCopySource } from '../client/target.ts';
+import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { warn } from '../framework/warn.ts';
 import { parseFetchLimits } from '../client/java-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import {
-  openClusterRegistry,
-  createRegistryFromFlags,
-  REGISTRY_FLAGS,
-  createSourceRegistry,
-} from '../client/registry.ts';
+import { openClusterRegistry, REGISTRY_FLAGS } from '../client/registry.ts';
 import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -118,7 +115,17 @@ export const COPY_COMMAND = defineClientCommand({
 
     const { from: servers, 'from-command-config': file } = values;
     if (servers === undefined) throw new Error('From which cluster? Write --from HOST:PORT');
-    const config = loadClientConfig({ servers, file }, process.env);
+    const sourceTarget = readCopySource(
+      {
+        servers,
+        file,
+        registry: {
+          address: values['from-schema-registry'],
+          caFile: values['from-schema-registry-ca'],
+        },
+      },
+      process.env,
+    );
 
     const topics = values.topic.map(parseTopicFlag);
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
@@ -137,26 +144,26 @@ export const COPY_COMMAND = defineClientCommand({
       }
     }
 
-    const registries = {
-      source: createSourceRegistry(values),
-      target: createRegistryFromFlags(values, process.env),
-    };
-    for (const [flag, registry] of [
-      ['from-schema-registry', registries.source],
-      ['schema-registry', registries.target],
-    ] as const) {
-      if (registry === undefined && values[`${flag}-ca`] !== undefined) {
-        throw new Error(
-          `--${flag}-ca has no effect without --${flag} URL; add that, or leave it out`,
-        );
-      }
-    }
-
     return async (session) => {
-      requireNamedTarget(values, session.client.config, registries.target);
+      const registries = {
+        source: sourceTarget.registry?.client,
+        target: session.target.registry?.client,
+      };
+      for (const [flag, registry] of [
+        ['from-schema-registry', registries.source],
+        ['schema-registry', registries.target],
+      ] as const) {
+        if (registry === undefined && values[`${flag}-ca`] !== undefined) {
+          throw new IneffectiveFlag(
+            `${flag}-ca`,
+            `without --${flag} URL; add that, or leave it out`,
+          );
+        }
+      }
+      requireNamedTarget(session.target);
 
       const formats = await loadCopyFormats(requestedFormats);
-      const source = createKafkaClient(config);
+      const source = createKafkaClient(sourceTarget.config);
       const maskKey = process.env[MASK_KEY_ENV_VARIABLE] || source.random.bytes(MASK_KEY_BYTES);
       const valueMasker = new ValueMasker(
         Buffer.from(maskKey),

@@ -5,27 +5,16 @@
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { namesOtherMachine } from '../../basics/other-machine.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import type { ClientConfig } from '../../client/kafka-client.ts';
-import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
+import type { Target } from '../client/target.ts';
 
-interface TargetFlags {
-  readonly 'bootstrap-server': string | undefined;
-  readonly 'schema-registry': string | undefined;
-}
-
-export function requireNamedTarget(
-  flags: TargetFlags,
-  { brokers, properties }: ClientConfig,
-  registry: SchemaRegistry | undefined,
-): void {
-  // `copy` reads no variable for its file, so these properties are those of `--command-config`.
-  if (flags['bootstrap-server'] === undefined && !properties.has('bootstrap.servers')) {
-    const servers = brokers.map(formatHostAndPort).join();
-    refuseOtherMachine('KAFKA_BOOTSTRAP_SERVERS', '--bootstrap-server', servers);
+export function requireNamedTarget({ config, clusterOrigin, registry }: Target): void {
+  if (clusterOrigin.kind === 'variable') {
+    const servers = config.brokers.map(formatHostAndPort).join();
+    refuseOtherMachine(clusterOrigin.name, '--bootstrap-server', servers);
   }
-  if (flags['schema-registry'] === undefined && registry !== undefined) {
-    refuseOtherMachine('BLUMFELD_SCHEMA_REGISTRY', '--schema-registry', registry.address);
+  if (registry?.origin.kind === 'variable') {
+    refuseOtherMachine(registry.origin.name, '--schema-registry', registry.client.address);
   }
 }
 

@@ -144,10 +144,7 @@ function createToolClient(toolName: string, tool: KafkaTool, options: ToolOption
   });
   const explicitProperties = options.getKeyValuePairs(...(tool.propertyOptions ?? []));
   const properties = new Map([...explicitProperties, ...optionConfigs]);
-  const config = loadClientConfig(
-    { servers, file, properties },
-    { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
-  );
+  const config = loadClientConfig({ servers, file, properties }, process.env);
 
   // Read max.block.ms only for producer tools. Java's other clients ignore it, and a shared file
   // may contain it.

@@ -5,7 +5,7 @@
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { defineClientCommand } from '../client/command.ts';
-import { createRegistryFromFlags, REGISTRY_FLAGS } from '../client/registry.ts';
+import { REGISTRY_FLAGS } from '../client/registry.ts';
 import { valueFlag, booleanFlag, repeatableFlag } from '../framework/flags.ts';
 
 function parseTopicPattern(text: string, flag: string): string {
@@ -34,7 +34,8 @@ export const PROFILE_COMMAND = defineClientCommand({
     ...REGISTRY_FLAGS,
     'schema-registry': {
       ...REGISTRY_FLAGS['schema-registry'],
-      defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else no schemas',
+      defaultDescription:
+        '`schema.registry.url` in the file of `--command-config`, else `BLUMFELD_SCHEMA_REGISTRY`, else no schemas',
     },
     check: valueFlag(
       'FILE',
@@ -47,6 +48,7 @@ export const PROFILE_COMMAND = defineClientCommand({
     }),
   },
   usesCluster: (values) => !values['json-schema'],
+  makesChanges: () => false,
   createAction(values, [unexpectedArg]) {
     const { topics: topicPattern, check: profileFile } = values;
     if (unexpectedArg !== undefined) {
@@ -56,8 +58,8 @@ export const PROFILE_COMMAND = defineClientCommand({
     }
     if (values.group.includes('')) throw new Error('--group is empty; write the name of a group');
 
-    const registry = createRegistryFromFlags(values, process.env);
     return async (session) => {
+      const registry = session.target.registry?.client;
       const { checkProfile, printJsonSchema, printProfile } = await import('./actions.ts');
       if (values['json-schema']) return printJsonSchema(session);
       return profileFile === undefined

@@ -13,6 +13,7 @@ import {
   type TopicToCreate,
 } from '../../broker/settings/environment.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
+import { findVariableNameProblem } from '../../library/client-variables.ts';
 import type { CloneRules, Declaration, Machine } from '../../library/description/declaration.ts';
 import {
   convertMember,
@@ -55,12 +56,6 @@ interface FileContext {
 }
 
 type EntriesShape = JsonShape<readonly Entry[]>;
-
-/**
- * A clone can have a file with the name of an address. In a variable such as PATH, BASH_ENV or
- * LD_PRELOAD, the address would run it.
- */
-const ADDRESS_VARIABLE_PATTERN = /^(?=.*(?:kafka|broker|bootstrap|servers))[a-z_][\w.-]*$/i;
 
 /** No flag of a section reads a variable or a file. */
 const NO_MACHINE: Machine = { environment: {}, files: new NodeFiles(), warn: () => undefined };
@@ -132,10 +127,8 @@ const createCloneRules = ({ file, release }: FileContext, path: JsonPath): Clone
     return setting;
   },
   admitVariableNames(text) {
-    const isValid = text.split(',').every((name) => ADDRESS_VARIABLE_PATTERN.test(name));
-    const expected =
-      'names of variables with KAFKA, BROKER, BOOTSTRAP or SERVERS in them (pass others with --env)';
-    return isValid ? text : throwWrongValue(text, path, expected);
+    for (const name of text.split(',')) refuse(path, findVariableNameProblem(name));
+    return text;
   },
   locateInput: (text, flagUsage) => resolveInputPath(file, text, path, flagUsage),
   locateDirectory: (text) => resolveDataDirKey(file, text),

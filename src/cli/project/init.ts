@@ -9,13 +9,12 @@ import { formatMultilineJson } from '../../profile/profile-text.ts';
 import { createFileExclusively, isLink } from '../../world/node/node-links.ts';
 import { CONNECTION_FLAGS } from '../client/client-config.ts';
 import { getClientNetwork } from '../client/client-machine.ts';
-import { isClusterNamed, loadCommandConfig } from '../client/config-variable.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from '../client/failure.ts';
+import { findTarget } from '../client/target.ts';
 import { defineCommand } from '../framework/command.ts';
 import { booleanFlag } from '../framework/flags.ts';
 import { warn } from '../framework/warn.ts';
 import { describeKafka } from './described-kafka.ts';
-import { findFolderBroker, loadFolderConfig } from './folder-broker.ts';
 import { formatProjectJsonSchema } from './format.ts';
 import { exists, findProjectFile, PROJECT_FILE_NAME } from './location.ts';
 
@@ -62,11 +61,12 @@ export const INIT_COMMAND = defineCommand({
     }
 
     const sources = { servers: values['bootstrap-server'], file: values['command-config'] };
-    const { config: givenConfig } = loadCommandConfig(sources, process.env);
-    const isNamed = isClusterNamed(sources, givenConfig, process.env);
     // The data of a stopped broker is no reason to overlook the Compose service.
-    const broker = isNamed ? undefined : await findFolderBroker('none').catch(() => undefined);
-    const config = broker ? loadFolderConfig(broker, givenConfig.properties) : givenConfig;
+    const { config, clusterOrigin } = await findTarget(
+      { ...sources, project: 'none', overlooksStoppedBroker: true },
+      process.env,
+    );
+    const isNamed = !['folder', 'default'].includes(clusterOrigin.kind);
     const servers = config.brokers.map(formatHostAndPort).join();
 
     if (!isNamed && !(await isListening(config))) {

@@ -1,9 +1,9 @@
 /** Finds the password for a running broker, whose state file has only a checksum of it. */
 import { isObject } from '../../basics/json-text.ts';
 import { tryOrUndefined } from '../../basics/thrown.ts';
+import { getPasswordVariable } from '../../library/description/users.ts';
 import { computeOptionChecksum } from '../background/option-summary.ts';
 import type { ReadyState } from '../background/state-file.ts';
-import { getPasswordVariable } from '../start/security-options.ts';
 import { readProjectFile } from './data-dirs.ts';
 
 export interface Login {

@@ -9,9 +9,10 @@ import { isProfilePath } from '../../library/like-option.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { createKafkaClient } from '../client/client-config.ts';
+import { buildTargetOfBroker } from '../client/target.ts';
 import { warn } from '../framework/warn.ts';
 import type { Project } from '../../library/description/description.ts';
-import { type FolderBroker, loadFolderConfig } from './folder-broker.ts';
+import type { FolderBroker } from './folder-broker.ts';
 
 const CONNECTION_PROPERTIES = new Map([
   ['request.timeout.ms', '5000'],
@@ -26,7 +27,7 @@ export async function warnOfChangedTopics(
 ): Promise<void> {
   let client: KafkaClient | undefined;
   try {
-    client = createKafkaClient(loadFolderConfig(broker, CONNECTION_PROPERTIES));
+    client = createKafkaClient((await buildTargetOfBroker(broker, CONNECTION_PROPERTIES)).config);
     // A profile adds configs of its own.
     const hasProfile = isProfilePath(broker.ready.options['--like']?.toString());
     const lines = await listDifferences(topics, client, hasProfile);

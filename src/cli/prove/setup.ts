@@ -22,7 +22,7 @@ import {
   runBeforeEachRunCommand,
 } from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
-import { buildCommandEnvironment } from '../run/environment.ts';
+import { buildApplicationEnvironment } from '../run/environment.ts';
 import type { Environment } from '../../basics/environment.ts';
 import { planRunPorts, type RunPorts } from './ports.ts';
 
@@ -164,7 +164,7 @@ export function createProofSetup(
     launch: (broker, folder, instance = 1) =>
       runInBackground(
         command,
-        buildCommandEnvironment(broker, options, {
+        buildApplicationEnvironment(broker, options, {
           ...buildRunEnvironment(folder, instance),
           ...portsOf(folder).forwardedVariables,
         }),
@@ -181,7 +181,7 @@ export function createProofSetup(
         : (broker, folder) =>
             runCheckCommand(
               checkCommand,
-              buildCommandEnvironment(broker, options, buildRunEnvironment(folder)),
+              buildApplicationEnvironment(broker, options, buildRunEnvironment(folder)),
               folder,
               machineContext,
             ),
@@ -191,7 +191,7 @@ export function createProofSetup(
         ? undefined
         : (broker, folder) => {
             const { callerRoute } = portsOf(folder);
-            const environment = buildCommandEnvironment(broker, options, {
+            const environment = buildApplicationEnvironment(broker, options, {
               ...buildRunEnvironment(folder),
               BLUMFELD_INSTANCE_PORT: String(callerRoute.listenAddress.port),
             });

@@ -9,7 +9,8 @@ import type { Broker } from '../../library/broker.ts';
 import {
   buildClientVariables,
   type KafkaAddresses,
-  replaceOtherMachines,
+  REGISTRY_VARIABLES,
+  replaceKnownVariables,
 } from '../../library/client-variables.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import type { RunOptions } from './options.ts';
@@ -19,7 +20,7 @@ export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop' | 'containerBoot
 
 /**
  * Returns `environment` with the variables that tell clients the broker's address and login. If
- * `addressVariables` is empty, only replaces other machines, because a login without its address
+ * `addressVariables` is empty, only replaces those that are set, because a login without its address
  * would mislead.
  */
 export function buildCommandEnvironment(
@@ -27,24 +28,36 @@ export function buildCommandEnvironment(
   { addressVariables, broker: { users } }: Pick<RunOptions, 'addressVariables' | 'broker'>,
   environment: Environment,
 ): Environment {
-  // Remove BLUMFELD_COMMAND_CONFIG. Its file has the address and the login of another cluster,
-  // which the tests must not reach.
-  const inheritedVariables = { ...environment, BLUMFELD_COMMAND_CONFIG: undefined };
-
-  if (addressVariables.length === 0) {
-    return { ...inheritedVariables, ...replaceOtherMachines(broker, environment) };
-  }
-
   return {
-    ...inheritedVariables,
-    ...buildClientVariables(broker, addressVariables, users, environment),
-    ...(hasOwnRegistry(environment) && { SCHEMA_REGISTRY_URL: environment['SCHEMA_REGISTRY_URL'] }),
+    ...environment,
+    // Its file has the address and the login of another cluster, which the tests must not reach.
+    BLUMFELD_COMMAND_CONFIG: undefined,
+    ...replaceKnownVariables(broker, environment),
+    ...(addressVariables.length > 0 && buildClientVariables(broker, addressVariables, users, {})),
+    // The registry's URL has no login. Without it, the commands read the schemas from the broker.
+    ...(users !== undefined && { BLUMFELD_SCHEMA_REGISTRY: undefined }),
   };
 }
 
+/** For `prove`, whose application may have a registry of its own on this machine, and keeps that. */
+export function buildApplicationEnvironment(
+  broker: RunningKafka,
+  options: Pick<RunOptions, 'addressVariables' | 'broker'>,
+  environment: Environment,
+): Environment {
+  const ownRegistries = REGISTRY_VARIABLES.filter((name) => namesThisMachine(environment[name]));
+  return {
+    ...buildCommandEnvironment(broker, options, environment),
+    ...Object.fromEntries(ownRegistries.map((name) => [name, environment[name]])),
+  };
+}
+
+const namesThisMachine = (url: string | undefined): boolean =>
+  url !== undefined && !namesOtherMachine(url);
+
 /** Whether the user has chosen a registry on this machine for the command, which then keeps it. */
 export const hasOwnRegistry = ({ SCHEMA_REGISTRY_URL: url }: Environment): boolean =>
-  url !== undefined && !namesOtherMachine(url);
+  namesThisMachine(url);
 
 /**
  * The variables that pass `--like`, `--worst-case` and the report directory on to the brokers that

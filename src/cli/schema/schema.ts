@@ -1,4 +1,5 @@
 /** `blumfeld schema`: shows, checks and changes the schemas of any registry. */
+import { noteRegistryUse } from '../../library/run/registry-use.ts';
 import { ignoreNotFound, RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import {
   mapInBatches,
@@ -9,12 +10,7 @@ import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { defineClientCommand } from '../client/command.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
-import {
-  openClusterRegistry,
-  createRegistryFromFlags,
-  REGISTRY_FLAGS,
-  type RegistrySession,
-} from '../client/registry.ts';
+import { openClusterRegistry, REGISTRY_FLAGS, type RegistrySession } from '../client/registry.ts';
 import { SCHEMA_FILE_FLAGS, readSchemaFile } from '../client/schema-file.ts';
 import { booleanFlag, type FlagValues } from '../framework/flags.ts';
 import { printSchemaDiff } from './differences.ts';
@@ -61,16 +57,17 @@ export const SCHEMA_COMMAND = defineClientCommand({
     'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
   commonFlags: ['schema-registry', 'bootstrap-server', 'json'],
   flags: FLAGS,
-  usesCluster: (values) => createRegistryFromFlags(values, process.env) === undefined,
+  usesCluster: (_values, hasNamedRegistry) => !hasNamedRegistry,
   createAction(values, [subcommand = '', ...args]) {
     const { usage, minArgs, maxArgs, run } = SUBCOMMANDS[subcommand] as Subcommand;
     if (args.length < minArgs || args.length > maxArgs) {
       throw new Error(`Write blumfeld schema ${subcommand} ${usage}`);
     }
 
-    const explicitRegistry = createRegistryFromFlags(values, process.env);
     return async (session) => {
-      const registry = explicitRegistry ?? (await openClusterRegistry(session.client));
+      if (session.target.registry === undefined) noteRegistryUse();
+      const registry =
+        session.target.registry?.client ?? (await openClusterRegistry(session.client));
       await run({ ...session, registry, signal: new AbortController().signal }, args, values);
     };
   },

@@ -1,8 +1,6 @@
 /** Keeps the ACLs of a broker with users on. */
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 
-export { getPasswordVariable } from '../../library/description/users.ts';
-
 const AUTHORIZER_SETTING = 'authorizer.class.name';
 
 /**

@@ -2,27 +2,16 @@
 import { readTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
+import { parseRegistryAddress } from '../../registry/client/registry-address.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 
 /** Describes a valid value, for error messages of the form "OPTION takes DESCRIPTION". */
 export const REGISTRY_ADDRESS_DESCRIPTION =
-  'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081';
+  'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081 with %25 for each % in the login';
 
-const REGISTRY_URL_PATTERN = /^https?:\/\/[^/?#]+(?:\/[^?#]*)?$/i;
-
-export function isRegistryAddress(value: unknown): boolean {
-  if (typeof value !== 'string') return false;
-  if (!REGISTRY_URL_PATTERN.test(value) || !URL.canParse(value)) return false;
-
-  const { username, password } = new URL(value);
-  try {
-    // Throws if a percent sign begins no valid escape.
-    return decodeURIComponent(username + password) !== undefined;
-  } catch {
-    return false;
-  }
-}
+export const isRegistryAddress = (value: unknown): boolean =>
+  typeof value === 'string' && /^https?:/i.test(value) && parseRegistryAddress(value) !== undefined;
 
 /**
  * Takes the text of a flag or variable that is no port, and returns undefined if it is empty. Errors

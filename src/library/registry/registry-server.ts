@@ -5,6 +5,7 @@ import type { HttpHandler } from '../../world/http.ts';
 import { isWildcardHost } from '../../world/node/node-addresses.ts';
 import { type HttpListenOptions, listenHttp } from '../../world/node/node-http.ts';
 import { describeHostFailure, describePortFailure } from '../../world/port-failures.ts';
+import { noteRegistryUse } from '../run/registry-use.ts';
 
 const NAME_SOURCE = '--control-host, in a container with BLUMFELD_CONTROL_HOST';
 
@@ -37,6 +38,7 @@ export async function openRegistryServer(
   loadHandler: () => Promise<HttpHandler>,
 ): Promise<RegistryServer> {
   const loadGuardedHandler = async (): Promise<HttpHandler> => {
+    noteRegistryUse();
     const [handle, { withRegistryGuard }] = await Promise.all([
       loadHandler(),
       import('./registry-guard.ts'),

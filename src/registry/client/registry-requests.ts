@@ -8,6 +8,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { HttpClient } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
 import { parseContextName } from '../subject.ts';
+import { parseRegistryAddress } from './registry-address.ts';
 
 /**
  * An error of the registry. Its own class lets callers tell a missing schema from a missing topic.
@@ -18,6 +19,8 @@ export class RegistryRefusal extends Refusal {}
 export class RejectedLogin extends RegistryRefusal {}
 
 export interface RegistryRequestOptions {
+  /** `USER:PASSWORD`. Default: the login in the URL. */
+  readonly login?: string | undefined;
   /** The timeout of each attempt. */
   readonly timeoutMs?: number;
   /**
@@ -71,20 +74,18 @@ export class RegistryHttpClient {
   constructor(
     url: string,
     callHttp: HttpClient,
-    { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions,
+    { timeoutMs = TIMEOUT_MS, retries, login }: RegistryRequestOptions,
   ) {
-    // Writes the default context as `:.:`, because `new URL` removes a path segment that is only a
-    // dot.
-    const fullUrl = url.replace(/\/contexts\/\.\/*$/, '/contexts/:.:');
-    const { protocol, host, pathname, username, password } = new URL(fullUrl);
-    const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+    const address = parseRegistryAddress(url);
+    if (address === undefined) throw new TypeError('the address of the schema registry is no URL');
+    const credentials = login ?? address.login;
 
-    this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
-    this.hasLogin = username !== '';
-    this.context = parseUrlContext(pathname);
+    this.address = address.url;
+    this.hasLogin = credentials !== undefined;
+    this.context = parseUrlContext(address.url);
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
-      ...(username === ''
+      ...(credentials === undefined
         ? {}
         : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }),
     };
@@ -230,8 +231,8 @@ export class RegistryHttpClient {
   }
 }
 
-function parseUrlContext(pathname: string): string | undefined {
-  const [, name] = /\/contexts\/([^/]+)\/*$/.exec(pathname) ?? [];
+function parseUrlContext(url: string): string | undefined {
+  const [, name] = /\/contexts\/([^/]+)\/*$/.exec(new URL(url).pathname) ?? [];
   if (name === undefined) return undefined;
 
   const createError = (message: string) => new RegistryRefusal('invalid', message);

@@ -10,6 +10,12 @@ const STICKY_BIT = 0o1000;
 export const isSharedFolder = (path: string): boolean =>
   ((tryOrUndefined(() => statSync(path).mode) ?? 0) & STICKY_BIT) !== 0;
 
+/** False for a link. On Windows, each user has a temporary folder of their own, and files have no uid. */
+export function isFileOfThisUser(path: string): boolean {
+  const stats = tryOrUndefined(() => lstatSync(path));
+  return stats?.isFile() === true && stats.uid === (process.geteuid?.() ?? stats.uid);
+}
+
 /** Also true for a link whose target is missing. */
 export const isLink = (path: string): boolean =>
   tryOrUndefined(() => lstatSync(path).isSymbolicLink()) === true;

@@ -1,0 +1,115 @@
+/**
+ * Finds the schema registry that a flag, a client's file or a variable names, with its login and
+ * its CA. The file has the configs of Confluent's serializers, as Confluent Cloud writes them.
+ */
+import { splitCommaList } from '../../config/list.ts';
+import {
+  isRegistryAddress,
+  REGISTRY_ADDRESS_DESCRIPTION,
+  readRegistryCa,
+} from '../../library/laboratory/registry-config.ts';
+import {
+  parseRegistryAddress,
+  type RegistryAddress,
+} from '../../registry/client/registry-address.ts';
+import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { createHttpClient } from '../../world/node/node-http-caller.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
+import { loadClientTlsSettings } from './client-config.ts';
+import { createConfigFailure, type Properties } from './client-file.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
+import type { Given, Origin } from './origin.ts';
+
+export interface NamedRegistry {
+  readonly client: SchemaRegistry;
+  readonly origin: Origin;
+}
+
+export interface RegistrySources {
+  /** The URL or the port of a flag. */
+  readonly flag?: Given<string> | undefined;
+  readonly file?:
+    | { readonly properties: Properties; readonly sourceName: string; readonly origin: Origin }
+    | undefined;
+  readonly variable?: Given<string> | undefined;
+  readonly caFile?: string | undefined;
+}
+
+type ClientFile = NonNullable<RegistrySources['file']>;
+
+const CONFIG_PREFIX = 'schema.registry.';
+const URL_CONFIG = `${CONFIG_PREFIX}url`;
+const CREDENTIALS_SOURCE_CONFIG = 'basic.auth.credentials.source';
+
+/** The flag wins over the file, and the file over the variable, as for the cluster. */
+export function findNamedRegistry(sources: RegistrySources): NamedRegistry | undefined {
+  const { flag, file, variable, caFile } = sources;
+  // Confluent's clients take a list of the servers of one registry.
+  const [fileUrl] = splitCommaList(file?.properties.get(URL_CONFIG) ?? '');
+
+  const origin = flag?.origin ?? (fileUrl === undefined ? variable?.origin : file?.origin);
+  const text = flag?.value ?? fileUrl ?? variable?.value;
+  if (origin === undefined || text === undefined || text === '') return undefined;
+
+  const isOfFile = flag === undefined && fileUrl !== undefined;
+  const address = parseAddress(
+    text,
+    isOfFile ? `${URL_CONFIG} (${file?.sourceName})` : origin.name,
+  );
+  const findSame = (otherText = ''): RegistryAddress | undefined => {
+    const other = parseRegistryAddress(otherText);
+    return other?.url === address.url ? other : undefined;
+  };
+
+  // A secret goes only to the registry beside which it stands, or to one that is typed with its file.
+  const isTypedWithFile = flag !== undefined && file?.origin.kind === 'file';
+  const isFileForRegistry = fileUrl === undefined ? isTypedWithFile : isOfFile || findSame(fileUrl);
+  const ownFile = isFileForRegistry ? file : undefined;
+  const login =
+    address.login ??
+    (ownFile && (readLogin(ownFile) ?? findSame(fileUrl)?.login)) ??
+    (isOfFile ? findSame(variable?.value)?.login : undefined);
+  const ca =
+    readRegistryCa({ schemaRegistry: address.url, schemaRegistryCa: caFile }) ??
+    (ownFile && readTrustStore(ownFile));
+
+  const retries = { clock: new NodeClock(), random: new NodeRandom() };
+  const client = new SchemaRegistry(address.url, createHttpClient(ca), { retries, login });
+  return { client, origin };
+}
+
+/** A number is a port of this machine. The error does not show the text, which may have a password. */
+function parseAddress(text: string, name: string): RegistryAddress {
+  const url = /^\d+$/.test(text) ? `http://localhost:${text}` : text;
+  const address = isRegistryAddress(url) ? parseRegistryAddress(url) : undefined;
+  if (address !== undefined) return address;
+  throw new Failure(`${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}`, EXIT_CODE.usageError);
+}
+
+function readLogin({ properties, sourceName }: ClientFile): string | undefined {
+  const get = (name: string): string | undefined =>
+    properties.get(CONFIG_PREFIX + name) || properties.get(name) || undefined;
+
+  const credentialsSource = get(CREDENTIALS_SOURCE_CONFIG)?.toUpperCase() ?? 'USER_INFO';
+  if (credentialsSource === 'URL') return undefined;
+  if (credentialsSource === 'USER_INFO') return get('basic.auth.user.info');
+  throw createConfigFailure(
+    CREDENTIALS_SOURCE_CONFIG,
+    sourceName,
+    `${credentialsSource} is not supported; write USER_INFO, and basic.auth.user.info=USER:PASSWORD`,
+  );
+}
+
+function readTrustStore({ properties, sourceName }: ClientFile): string | undefined {
+  const storeProperties = new Map(
+    properties
+      .entries()
+      .filter(([name]) => name.startsWith(`${CONFIG_PREFIX}ssl.truststore.`))
+      .map(([name, value]) => [name.slice(CONFIG_PREFIX.length), value]),
+  );
+  if (storeProperties.size === 0) return undefined;
+
+  const place = `${sourceName}, after ${CONFIG_PREFIX}`;
+  return loadClientTlsSettings(storeProperties, place).trusted?.join('');
+}
