@@ -105,6 +105,15 @@ describe('a broker in the background, after a change', function () {
     expect(result?.baseOffset).to.equal('0');
   });
 
+  it('by a failed first start may be a cluster with a formatted broker, but no controller', async () => {
+    write('cluster/broker-1/meta.properties', 'version=1\nnode.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAABQ\n');
+    write('cluster/broker-1/__cluster_metadata-0/00000000000000000000.log', '');
+    await run('cluster --brokers 1');
+
+    fs.rmSync(at('cluster/controller'), { recursive: true });
+    expect((await run('cluster --brokers 1', 1)).stderr).to.include('holds brokers without their controller');
+  });
+
   it('to a full disk is deleted', async function () {
     const canMount =
       process.platform === 'linux' && spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'x', at('')]).status === 0;

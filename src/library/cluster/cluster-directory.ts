@@ -8,6 +8,7 @@ import { isDirectoryLocked } from '../../log/directories/directory-lock.ts';
 import { LOCK_FILE } from '../../log/directories/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { LOG_SUFFIX, parseOffsetFromFileName } from '../../log/segments/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import {
   FIRST_CONTROLLER_ID,
@@ -86,7 +87,9 @@ export async function inspectClusterDirectory(
 
   // If the brokers have data, a majority of the controllers must have data too. Otherwise they
   // would elect a leader that has no metadata.
-  const hasBrokerData = storedBrokerCount > 0 && isFormatted(storedBrokerCount);
+  const hasBrokerData = nodeIds.some(
+    (id) => !isController(id) && hasJoinedCluster(files, `${path}/${getNodeFolderName(id)}`),
+  );
   const hasFormattedMajority = 2 * formattedControllerIds.length > counts.controllers;
   if (hasBrokerData && !hasFormattedMajority) {
     const missingFolders = listControllerIds(counts).flatMap((id) =>
@@ -100,13 +103,32 @@ export async function inspectClusterDirectory(
   }
 
   ignoreBrokerFilesInProject(files, path);
-  if (firstFormattedId === undefined) {
-    warnOfForeignEntries(path, context);
-    return undefined;
-  }
+  if (firstFormattedId === undefined) warnOfForeignEntries(path, context);
+  else await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
 
-  await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
-  return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
+  // A first start that fails may have formatted a broker, but no controller.
+  const formattedId = firstFormattedId ?? nodeIds.find(isFormatted);
+  if (formattedId === undefined) return undefined;
+  return readMetaProperties(files, `${path}/${getNodeFolderName(formattedId)}`)?.clusterId;
+}
+
+/** Whether a broker's folder has partitions, or metadata that a controller has sent. */
+function hasJoinedCluster(files: Files, folder: string): boolean {
+  const hasMetadata = (metadataFolder: string): boolean =>
+    files
+      .list(metadataFolder)
+      .some(
+        ({ name }) =>
+          (name.endsWith(LOG_SUFFIX) && files.stat(`${metadataFolder}/${name}`)?.size !== 0) ||
+          (parseOffsetFromFileName(name) ?? 0) > 0,
+      );
+
+  return files
+    .list(folder)
+    .some(
+      ({ name, directory }) =>
+        directory && (name !== METADATA_DIRECTORY || hasMetadata(`${folder}/${name}`)),
+    );
 }
 
 /**
