@@ -203,15 +203,15 @@ async function exportToControllers(
   const voters = newControllers.map(({ nodeId, directoryId, host, port }) =>
     createVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
-  for (const { nodeId, directoryId, path } of newControllers) {
-    await formatControllerDirectory(
-      files,
-      path,
-      { clusterId: identity.clusterId, nodeId, directoryId },
-      metadataCopy,
-      voters,
-      nowMs,
-    );
+  try {
+    for (const { nodeId, directoryId, path } of newControllers) {
+      const controllerIdentity = { clusterId: identity.clusterId, nodeId, directoryId };
+      await formatControllerDirectory(files, path, controllerIdentity, metadataCopy, voters, nowMs);
+    }
+  } catch (error) {
+    // These folders are new, and the next attempt would refuse them.
+    for (const { path } of newControllers) await files.removeLater(path);
+    throw error;
   }
 
   // Change the source directory last, so that the old controller stays usable if an earlier step

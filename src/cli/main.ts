@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The `blumfeld` command. Each subcommand is loaded on demand. */
+import { isFullDiskCode } from '../basics/full-disk.ts';
 import {
   CLUSTER_NODE_COMMAND,
   CONTAINER_PROCESS_COMMAND,
@@ -82,10 +83,27 @@ function takeArguments(): readonly string[] {
   return json === undefined ? process.argv.slice(2) : (JSON.parse(json) as string[]);
 }
 
-// Ignore errors of stdout and stderr: a reader such as `head` may close a pipe early, and a broker
-// must keep running if the disk for its output is full.
-for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+/**
+ * A script takes the exit code 0 of these commands for complete output, as in `status --env >
+ * .env`. The commands for any Kafka cluster check their output themselves.
+ */
+const PRINTING_COMMAND_PATTERN = /^(?:status|dump|verify|init|completion|kafka-storage|help|-.*)$/;
 
-void main(takeArguments()).then((exitCode) => {
-  process.exitCode = exitCode;
+const commandLine = takeArguments();
+let hasLostOutput = false;
+
+// Ignore other errors of stdout and stderr: a reader such as `head` may close a pipe early, and a
+// broker must keep running if the disk for its output is full.
+process.stderr.on('error', () => undefined);
+process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+  if (hasLostOutput || !isFullDiskCode(code)) return;
+  if (!PRINTING_COMMAND_PATTERN.test(commandLine[0] ?? '')) return;
+
+  hasLostOutput = true;
+  process.stderr.write(`blumfeld: Standard output cannot be written: ${message}\n`);
+  process.exitCode ||= 1;
+});
+
+void main(commandLine).then((exitCode) => {
+  process.exitCode = exitCode || Number(hasLostOutput);
 });

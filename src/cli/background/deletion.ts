@@ -3,6 +3,7 @@
  */
 import { basename, resolve } from 'node:path';
 import { isFileManagerFile } from '../../basics/file-manager-files.ts';
+import { isFullDiskCode } from '../../basics/full-disk.ts';
 import {
   classifyDirectoryEntries,
   isBrokerFileName,
@@ -18,8 +19,6 @@ import { isLink } from '../../world/node/node-links.ts';
 import { findOccupant, listNodeFolders } from './occupant.ts';
 import type { KnownTopics } from './own-partitions.ts';
 import { StateRecorder } from './state-file.ts';
-
-const FULL_DISK_CODES = ['ENOSPC', 'EDQUOT'];
 
 const files = new NodeFiles();
 
@@ -116,7 +115,7 @@ async function lockForDeletion(path: string): Promise<() => void> {
     unlock = await files.lock(`${path}/${LOCK_FILE}`);
   } catch (error) {
     // A full disk has no room for the lock's claim, but is the very reason for a deletion.
-    if (!(error instanceof StorageFailure && FULL_DISK_CODES.includes(error.code))) throw error;
+    if (!(error instanceof StorageFailure && isFullDiskCode(error.code))) throw error;
     if ((await findOccupant(path)) === undefined) unlock = () => undefined;
   }
 

@@ -77,7 +77,13 @@ export async function loadOrCreateCertificates(
       notAfterMs: nowMs + CA_VALIDITY_DAYS * DAY_MS,
     });
     await writePrivateFile(CA_KEY_FILE, ca.key);
-    await writePrivateFile(CA_FILE, ca.certificate);
+    try {
+      await writePrivateFile(CA_FILE, ca.certificate);
+    } catch (error) {
+      // The next start would take half of a pair for the user's, and refuse it.
+      for (const name of [CA_FILE, CA_KEY_FILE]) files.remove(`${folder}/${name}`);
+      throw error;
+    }
   }
 
   const serverFile = `${folder}/${SERVER_FILE}`;

@@ -18,7 +18,7 @@ const LAST_PROTECTED_DESCRIPTOR = 15;
 
 export interface DetachedProcess {
   readonly pid: number | undefined;
-  /** The exit code, or the name of a signal or error. Undefined while the process runs. */
+  /** The exit code, or a text that names a signal or an error. Undefined while the process runs. */
   readonly exitStatus: number | string | undefined;
   /** Returns what the process has added to its log since the last call. */
   readNewOutput(): string;
@@ -35,7 +35,8 @@ export function spawnDetached(
   const log = runFsOperation('open', logFile, () => fs.openSync(logFile, LOG_FLAGS, 0o600));
   // Rotates the log before the start, because an earlier process that crashed could not limit it.
   if (fs.fstatSync(log).size > maxLogBytes) rotateLog(logFile, log);
-  let position = fs.fstatSync(log).size;
+  const startPosition = fs.fstatSync(log).size;
+  let position = startPosition;
   const reader = fs.openSync(logFile, 'r');
 
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1] ?? '', ...args], {
@@ -49,7 +50,12 @@ export function spawnDetached(
 
   let exitStatus: number | string | undefined;
   child.on('error', (error) => (exitStatus = error.message));
-  child.on('exit', (code, signal) => (exitStatus = signal ?? code ?? 1));
+  child.on('exit', (code, signal) => {
+    // The child logs a line as soon as it runs. Without one, nothing would explain its failure.
+    const isUnexplained = code !== 0 && fs.fstatSync(reader).size === startPosition;
+    const reason = `code ${code} and could not write ${logFile}, as on a full disk,`;
+    exitStatus = signal ?? (isUnexplained ? reason : (code ?? 1));
+  });
 
   const decoder = new StringDecoder();
   return {

@@ -1,6 +1,7 @@
 /** Turns errors of node:fs into StorageFailures that name the path. */
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isFullDiskCode } from '../../basics/full-disk.ts';
 import { StorageFailure } from '../files.ts';
 import { tryFreeDescriptor } from './node-descriptors.ts';
 
@@ -25,6 +26,7 @@ export function createStorageFailure(
   const code = getSystemErrorCode(error) ?? String(error);
   const storageFailure = new StorageFailure(operation, path, code);
   if (storageFailure.code === 'EACCES') storageFailure.message += describeOwnerMismatch(path);
+  if (isFullDiskCode(code)) storageFailure.message += ' (the disk is full; free some space)';
   return storageFailure;
 }
 
