@@ -5,6 +5,7 @@
 import { basename } from 'node:path';
 import type { BrokerServices } from '../api/context.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
+import { tryOrUndefined } from '../basics/thrown.ts';
 import { MetadataLog } from '../host/metadata/metadata-log.ts';
 import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
@@ -328,10 +329,25 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       };
       const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
 
+      // A relative directory would be another one at a restart, if the working directory has changed.
+      const pinDirectories = (): SettingsSource[] => {
+        const paths = tryOrUndefined(() => resolveDirectoryPaths(settings));
+        if (paths?.logDirs.join() === logDirs.join() && paths.metadata === metadataDir) return [];
+
+        const values = new Map([['log.dirs', logDirs.join()]]);
+        if (settings.optional('metadata.log.dir') !== null) {
+          values.set('metadata.log.dir', metadataDir);
+        }
+        return [{ origin: 'restart', values, isOnePath: logDirs.length === 1 }];
+      };
+
       const assembleBroker: AssembleBroker = (extraSources = []) =>
         composeBroker({
           world: { ...world, network: createNetwork(settings, options, log) },
-          settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
+          settings:
+            extraSources.length === 0
+              ? settings
+              : buildSettings([...extraSources, ...pinDirectories()]),
           loggers,
           configuredFiles: options.configuredFiles,
           shutdownGraceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,

@@ -39,7 +39,10 @@ export interface BrokerOptions {
    * configs: { 'cleanup.policy': 'compact' } } }`. Existing topics stay unchanged.
    */
   readonly topics?: Readonly<Record<string, TopicOptions>>;
-  /** The data directory. Default: a temporary directory, which is removed when the broker stops. */
+  /**
+   * The data directory. [A restart](command.md#a-restart) that leaves out its login, TLS or longer
+   * retention is refused. Default: a temporary directory, which is removed when the broker stops.
+   */
   readonly dataDir?: string;
   /**
    * Apache Kafka's [broker settings](#settings-of-the-broker), such as

@@ -17,6 +17,7 @@ import { BrokerNode, type BrokerTarget, type RestartOptions } from './broker-nod
 import type { RunningBroker } from '../broker/composition.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerOptions, BrokerSources } from './options.ts';
+import { buildOptionOverrides, isEphemeral } from './setup.ts';
 import type { RegistryHost } from './registry/registry-access.ts';
 import { resolveConfigProviders } from '../broker/settings/config-providers.ts';
 import type { Settings } from '../broker/settings/settings.ts';
@@ -79,7 +80,14 @@ export class Broker extends TestKafka {
         { ...parsedOptions, sources },
         defaultRegistryConfig,
       );
-      return Broker.startFrom(brokerSources);
+      const start = (): Promise<Broker> => Broker.startFrom(brokerSources);
+      if (isEphemeral(brokerSources) || brokerSources.world?.files !== undefined) return start();
+
+      const { listDataDirs } = await import('./description/data-dirs.ts');
+      const { startGuarded } = await import('./description/last-start.ts');
+      const overrides = buildOptionOverrides(brokerSources, undefined, new NodeFiles());
+      const [dataDir = ''] = listDataDirs([...sources, overrides]);
+      return startGuarded(dataDir, brokerSources, start);
     }
 
     const { createExternalKafkaTarget } = await import('./other-kafka/stand-in.ts');

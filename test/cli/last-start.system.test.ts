@@ -1,9 +1,11 @@
 /** A restart keeps the login, TLS, the ACLs and the retention of the last start. */
-import { copyFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { describeStart, recordStart, refuseLostProtections } from '../../src/library/description/last-start.ts';
 import { parseStartWords } from '../support/described-start.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { CHECKOUT } from '../support/locations.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
 
@@ -147,13 +149,84 @@ describe('a restart', function () {
       else expect(check).to.throw(`would lose ${loss} of the data`);
     });
 
-  it('reads the record as it was first stored, and passes over an empty one', () => {
+  it('reads the record as it was first stored, and refuses a damaged one', () => {
     mkdirSync(at('data'));
     copyFileSync(join(CHECKOUT, 'test/fixtures/last-start.json'), at('data/blumfeld.last-start'));
     const check = (): void => refuseLostProtections(at('data'), describeLine(''));
     expect(check).to.throw(/the login, TLS, the authorizer and the longer retention of .*\n.*KAFKA_LOG_RETENTION_MS=-1 /);
 
-    write('data/blumfeld.last-start', '');
-    expect(check).to.not.throw();
+    const text = read('data/blumfeld.last-start');
+    const record = JSON.parse(text) as object;
+    const changes = [{ levels: {} }, { levels: null }, { inputs: [null] }, { files: [1] }, { flags: undefined }];
+    for (const damaged of [
+      '',
+      '\0'.repeat(9),
+      text.slice(0, 99),
+      ...changes.map((change) => JSON.stringify({ ...record, ...change })),
+    ]) {
+      write('data/blumfeld.last-start', damaged);
+      expect(check, damaged).to.throw('the record of the last start is damaged');
+    }
   });
+
+  for (const release of ['this release', '2.0'])
+    it(`follows a project that was renamed since a start of ${release}`, async () => {
+      write('old/blumfeld.json', JSON.stringify({ users: { ann: 'a' }, settings: { 'log.retention.ms': 60_000 } }));
+      await run(`start --project old/blumfeld.json ${FOREVER}`);
+      if (release === '2.0')
+        write('old/data/blumfeld.last-start', read('old/data/blumfeld.last-start').replace(/,"dataDir":"[^"]*"/, ''));
+      renameSync(at('old'), at('new'));
+
+      const { stderr } = await run('start --project new/blumfeld.json', 1);
+      expect(stderr).to.include('would lose the longer retention of').and.not.include(at('old'));
+      write('new/blumfeld.json', '{}');
+      await run(`start --project new/blumfeld.json ${FOREVER}`);
+    });
+
+  it('in the same process keeps a relative data directory, although the working directory has changed', async () => {
+    const formerFolder = process.cwd();
+    mkdirSync(at('other'));
+    try {
+      process.chdir(at(''));
+      await using broker = await Broker.start({ port: 0, settings: { 'log.dirs': 'data' } });
+      process.chdir(at('other'));
+      await broker.restart();
+    } finally {
+      process.chdir(formerFolder);
+    }
+    expect(existsSync(at('other/data'))).to.equal(false);
+  });
+
+  const PROTECTED = { users: { admin: 'hunter2' }, settings: { 'log.retention.ms': -1 } };
+  const findRefusal = (start: Promise<{ stop(): Promise<void> }>): Promise<string> =>
+    start.then((kafka) => kafka.stop()).then(() => 'started', String);
+
+  it('by the library is refused as one by the command', async () => {
+    await run(`start ${USER} ${FOREVER}`);
+    const start = (options: object) => findRefusal(Broker.start({ port: 0, ...options }));
+    const dataDir = at('data');
+
+    expect(await start({ dataDir })).to.include('would lose the login, the authorizer and the longer retention');
+    expect(await start({ settings: { 'log.dirs': dataDir } })).to.include('would lose the login');
+    expect(await start({ dataDir, users: PROTECTED.users })).to.include(
+      "on purpose, add settings['log.retention.ms'] = '604800000'",
+    );
+    expect(await start({ dataDir, ...PROTECTED })).to.equal('started');
+    expect(await start({ dataDir, ...PROTECTED, settings: { 'log.retention.ms': 604_800_000 } })).to.equal('started');
+    expect(await start({ dataDir, users: PROTECTED.users })).to.equal('started');
+  });
+
+  for (const [command, start] of Object.entries({
+    start: (options: object) => Broker.start({ port: 0, dataDir: at('own'), ...options }),
+    'cluster --brokers 1': (options: object) => Cluster.start({ brokers: 1, dataDir: at('own'), ...options }),
+  }))
+    it(`by ${command} or the library keeps what the library's start had`, async () => {
+      expect(await findRefusal(start({}))).to.equal('started');
+      expect(existsSync(at('own/blumfeld.last-start'))).to.equal(false);
+
+      expect(await findRefusal(start(PROTECTED))).to.equal('started');
+      expect(read('own/blumfeld.last-start')).to.not.include('hunter2');
+      expect(await findRefusal(start({}))).to.include('would lose the login, the authorizer and the longer retention');
+      expect((await run(`${command} --data-dir own`, 1)).stderr).to.include(`had: ${FOREVER} --user admin\n`);
+    });
 });

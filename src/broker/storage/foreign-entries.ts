@@ -2,7 +2,7 @@
  * Checks a data directory for the user's own files before the broker first writes to it. A project
  * may already use `./data` for something else.
  */
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
@@ -14,6 +14,8 @@ import {
 import type { Files } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 import { classifyDirectoryEntries, formatSelectiveGitignore } from './directory-entries.ts';
+import { isGeneratedText, tryReadText } from './generated-file.ts';
+import { excludeFromGit, findWorkTree } from './git-exclude.ts';
 import { tryRead } from './known-directories.ts';
 
 export interface DirectoryCheckContext {
@@ -90,12 +92,9 @@ export function warnOfForeignEntries(
   );
 }
 
-/**
- * Throws SettingsError if a directory without a broker's data contains entries of the user. It is for
- * the default directories, which the user has not chosen.
- */
-export function refuseForeignEntries(files: Files, path: string): void {
-  const namesText = tryRead(() => {
+/** Names the entries of the user in a directory without a broker's data; undefined if there are none. */
+export const describeEntriesOfUser = (files: Files, path: string): string | undefined =>
+  tryRead(() => {
     const isUnformatted =
       files.stat(path)?.directory === true &&
       [path, `${path}/controller`].every(
@@ -103,21 +102,30 @@ export function refuseForeignEntries(files: Files, path: string): void {
       );
     return isUnformatted ? describeForeignEntries(files, path) : undefined;
   });
+
+/** Throws SettingsError for such entries. It is for the directories that the user has not typed. */
+export function refuseForeignEntries(
+  files: Files,
+  path: string,
+  formatAdvice = (): string => `name an empty one with --data-dir, such as ${path}/kafka`,
+): void {
+  const namesText = describeEntriesOfUser(files, path);
   if (namesText === undefined) return;
 
   throw new SettingsError(
-    `the default data directory ${path} already contains ${namesText}; name an empty one with --data-dir, such as ${path}/kafka`,
+    `the default data directory ${path} already contains ${namesText}; ${formatAdvice()}`,
   );
 }
 
+const ignoresEverything = (gitignoreText = ''): boolean => /^\/?\*+\s*$/m.test(gitignoreText);
+
 /** Undefined if the directory has only a broker's entries, and those of an empty directory. */
 function describeForeignEntries(files: Files, path: string): string | undefined {
-  // Blumfeld cannot add to the user's .gitignore, so that is harmless only if it ignores everything.
-  const ignoresEverything = (): boolean =>
-    /^\/?\*+\s*$/m.test(files.readFile(`${path}/${GITIGNORE_FILE}`).toString());
+  // The user's .gitignore shows other files, unless it ignores everything.
+  const gitignoreText = tryReadText(files, `${path}/${GITIGNORE_FILE}`);
   const names = classifyDirectoryEntries(files, path)
     .foreign.filter((name) => name !== 'lost+found' && !PLACEHOLDER_FILES.includes(name))
-    .filter((name) => name !== GITIGNORE_FILE || !ignoresEverything())
+    .filter((name) => name !== GITIGNORE_FILE || !ignoresEverything(gitignoreText))
     .toSorted();
   if (names.length === 0) return undefined;
 
@@ -132,12 +140,24 @@ function describeForeignEntries(files: Files, path: string): string | undefined 
  */
 export function ignoreBrokerFilesInProject(files: Files, path: string): void {
   const exists = (file: string): boolean => tryOrUndefined(() => files.stat(file)) !== undefined;
-  const isInWorkTree = (folder: string): boolean =>
-    exists(`${folder}/.git`) || (dirname(folder) !== folder && isInWorkTree(dirname(folder)));
 
   const file = `${path}/${GITIGNORE_FILE}`;
-  if (exists(file)) return;
-  if (PLACEHOLDER_FILES.some((name) => exists(`${path}/${name}`)) || isInWorkTree(resolve(path))) {
+  if (exists(file)) {
+    const text = tryReadText(files, file);
+    if (ignoresEverything(text) || isGeneratedText(text)) return;
+
+    const patterns = formatSelectiveGitignore().match(/(?<=^\/).+/gm) ?? [];
+    tryRead(() =>
+      excludeFromGit(
+        files,
+        path,
+        patterns.filter((name) => name !== GITIGNORE_FILE),
+      ),
+    );
+  } else if (
+    PLACEHOLDER_FILES.some((name) => exists(`${path}/${name}`)) ||
+    findWorkTree(files, resolve(path)) !== undefined
+  ) {
     // A disk that refuses this write is reported when the directory is opened.
     tryRead(() => files.writeFile(file, formatSelectiveGitignore()));
   }

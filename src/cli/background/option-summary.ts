@@ -106,15 +106,15 @@ export function summarizeOptions(
   };
 
   const options: Record<string, string | number> = {};
-  for (const [option, { nameOf, toCompared }] of listOptions()) {
+  for (const [option, { flag, nameOf, toCompared }] of listOptions()) {
     if (hasTrait(option, 'uncompared') || comparedValues[option] === undefined) continue;
 
     for (const item of nameOf ? (comparedValues[option] as unknown[]) : [comparedValues[option]]) {
       const value = toCompared === undefined ? item : toCompared(item);
       if (value === undefined || value === false) continue;
 
-      const isShown = typeof value !== 'object' && option !== 'users';
-      const text = value === true ? 'on' : `${value as string}`;
+      const isShown = typeof value !== 'object' && flag?.redact === undefined;
+      const text = value === true ? 'on' : (value as string | number).toString();
       options[getLabel(option, item)] = isShown ? text : computeOptionChecksum(value);
     }
   }

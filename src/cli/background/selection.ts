@@ -11,7 +11,7 @@ import type { ParsedArguments } from '../framework/arguments.ts';
 import { valueFlag } from '../framework/flags.ts';
 import { findProjectFileUnless, PROJECT_FLAGS } from '../project/location.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
-import { listDataDirs, withoutDirectorySettings } from './data-dirs.ts';
+import { listDataDirs, withoutDirectorySettings } from '../../library/description/data-dirs.ts';
 import { formatLocalCommand } from './local-command.ts';
 import { listBrokersOfProject } from './noted-brokers.ts';
 import { findFirstOccupant, isLaunching } from './occupant.ts';

@@ -7,7 +7,7 @@ import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { isEarlierReadyFile, removeReadyFile } from '../framework/ready-file.ts';
 import { findFirstOccupant } from './occupant.ts';
-import { listDataDirs } from './data-dirs.ts';
+import { listDataDirs } from '../../library/description/data-dirs.ts';
 
 /**
  * Keeps the file if a broker runs in the data directory, because the file then belongs to that

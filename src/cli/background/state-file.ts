@@ -5,6 +5,7 @@
  */
 import { dirname } from 'node:path';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
+import { STATE_FILE } from '../../broker/storage/directory-entries.ts';
 import { formatVersionLine } from '../../library/version.ts';
 import { createLogger } from '../../server/logger.ts';
 import type { SecurityProtocolName } from '../../wire/security-protocol.ts';
@@ -20,7 +21,7 @@ import { buildBrokerNote } from './broker-note.ts';
 import type { OptionSummary } from './option-summary.ts';
 import { describeProgramFiles, type ProgramFiles } from './program-files.ts';
 
-export const getStatePath = (dataDir: string): string => `${dataDir}/blumfeld.state`;
+export const getStatePath = (dataDir: string): string => `${dataDir}/${STATE_FILE}`;
 
 /** Lines that `blumfeld stop` adds to the state file of another process. */
 export const STOP_LINE = 'stop\n';

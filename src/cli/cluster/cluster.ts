@@ -16,6 +16,7 @@ import { watchStateFile } from '../background/stop-sources.ts';
 import { defineCommand } from '../framework/command.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { warn } from '../framework/warn.ts';
+import { formatDataDirAdvice } from '../project/location.ts';
 import { compareTopics } from '../project/topic-comparison.ts';
 import {
   type Description,
@@ -87,7 +88,12 @@ async function startCluster(
   const options = await toClusterOptions(description);
   const summary = summarizeOptions(options.compared);
   if (findOrigin(description, 'dataDir')?.kind !== 'flag') {
-    refuseForeignEntries(new NodeFiles(), options.dataDir);
+    const { project } = description;
+    refuseForeignEntries(
+      new NodeFiles(),
+      options.dataDir,
+      project && (() => formatDataDirAdvice(project.file)),
+    );
   }
   await waitForAbandonedPort(options.port);
   if (!description.values.detach) return runCluster(options, summary);

@@ -17,7 +17,7 @@ import { NodeRandom } from '../../world/node/node-random.ts';
 import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
 import { DEFAULT_HOST_VARIABLE } from '../../library/default-host.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
-import type { TopicToCreate } from '../../broker/settings/environment.ts';
+import { formatTopicSpec } from '../../library/description/values.ts';
 import {
   toNodeOptions,
   toOwnRegistry,
@@ -144,12 +144,6 @@ export async function toClusterOptions(description: Description): Promise<Descri
       ...(schemaRegistry && { schemaRegistry }),
     },
   };
-}
-
-/** A blank would end a config, and occurs only between the items of a list. */
-function formatTopicSpec({ name, partitions, replicationFactor, configs }: TopicToCreate): string {
-  const texts = Object.entries(configs).map((entry) => entry.join('=').replaceAll(/\s/g, ''));
-  return [name, partitions, replicationFactor, texts.join(';')].join(':');
 }
 
 function resolveSingleDirectory(text: string): string {

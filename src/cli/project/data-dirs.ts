@@ -54,13 +54,18 @@ export function listProjectDataDirs(file: string, defaultNames: readonly string[
   }
 }
 
+export const findLinkInData = (dataDir: string): string | undefined =>
+  ['', '.snapshots', '.forks']
+    .map((suffix) =>
+      isLink(dataDir + suffix) ? dataDir + suffix : findLinkBelow(dataDir + suffix),
+    )
+    .find((link) => link !== undefined);
+
 /** Returns the directory for a start. A broker would write through any link in it. */
 export const resolveWritableDataDir = (file: string, defaultName: string): string =>
   readProjectFile(file, (json) => {
     const [dataDir = ''] = resolveDataDirs(file, json, [defaultName]);
-    for (const suffix of ['', '.snapshots', '.forks']) {
-      const link = isLink(dataDir + suffix) ? dataDir + suffix : findLinkBelow(dataDir + suffix);
-      if (link !== undefined) throw createLinkError(link, []);
-    }
+    const link = findLinkInData(dataDir);
+    if (link !== undefined) throw createLinkError(file, link, []);
     return dataDir;
   }).value;

@@ -96,8 +96,9 @@ function refuse(path: JsonPath, problem: string | null | undefined): void {
 
 function admitTopic(topic: TopicToCreate, path: JsonPath): TopicToCreate {
   refuse(path, findTopicNameError(topic.name));
-  if (isBrokerManagedTopic(topic.name))
+  if (isBrokerManagedTopic(topic.name)) {
     refuse(path, 'brokers create this topic themselves; remove it');
+  }
   if (topic.partitions > MAX_PARTITIONS || topic.replicationFactor > MAX_REPLICAS) {
     refuse(path, `write at most ${MAX_PARTITIONS} partitions and ${MAX_REPLICAS} replicas`);
   }
@@ -265,15 +266,18 @@ function createTopLevelShape(context: FileContext) {
   ]);
 
   return createKnownKeysShape(shapes, (key) => {
-    if (key === 'host')
+    if (key === 'host') {
       return 'a file that comes with a clone cannot open the network; pass --host';
+    }
 
     const [option, declaration] = listOptions().find(([name]) => name === key) ?? [];
     if (option === undefined) return describeUnknownKey(key, [...shapes.keys()]);
-    if (declaration?.section)
+    if (declaration?.section) {
       return `write it in the section ${declaration.takers.includes('run') ? 'run' : 'check'}`;
-    if (declaration?.validator)
+    }
+    if (declaration?.validator) {
       return 'only a program can pass this option to Broker.start; remove it';
+    }
     return `the file cannot have this option; use ${declaration?.variable ?? `--${getFlagName(option)}`}`;
   });
 }

@@ -1,5 +1,5 @@
 /** `blumfeld init`: writes `blumfeld.json` from the Kafka that the project uses today. */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { formatHostAndPort, splitAddress } from '../../basics/host-and-port.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -16,7 +16,10 @@ import { booleanFlag } from '../framework/flags.ts';
 import { warn } from '../framework/warn.ts';
 import { describeKafka } from './described-kafka.ts';
 import { formatProjectJsonSchema } from './format.ts';
-import { exists, findProjectFile, PROJECT_FILE_NAME } from './location.ts';
+import { findLinkInData } from './data-dirs.ts';
+import { describeEntriesOfUser } from '../../broker/storage/foreign-entries.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { exists, findFreeDataDir, findProjectFile, PROJECT_FILE_NAME } from './location.ts';
 
 /** Where npm puts the JSON Schema. Other installs have no path that is the same for all colleagues. */
 const SCHEMA_PATH = './node_modules/blumfeld/build/bin/blumfeld.schema.json';
@@ -94,10 +97,27 @@ export const INIT_COMMAND = defineCommand({
   },
 });
 
-function writeProjectFile(file: string, members: object): void {
+/** Whether the project uses this path for something other than a broker's data. */
+function isTaken(path: string): boolean {
+  const files = new NodeFiles();
+  if (exists(path) && files.stat(path)?.directory !== true) return true;
+  return (describeEntriesOfUser(files, path) ?? findLinkInData(path)) !== undefined;
+}
+
+function writeProjectFile(
+  file: string,
+  members: { readonly port?: unknown; readonly brokers?: number | undefined },
+): void {
+  const paths = ['data', 'cluster'].map((name) => resolve(dirname(file), name));
+  const path = paths[(members.brokers ?? 1) > 1 ? 1 : 0] as string;
+  // `status` and `stop` look into both folders.
+  const takenPath = isTaken(path) ? path : paths.find(isLink);
+  const dataDir = takenPath && findFreeDataDir(file);
+  if (dataDir) print(`The project uses ${takenPath}, so Kafka's data goes to ${dataDir}.`);
+
   const $schema = exists(SCHEMA_PATH) ? SCHEMA_PATH : undefined;
   try {
-    createFileExclusively(file, `${formatMultilineJson({ $schema, ...members }, '')}\n`);
+    createFileExclusively(file, `${formatMultilineJson({ $schema, dataDir, ...members }, '')}\n`);
   } catch (error) {
     throw new Failure(`${file} cannot be written: ${getErrorMessage(error)}`);
   }

@@ -2,7 +2,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
-import { isSharedFolder } from '../../world/node/node-links.ts';
+import { isLink, isSharedFolder } from '../../world/node/node-links.ts';
 import { valueFlag } from '../framework/flags.ts';
 
 export const PROJECT_FILE_NAME = 'blumfeld.json';
@@ -51,3 +51,13 @@ export const findProjectFileUnless = (
   hasOwnDescription: boolean,
   flagValue: string | undefined,
 ): string | undefined => findProjectFile(flagValue ?? (hasOwnDescription ? 'none' : undefined));
+
+/** Returns a name for `dataDir` that nothing beside the project's file has. */
+export function findFreeDataDir(file: string, number = 1): string {
+  const name = number === 1 ? 'kafka-data' : `kafka-data-${number}`;
+  const path = join(dirname(file), name);
+  return exists(path) || isLink(path) ? findFreeDataDir(file, number + 1) : name;
+}
+
+export const formatDataDirAdvice = (file: string): string =>
+  `write "dataDir": "${findFreeDataDir(file)}" in ${file}`;

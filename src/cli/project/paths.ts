@@ -7,7 +7,7 @@ import { tryOrUndefined } from '../../basics/thrown.ts';
 import { type JsonPath, WrongValue } from '../../profile/shape.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { isLink } from '../../world/node/node-links.ts';
-import { climbFolders, isRepositoryRoot } from './location.ts';
+import { climbFolders, formatDataDirAdvice, isRepositoryRoot } from './location.ts';
 
 /** Returns the names that lead from `folder` down to `target`; undefined if it is not below. */
 function listStepsBelow(folder: string, target: string): string[] | undefined {
@@ -35,7 +35,8 @@ export function resolveInputPath(
   flagUsage: string,
 ): string {
   const files = new NodeFiles();
-  const root = climbFolders(dirname(file)).find(isRepositoryRoot) ?? dirname(file);
+  const repository = climbFolders(dirname(file)).find(isRepositoryRoot);
+  const root = repository ?? dirname(file);
   const target = resolveRelativePath(file, text, path);
 
   const isInside = (folder: string, inner: string): boolean =>
@@ -46,9 +47,15 @@ export function resolveInputPath(
       ? !isInside(root, target)
       : !isInside(files.realPath(root), realTarget);
   if (isOutside) {
+    // Without a repository, as in a ZIP file, nothing shows how far up the project reaches.
+    const commonFolder = climbFolders(root).find((folder) => isInside(folder, target));
+    const advice =
+      repository === undefined && commonFolder !== undefined && commonFolder !== root
+        ? `if all of ${commonFolder} belongs to it, run git init there`
+        : 'name a file in it';
     throw new WrongValue(
       path,
-      `${text} leads out of the project in ${root}; name a file in it, or pass ${flagUsage}`,
+      `${text} leads out of the project in ${root}; ${advice}, or pass ${flagUsage}`,
     );
   }
   if (realTarget === undefined) throw new WrongValue(path, `there is no file ${target}`);
@@ -66,12 +73,14 @@ export function resolveOutputPath(file: string, text: string, path: JsonPath): s
   }
 
   const link = steps.map((_, index) => join(folder, ...steps.slice(0, index + 1))).find(isLink);
-  if (link !== undefined) throw createLinkError(link, path);
+  if (link !== undefined) throw createLinkError(file, link, path);
   return target;
 }
 
-export const createLinkError = (link: string, path: JsonPath): WrongValue =>
-  new WrongValue(
+export function createLinkError(file: string, link: string, path: JsonPath): WrongValue {
+  const advice = path.at(-1) === 'report' ? 'name the path with a flag' : formatDataDirAdvice(file);
+  return new WrongValue(
     path,
-    `${link} is a symbolic link, which may lead out of the project; remove it, or name the path with a flag`,
+    `${link} is a symbolic link, which may lead out of the project; remove it, or ${advice}`,
   );
+}

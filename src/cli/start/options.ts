@@ -27,7 +27,7 @@ import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
-import { withoutDirectorySettings } from '../background/data-dirs.ts';
+import { withoutDirectorySettings } from '../../library/description/data-dirs.ts';
 import { resolvePublishedAddress } from './container.ts';
 import { findDataDirectory, buildVolumeWarnings } from '../../broker/settings/data-volumes.ts';
 import { readNodeClockOffsetMs, readNodeControlFile } from '../cluster/node-control.ts';

@@ -36,7 +36,7 @@ import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { checkReadyFile, removeReadyFile, writeReadyFile } from '../framework/ready-file.ts';
 import { warn } from '../framework/warn.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
-import { listDataDirs } from '../background/data-dirs.ts';
+import { listDataDirs } from '../../library/description/data-dirs.ts';
 import { refuseForeignEntries } from '../../broker/storage/foreign-entries.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
 import { waitForAbandonedPort } from '../background/abandoned-port.ts';
@@ -44,6 +44,7 @@ import { getFirstPort, summarizeStartOptions } from '../background/option-summar
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { type Description, findOrigin } from '../../library/description/description.ts';
 import type { Flags } from '../framework/flags.ts';
+import { formatDataDirAdvice } from '../project/location.ts';
 import { compareTopics } from '../project/topic-comparison.ts';
 import { describeCommand } from './described-command.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
@@ -129,7 +130,7 @@ export const START_COMMAND = defineCommand({
     // Registered before the ready line is printed, because other programs may send signals as soon
     // as they read that line.
     const stop = (): void => {
-      if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(0));
+      if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit());
       // A shutdown must not write its checkpoints into a directory that has just been replaced.
       checkHeldLocks();
       recorder.recordStopping();
@@ -229,7 +230,12 @@ function checkFilesOfUser({ description, sources }: StartOptions): void {
   const writesThere = writeSettings === undefined || tls !== undefined;
   const path = dataDirSource?.values.get('log.dirs');
   if (path !== undefined && isDefaultDir && writesThere) {
-    refuseForeignEntries(new NodeFiles(), path);
+    const { project } = description;
+    refuseForeignEntries(
+      new NodeFiles(),
+      path,
+      project && (() => formatDataDirAdvice(project.file)),
+    );
   }
 }
 

@@ -1,8 +1,15 @@
 /** `blumfeld start --write-settings`: writes a broker's settings to a properties file. */
+import { basename, dirname } from 'node:path';
+import { escapeGitPattern, excludeFromGit } from '../../broker/storage/git-exclude.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { findEmptyVariableWarnings } from '../../broker/settings/empty-variables.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
-import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
+import {
+  Settings,
+  type SettingsSource,
+  withoutListenerPrefix,
+} from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { listSettingsSources, loadOlderRelease } from '../../library/settings-sources.ts';
 import {
@@ -20,8 +27,13 @@ import {
   tryReadText,
 } from '../../broker/storage/generated-file.ts';
 import { replaceOutputFile } from '../framework/output-file.ts';
-import { formatShellCommand } from '../../basics/shell-command.ts';
-import { getFlagName, hasTrait, isOn } from '../../library/description/description.ts';
+import {
+  formatShownFlag,
+  getDeclaration,
+  getFlagName,
+  hasTrait,
+  isOn,
+} from '../../library/description/description.ts';
 import type { StartOptions } from '../start/options.ts';
 import { describeProtections, PROTECTIONS } from '../../library/description/protections.ts';
 import { listApacheKafkaDifferences } from './apache-kafka-differences.ts';
@@ -54,8 +66,13 @@ export async function writeSettings(
 
   if (isReplaced) refuseWeakerSettings(file, readSettingsFile(files, file).values, values);
 
-  // The settings may contain passwords and keys.
+  const hasSecrets = values
+    .keys()
+    .some((name) => BROKER_CONFIGS_BY_NAME.get(withoutListenerPrefix(name))?.type === 'PASSWORD');
   replaceOutputFile(files, file, markAsGenerated(formatProperties(values)), 'owner');
+  if (hasSecrets && excludeFromGit(files, dirname(file), [escapeGitPattern(basename(file))])) {
+    warn(`${file} contains keys or passwords, so Git now ignores it in this clone`);
+  }
   return [
     ...new Set([
       ...listSourceWarnings(options),
@@ -100,32 +117,34 @@ const mergeSources = (sources: readonly SettingsSource[]): Map<string, string> =
 
 /** Names the options whose effect the file lacks. */
 function describeMissingOptions(file: string, options: StartOptions): readonly string[] {
-  const { entries, values, project } = options.description;
+  const { entries, values } = options.description;
   const missingEntries = entries
     .filter(({ option }) => !hasTrait(option, 'written'))
     .filter(({ option }) => !(values.forApacheKafka && hasTrait(option, 'writtenForApacheKafka')))
-    // A variable may also turn its option off.
-    .filter((entry) => (entry.origin.kind === 'variable' ? entry.option in options : isOn(entry)));
+    // Leave out what is turned off, unless it is on by default.
+    .filter((entry) =>
+      entry.origin.kind === 'variable'
+        ? entry.option in options
+        : isOn(entry) || entry.option === 'control',
+    );
 
-  const formatWarning = (names: readonly string[], advice: string): string[] =>
-    names.length === 0
-      ? []
-      : [
-          `${file} leaves out ${[...new Set(names)].join(', ')}; ${values.forApacheKafka ? 'Apache Kafka has no such flags' : `${advice} when you start from the file`}`,
-        ];
-  const { ofFile = [], others = [] } = Object.groupBy(missingEntries, ({ origin }) =>
-    origin.kind === 'file' ? 'ofFile' : 'others',
+  if (missingEntries.length === 0) return [];
+
+  const names = missingEntries.map(({ option, origin }) =>
+    origin.kind === 'file' ? origin.name : `--${getFlagName(option)}`,
   );
-  return [
-    ...formatWarning(
-      others.map(({ option }) => `--${getFlagName(option)}`),
-      'repeat each of these flags',
-    ),
-    ...formatWarning(
-      ofFile.map(({ origin }) => origin.name),
-      `add ${formatShellCommand('--project', project?.file ?? '')}`,
-    ),
+  const flagsOfFile = missingEntries
+    .filter(({ option, origin }) => origin.kind === 'file' && getDeclaration(option).flag)
+    .map(formatShownFlag);
+  const steps = [
+    ...(names.some((name) => name.startsWith('--')) ? ['repeat each of these flags'] : []),
+    ...(flagsOfFile.length > 0 ? [`add ${flagsOfFile.join(' ')}`] : []),
+    ...(values.clusterId === undefined ? [] : [`set CLUSTER_ID=${values.clusterId}`]),
   ];
+  const advice = values.forApacheKafka
+    ? 'Apache Kafka has no such flags'
+    : `${steps.join(' and ')} when you start from the file`;
+  return [`${file} leaves out ${[...new Set(names)].join(', ')}; ${advice}`];
 }
 
 async function buildBlumfeldFile(

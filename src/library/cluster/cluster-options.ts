@@ -2,7 +2,12 @@
  * Options of `Cluster.start`. They are validated in the same way as the options of `Broker.start`.
  */
 import { isVirtualClockOption } from '../laboratory/clock-option.ts';
-import { type BrokerOptions, type BrokerSources, parseBrokerOptions } from '../options.ts';
+import {
+  type BrokerOptions,
+  type BrokerSources,
+  type DescribedSources,
+  parseBrokerOptions,
+} from '../options.ts';
 import { rejectPerNodeSettings, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
@@ -23,7 +28,9 @@ export interface ClusterSources extends NodeCounts {
   readonly sharedSources: BrokerSources;
 }
 
-export function parseClusterOptions(options: ClusterOptions): ClusterSources {
+export function parseClusterOptions(
+  options: ClusterOptions,
+): ClusterSources & { readonly sharedSources: DescribedSources } {
   const sharedSources = parseBrokerOptions(options, 'Cluster.start');
   const { brokers, controllers, settings, clock } = sharedSources.description.values;
   if (clock !== undefined && !isVirtualClockOption(clock)) {

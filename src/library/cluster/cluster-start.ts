@@ -2,6 +2,7 @@
  * Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then
  * creates the topics.
  */
+import { resolve } from 'node:path';
 import type * as clusterAdmin from '../../admin/cluster.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/metadata-catch-up.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
@@ -113,10 +114,13 @@ const SNAPSHOTS_SUFFIX = '.snapshots';
 export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
   const sources = parseClusterOptions(options);
   const registry = options.schemaRegistry === false ? undefined : { port: 0 };
-  return startClusterFromSources({
-    ...sources,
-    sharedSources: await withLoadedClusterProfile(sources.sharedSources, registry),
-  });
+  const sharedSources = await withLoadedClusterProfile(sources.sharedSources, registry);
+  const start = (): Promise<RunningCluster> =>
+    startClusterFromSources({ ...sources, sharedSources });
+  if (sharedSources.dataDir === undefined) return start();
+
+  const { startGuarded } = await import('../description/last-start.ts');
+  return startGuarded(resolve(sharedSources.dataDir), sharedSources, start);
 }
 
 async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {

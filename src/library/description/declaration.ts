@@ -50,6 +50,8 @@ export interface FlagDeclaration<T> extends FlagText<T> {
   findMistake?(this: void, text: string): string | undefined;
   /** For a text that certainly does nothing: the words that follow "has no effect". */
   findNoEffect?(this: void, text: string, laterTexts: readonly string[]): string | undefined;
+  /** Returns the flag's text for a value of another source. Default: the value as a string. */
+  format?(this: void, value: T): string;
   /** Returns the flag's text without its secret. */
   redact?(this: void, value: T): string;
 }

@@ -213,7 +213,10 @@ export function mergeSources(
 /** Returns the flag for an entry as text for a shell, without secrets. */
 export function formatShownFlag({ option, value, origin }: Entry): string {
   const { flag } = getDeclaration(option);
-  const givenText = origin.kind === 'flag' ? origin.text : String(value);
+  if (value === false) return `--no-${getFlagName(option)}`;
+
+  const isTyped = origin.kind === 'flag' || value === true;
+  const givenText = isTyped ? origin.text : (flag?.format ?? String)(value);
   const text = flag?.redact?.(value) ?? givenText?.replace(/\/\/.*@/s, `//${HIDDEN}@`);
 
   const name = `--${getFlagName(option)}`;

@@ -2,7 +2,7 @@
  * The record of a data directory's last start. Settings are not stored with the data, so a flag that
  * is forgotten at a restart would open the topics to everybody, or delete old records.
  */
-import { resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { readTextFile } from '../../basics/file-text.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
@@ -11,7 +11,7 @@ import { LAST_START_FILE } from '../../broker/storage/directory-entries.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import type { DescribedSources } from '../options.ts';
-import { formatShownFlag, hasTrait, findOrigin, getFlagName } from './description.ts';
+import { type Entry, formatShownFlag, hasTrait, findOrigin, getFlagName } from './description.ts';
 import { describeProtections, type Protection, PROTECTIONS } from './protections.ts';
 
 /** A flag or setting on which a protection depends. */
@@ -32,6 +32,8 @@ export interface StartRecord {
   readonly files: readonly string[];
   /** The absolute path of `blumfeld.json`. */
   readonly projectFile?: string | undefined;
+  /** The absolute path that the data directory had. Release 2.0 has not stored it. */
+  readonly dataDir?: string;
   /** The level of each protection, by its key. */
   readonly levels: Readonly<Record<string, number>>;
   readonly inputs: readonly ProtectionInput[];
@@ -40,6 +42,12 @@ export interface StartRecord {
 type Warn = (message: string) => void;
 
 const getRecordPath = (dataDir: string): string => `${dataDir}/${LAST_START_FILE}`;
+
+/** Of the options of a program, the record has those that matter to the guard, as their flags. */
+const isRecorded = ({ option, origin }: Entry): boolean =>
+  origin.kind === 'option'
+    ? hasTrait(option, 'protection') || option === 'settings'
+    : origin.kind === 'flag' && !hasTrait(option, 'unrecorded');
 
 export function describeStart(
   {
@@ -71,8 +79,8 @@ export function describeStart(
   // flag that overrides it is forgotten.
   const settingInputs = [profileSettings ?? [], project?.describedSettings ?? [], sources]
     .flat()
-    // `--host` only changes the addresses in the listeners of another source.
-    .filter(({ origin }) => origin !== '--host')
+    // `--host` only changes the addresses of other listeners, and nobody has given a default.
+    .filter(({ origin }) => origin !== '--host' && origin !== 'default')
     .flatMap(({ origin, values: settings, written }) =>
       [...settings]
         .filter(([name]) => PROTECTIONS.some(({ inputPattern }) => inputPattern.test(name)))
@@ -92,9 +100,7 @@ export function describeStart(
     }));
 
   return {
-    flags: entries
-      .filter(({ option, origin }) => origin.kind === 'flag' && !hasTrait(option, 'unrecorded'))
-      .map(formatShownFlag),
+    flags: entries.filter(isRecorded).map(formatShownFlag),
     files: namedFiles.filter((file) => file !== undefined).map((file) => resolve(file)),
     projectFile: project?.file,
     levels: Object.fromEntries(PROTECTIONS.map((one) => [one.key, one.measure(setUp)])),
@@ -102,21 +108,70 @@ export function describeStart(
   };
 }
 
+const exists = (path: string): boolean =>
+  tryOrUndefined(() => new NodeFiles().stat(path)) !== undefined;
+
+/** Undefined if the record is missing or damaged. */
 function readRecord(dataDir: string): StartRecord | undefined {
   const text = tryOrUndefined(() => readTextFile(new NodeFiles(), getRecordPath(dataDir)));
-  const record: Partial<StartRecord> | undefined = tryParseJsonObjectOrArray(text ?? '');
-  const isValid =
-    record?.levels !== undefined &&
-    [record.flags, record.files, record.inputs].every(Array.isArray);
-  return isValid ? (record as StartRecord) : undefined;
+  const record = tryParseJsonObjectOrArray(text ?? '') as StartRecord | undefined;
+
+  const isValid = tryOrUndefined(
+    () =>
+      record !== undefined &&
+      PROTECTIONS.every(({ key }) => key in record.levels) &&
+      [record.flags, record.files, record.inputs.flatMap(({ name, value }) => [name, value])].every(
+        (texts) => texts.every((item) => typeof item === 'string'),
+      ),
+  );
+  return isValid ? record : undefined;
 }
 
-/** Throws SettingsError if the start loses a protection because it leaves something out. */
-export function refuseLostProtections(dataDir: string, start: StartRecord): void {
-  const last = readRecord(dataDir);
-  if (last === undefined) return;
-  // A container's variables and flags stand in a file, so their changes are on purpose.
-  if ([last, start].every(({ flags }) => flags.includes('--in-container'))) return;
+/** Gives each file of the last start the path that it has now, if it has moved with the data. */
+function followMove(last: StartRecord, dataDir: string, start: StartRecord): StartRecord {
+  // A record without the data's path shows a move only by its `blumfeld.json`.
+  const hasProjectMoved = last.projectFile !== undefined && !exists(last.projectFile);
+  const [formerFolder, folder] =
+    last.dataDir === undefined && hasProjectMoved && start.projectFile !== undefined
+      ? [dirname(last.projectFile), dirname(start.projectFile)]
+      : [last.dataDir ?? dataDir, dataDir];
+
+  const follow = (file: string): string => {
+    const movedFile = resolve(folder, relative(formerFolder, file));
+    const isStillGiven = [...start.files, start.projectFile].includes(file);
+    return isStillGiven || !exists(movedFile) ? file : movedFile;
+  };
+  return {
+    ...last,
+    files: last.files.map(follow),
+    projectFile: last.projectFile && follow(last.projectFile),
+    inputs: last.inputs.map((input) => ({ ...input, file: input.file && follow(input.file) })),
+  };
+}
+
+/**
+ * Throws SettingsError if the start loses a protection because it leaves something out.
+ * `formatWaiver` says how the user sets `KEY=VALUE`.
+ */
+export function refuseLostProtections(
+  dataDir: string,
+  start: StartRecord,
+  formatWaiver = (setting: string): string => `--override ${setting}`,
+): void {
+  if (!exists(getRecordPath(dataDir))) return;
+
+  const storedRecord = readRecord(dataDir);
+  if (storedRecord === undefined) {
+    throw new SettingsError(
+      `the record of the last start is damaged or unreadable, so this start may lose a login or a longer retention of the data in ${dataDir}\nIf this start has all that the last one had, delete ${getRecordPath(dataDir)}`,
+    );
+  }
+
+  const last = followMove(storedRecord, dataDir, start);
+  // Without a project, a container's variables and flags stand in a file, so their changes are on purpose.
+  const isOfContainer = ({ flags, projectFile }: StartRecord): boolean =>
+    flags.includes('--in-container') && projectFile === undefined;
+  if ([last, start].every(isOfContainer)) return;
 
   const losses = PROTECTIONS.filter((protection) => isLostByOmission(protection, last, start));
   if (losses.length === 0) return;
@@ -126,7 +181,7 @@ export function refuseLostProtections(dataDir: string, start: StartRecord): void
   );
   const files = last.files.map((file) => formatShellCommand(file));
   if (last.projectFile !== undefined) files.push(formatShellCommand('--project', last.projectFile));
-  const waivers = losses.flatMap(({ waiver }) => (waiver ? [`--override ${waiver}`] : []));
+  const waivers = losses.flatMap(({ waiver }) => (waiver ? [formatWaiver(waiver)] : []));
   const remedy =
     waivers.length === losses.length
       ? `add ${waivers.join(' ')}`
@@ -158,9 +213,12 @@ function isLostByOmission(
     lastInput.file === undefined
       ? !inputs.some((input) => isInSamePlace(input, lastInput))
       : ![...start.files, start.projectFile].includes(lastInput.file);
+  // The same line is not new because its file has another path.
+  const isSameSetting = (a: ProtectionInput, b: ProtectionInput): boolean =>
+    a.value === b.value &&
+    isInSamePlace({ ...a, file: a.file && '' }, { ...b, file: b.file && '' });
   const isNewSetting = (input: ProtectionInput): boolean =>
-    !input.name.startsWith('--') &&
-    !lastInputs.some((other) => isInSamePlace(input, other) && input.value === other.value);
+    !input.name.startsWith('--') && !lastInputs.some((other) => isSameSetting(input, other));
 
   const isWaived = waiver !== undefined && inputs.some(isNewSetting);
   return lastInputs.some(isOmitted) && !isWaived;
@@ -172,16 +230,13 @@ function isLostByOmission(
  */
 export async function recordStart(dataDir: string, start: StartRecord, warn: Warn): Promise<void> {
   const last = readRecord(dataDir);
-  const text = `${JSON.stringify(start)}\n`;
+  const text = `${JSON.stringify({ ...start, dataDir })}\n`;
   if (last !== undefined && `${JSON.stringify(last)}\n` === text) return;
   if (last !== undefined) reportChangedFlags(last.flags, start.flags, warn);
 
-  const files = new NodeFiles();
-  const path = getRecordPath(dataDir);
   try {
-    // A record without protections may be lost, so a plain start waits for no sync.
-    if (start.inputs.length === 0) files.writeFile(path, text);
-    else await files.replaceFile(path, text);
+    // Even a record without protections is synced, since a torn one would refuse the next start.
+    await new NodeFiles().replaceFile(getRecordPath(dataDir), text);
   } catch (error) {
     // A broker has to start on a full disk, so that its users can delete topics.
     warn(`the next start cannot be compared with this one: ${getErrorMessage(error)}`);
@@ -201,4 +256,31 @@ function reportChangedFlags(
     .map(([word, changedFlags]) => `${word} ${changedFlags.join(' ')}`);
 
   if (changes.length > 0) warn(`unlike the last start, this one is ${changes.join(', and ')}`);
+}
+
+/**
+ * Guards a start of the library. It leaves no record in a directory without protections, so that a
+ * plain test writes nothing more.
+ */
+export async function startGuarded<T>(
+  dataDir: string,
+  options: DescribedSources,
+  start: () => Promise<T>,
+): Promise<T> {
+  const record = describeStart(options);
+  refuseLostProtections(
+    dataDir,
+    record,
+    (setting) => `settings['${setting.replace('=', "'] = '")}'`,
+  );
+  const started = await start();
+
+  const plainSetUp = { values: new Map(), hasUsers: false, hasAutoTls: false };
+  const isProtected = PROTECTIONS.some(
+    ({ key, measure }) => (record.levels[key] ?? 0) > measure(plainSetUp),
+  );
+  if (isProtected || exists(getRecordPath(dataDir))) {
+    await recordStart(dataDir, record, () => undefined);
+  }
+  return started;
 }

@@ -16,6 +16,7 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { listSynonymNames } from '../../config/sources.ts';
 import {
   type DelaySelection,
+  formatDelaySelection,
   MAX_WORST_CASE_SCALE,
   parseDelaySelection,
   type WorstCaseOption,
@@ -221,6 +222,7 @@ export const OPTIONS = {
       placeholder: 'NAME[:PARTITIONS]',
       text: 'creates this topic at startup, if it does not exist',
       parse: parseTopicSpec,
+      format: values.formatTopicSpec,
     },
     validator: createValidator('an object such as { orders: 3 }', isPlainObject, NULLABLE),
     convert: values.convertTopic,
@@ -393,6 +395,7 @@ export const OPTIONS = {
       text: 'takes each step as late as Apache Kafka may, so that races show; [selects delays](worst-case.md#delays-by-name) such as `-coordinators,+commit`',
       defaultText: '`BLUMFELD_WORST_CASE`',
       parse: (text, name) => parseDelaySelection(text || true, name),
+      format: formatDelaySelection,
     },
     variable: 'BLUMFELD_WORST_CASE',
     variableTakers: [...LIBRARY, ...SERVERS, ...RUNS],
@@ -455,6 +458,7 @@ export const OPTIONS = {
       text: 'port of [the control interface](console.md#the-control-interface); 0 selects a free port',
       defaultText: '9080, or the next free port',
       parse: (text, name) => ({ port: parsePort(text, name) }),
+      format: (control) => `${(control && control.port) ?? 9080}`,
       byCommand: {
         run: {
           text: 'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and `BLUMFELD_CONTROL_TOKEN` contain its URL and token',
@@ -555,6 +559,7 @@ export const OPTIONS = {
       placeholder: 'SUBJECT=FILE',
       text: 'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)',
       parse: values.parseSchema,
+      format: (schema) => schema.join('='),
       findNoEffect(text, laterTexts) {
         const [subject] = text.split('=');
         return laterTexts.some((later) => later !== text && later.startsWith(`${subject}=`))

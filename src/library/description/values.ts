@@ -103,6 +103,17 @@ export function convertTopic(rawOptions: TopicOptions, name: string): TopicToCre
   return { name, partitions, replicationFactor, configs: Object.fromEntries(configs) };
 }
 
+/** A blank would end a config, and occurs only between the items of a list. */
+export function formatTopicSpec({
+  name,
+  partitions,
+  replicationFactor,
+  configs,
+}: TopicToCreate): string {
+  const texts = Object.entries(configs).map((entry) => entry.join('=').replaceAll(/\s/g, ''));
+  return [name, partitions, replicationFactor, texts.join(';')].join(':');
+}
+
 export function convertSetting(value: unknown, name: string, ownerName = 'settings'): NamedText {
   const isValid =
     ['string', 'number', 'bigint', 'boolean'].includes(typeof value) ||

@@ -220,8 +220,9 @@ function checkOptions(options: BrokerSources, addresses: readonly Address[]): vo
     users: Object.keys(options.users ?? {}).length > 0,
   };
   for (const [name, { validator }] of listOptions('Broker.start')) {
-    if (validator?.needsBlumfeld && optionValues[name])
+    if (validator?.needsBlumfeld && optionValues[name]) {
       throw new NeedsBlumfeld(`the option ${name}`);
+    }
   }
 
   if (options.control?.schemaRegistry !== undefined) {

@@ -71,7 +71,7 @@ describe("A data directory in a project's folder", function () {
     addFiles('.gitkeep', '.DS_Store', 'blumfeld.state', 'blumfeld.log.1', 'a.csv', 'b.csv');
     writeFileSync(join(dataDir, '.gitignore'), '*\n!.gitignore\n');
     await startAndStop({ tls: 'auto' });
-    await startAndStop();
+    await startAndStop({ tls: 'auto' });
 
     expect(logged.trimEnd().split('\n')).to.have.length(1);
     expect(logged).to.include(`${dataDir} already contains a.csv, b.csv, and Blumfeld`).and.include('with dataDir');

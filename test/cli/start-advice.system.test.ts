@@ -1,0 +1,158 @@
+/**
+ * Follows each piece of printed advice about starting word for word, beside a `blumfeld.json`. The
+ * commands run in a network namespace, since some advice opens all addresses.
+ */
+import { execFile } from 'node:child_process';
+import { readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { expect } from 'chai';
+import { splitShellWords } from '../../src/basics/shell-words.ts';
+import { MAIN } from '../support/child-broker.ts';
+import { gitIn, needsGit } from '../support/git.ts';
+import { useProjectFolder } from '../support/project-folder.ts';
+import { needs } from '../support/skips.ts';
+import { canCreateMachines, createTwoMachines, type TwoMachines } from '../support/two-machines.ts';
+
+const PROJECT = { users: { alice: 'secret' }, topics: { orders: 2 } };
+const FOREVER = '--override log.retention.ms=-1';
+
+describe('the advice about starting', function () {
+  this.timeout(120_000);
+  const { at, read, write } = useProjectFolder();
+  let machines: TwoMachines | undefined;
+  let folder = '';
+  before(async function () {
+    needs(this, 'unshare, nsenter, ip and the right to create namespaces', canCreateMachines());
+    machines = await createTwoMachines();
+  });
+  after(() => machines?.close());
+  beforeEach(() => describeProject(PROJECT));
+
+  function describeProject(content: object, path = 'shop'): void {
+    folder = path;
+    write(`${folder}/blumfeld.json`, JSON.stringify(content));
+  }
+
+  /** Runs a command in the project's folder, checks its exit code, and returns all its output. */
+  async function run(line: string, expectedCode = 0, variables = {}): Promise<string> {
+    const words = splitShellWords(line).flatMap((word) => (word === 'SELF' ? [process.execPath, MAIN] : word));
+    const [program = '', ...args] = [...(machines?.onServer ?? []), process.execPath, MAIN, ...words];
+    const env = { PATH: process.env['PATH'], TMPDIR: at(''), ...variables };
+
+    const { promise, resolve } = Promise.withResolvers<[code: unknown, output: string]>();
+    execFile(program, args, { cwd: at(folder), env }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr]));
+    const [code, output] = await promise;
+    expect(code, `${line}: ${output}`).to.equal(expectedCode);
+    return output;
+  }
+
+  function quote(output: string, pattern: RegExp): string {
+    expect(output).to.match(pattern);
+    return pattern.exec(output)?.[1] ?? '';
+  }
+
+  /** Starts the broker, checks that it has the file's login and topic, and stops it. Returns the output of the start. */
+  async function expectProject(flags = '', variables = {}): Promise<string> {
+    const output = await run(`start -d ${flags}`, 0, variables);
+    expect(output).to.include('SASL_PLAINTEXT');
+    expect(await run('topic list')).to.match(/^orders +2 /m);
+    await run('stop');
+    return output;
+  }
+
+  it('keeps the file with the flags that the ready line names', async () => {
+    const pod = { KUBERNETES_SERVICE_HOST: '192.0.2.2' };
+    const output = await expectProject('', pod);
+    await run('stop --delete');
+
+    const containerFlag = quote(output, /only for this container \((\S+):/);
+    expect(await expectProject(containerFlag, pod)).to.not.include('no authentication');
+    await expectProject(quote(output, /; (\S+) for Apache Kafka's/));
+  });
+
+  it('leads from a stopped or another broker to that of the file', async () => {
+    await run(quote(await run('topic list', 3), /start it with blumfeld (start [^,;\n]+)/));
+
+    describeProject(PROJECT, 'other');
+    const output = await run('start -d', 1);
+    await expectProject(`${quote(output, /choose .* with (--\w+)/)} 9094`);
+    await run(quote(output, /or stop it: \S+ (stop .*)/));
+
+    await run('start -d --requests');
+    await run(quote(await run('start -d', 1), /stop it first: \S+ (stop .*)/));
+    await expectProject();
+  });
+
+  it("gives one broker to a flag that the file's cluster does not take", async () => {
+    describeProject({ ...PROJECT, brokers: 3, topics: { orders: { partitions: 2, replicas: 3 } } });
+    await expectProject(`--in-container ${quote(await run('start -d --in-container', 2), /or write (.*)/)}`);
+  });
+
+  it('repeats the last start after the folder was renamed, or gives up on purpose', async () => {
+    describeProject({ ...PROJECT, settings: { 'log.retention.ms': 60_000 } });
+    await expectProject(FOREVER);
+    renameSync(at('shop'), at('renamed'));
+    folder = 'renamed';
+
+    const output = await run('start -d', 1);
+    expect(output).to.include('would lose the longer retention');
+    await expectProject(quote(output, /Repeat what its last start had: (.*)/));
+    await expectProject(quote(output, /on purpose, add (.*)/));
+  });
+
+  it('leads past a damaged record of the last start', async () => {
+    await expectProject(FOREVER);
+    write('shop/data/blumfeld.last-start', read('shop/data/blumfeld.last-start').slice(0, 50));
+
+    rmSync(quote(await run('start -d', 1), /, delete (.*)/));
+    await expectProject(FOREVER);
+  });
+
+  for (const [what, occupy] of Object.entries({
+    "has the project's own files": () => write('shop/data/customers.csv'),
+    'is a link': () => {
+      write('elsewhere/customers.csv');
+      symlinkSync(at('elsewhere'), at('shop/data'));
+    },
+  })) {
+    it(`finds another directory if ./data ${what}, and so does init`, async () => {
+      occupy();
+      const member = quote(await run('start -d', 1), /write ("dataDir": ".*") in /);
+      describeProject({ ...PROJECT, ...(JSON.parse(`{${member}}`) as object) });
+      await expectProject();
+
+      rmSync(at('shop/blumfeld.json'));
+      await run('init');
+      await run('start -d');
+      expect(await run('topic list')).to.include('example');
+      await run('stop --delete');
+      expect(readdirSync(at('shop/data'))).to.deep.equal(['customers.csv']);
+    });
+  }
+
+  it('reaches the schemas of a monorepo without .git', async function () {
+    needsGit(this);
+    write('mono/schemas/o.avsc', '"string"');
+    describeProject({ ...PROJECT, schemas: { 'orders-value': '../../schemas/o.avsc' } }, 'mono/apps/shop');
+
+    const output = await run('start -d', 1);
+    await expectProject(quote(output, /or pass (.*)/).replace('FILE', '../../schemas/o.avsc'));
+    gitIn(quote(output, /if all of (.*) belongs to it, run git init there/))('init');
+    expect(await expectProject()).to.include('schema registry on');
+  });
+
+  it('starts from the file of --write-settings with what that leaves out', async () => {
+    const output = await run('start --write-settings out.properties');
+    expect(await run(`start -d out.properties ${quote(output, /; add (.*) when you start from the file/)}`)).to.include('ready');
+    await run('stop');
+
+    describeProject({ users: PROJECT.users });
+    await expectProject();
+  });
+
+  it('is not needed for a file that only check reads', async () => {
+    describeProject({ ...PROJECT, check: { like: 'production.json' } });
+    await expectProject();
+    await run('run -- SELF --version');
+    expect(await run('check -- SELF --version', 2)).to.include('check.like: there is no file');
+  });
+});
