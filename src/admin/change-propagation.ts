@@ -45,7 +45,7 @@ const CHECK_FACTORIES_BY_API: {
   createPartitions: ({ topics }, { results }) =>
     createTopicChecks(results, (topic) => topics.find(({ name }) => name === topic)?.count ?? 1),
   incrementalAlterConfigs: ({ resources }, { responses }) =>
-    responses.every(isSuccess) ? resources.map(createConfigsCheck) : [],
+    responses.every(isSuccess) ? [createConfigsCheck(resources)] : [],
   // Brokers apply the changes of a request in their order, so it is enough to check the last one.
   createAcls: ({ creations }, { results }) =>
     creations
@@ -148,40 +148,54 @@ function createTopicChecks(
 
 type ElementOf<List> = NonNullable<List> extends readonly (infer T)[] ? T : never;
 
+type AlteredResource = ElementOf<ApiRequest<'incrementalAlterConfigs'>['resources']>;
+
 const createConfigsCheck =
-  ({
-    resourceType,
-    resourceName,
-    configs,
-  }: ElementOf<ApiRequest<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
+  (alteredResources: readonly AlteredResource[]): PropagationCheck =>
   async (sendRequest, nodeId) => {
-    const isForOtherBroker =
-      resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
-    if (isForOtherBroker || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
+    const isDescribedHere = ({ resourceType, resourceName }: AlteredResource): boolean =>
+      resourceType === ConfigResourceType.BROKER
+        ? ['', String(nodeId)].includes(resourceName)
+        : resourceType !== ConfigResourceType.BROKER_LOGGER;
+    const ownResources = alteredResources.filter(isDescribedHere);
+    if (ownResources.length === 0) return true;
 
-    const resources = [
-      { resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) },
-    ];
-    const [result] = (await sendRequest('describeConfigs', { resources })).results;
-    if (result?.errorCode !== ErrorCode.NONE) return true;
+    const resources = ownResources.map(({ resourceType, resourceName, configs }) => ({
+      resourceType,
+      resourceName,
+      configurationKeys: configs.map(({ name }) => name),
+    }));
+    const { results } = await sendRequest('describeConfigs', { resources });
 
-    const source = getDynamicConfigSource({ type: resourceType, name: resourceName });
-    return configs.every(({ name, value, configOperation }) => {
-      const describedConfig = result.configs.find((config) => config.name === name);
-      if (configOperation === ConfigOperation.DELETE) {
-        return describedConfig?.configSource !== source;
-      }
-
-      // A config that is not described counts as applied, because brokers describe no internal
-      // configs. The defaults for all brokers (the empty name) are the exception: they are
-      // described once they are set.
-      if (describedConfig === undefined) return resourceName !== '';
-      if (describedConfig.configSource !== source) return false;
-      // The broker hides the value of a secret, so the right source has to suffice.
-      if (describedConfig.value === null) return true;
-      return normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? '');
-    });
+    const toKey = (one: Omit<AlteredResource, 'configs'>): string =>
+      `${one.resourceType} ${one.resourceName}`;
+    const resultByKey = new Map(results.map((result) => [toKey(result), result]));
+    return ownResources.every((resource) => hasConfigs(resultByKey.get(toKey(resource)), resource));
   };
+
+function hasConfigs(
+  result: ApiResponse<'describeConfigs'>['results'][number] | undefined,
+  { resourceType, resourceName, configs }: AlteredResource,
+): boolean {
+  if (result?.errorCode !== ErrorCode.NONE) return true;
+
+  const source = getDynamicConfigSource({ type: resourceType, name: resourceName });
+  return configs.every(({ name, value, configOperation }) => {
+    const describedConfig = result.configs.find((config) => config.name === name);
+    if (configOperation === ConfigOperation.DELETE) {
+      return describedConfig?.configSource !== source;
+    }
+
+    // A config that is not described counts as applied, because brokers describe no internal
+    // configs. The defaults for all brokers (the empty name) are the exception: they are
+    // described once they are set.
+    if (describedConfig === undefined) return resourceName !== '';
+    if (describedConfig.configSource !== source) return false;
+    // The broker hides the value of a secret, so the right source has to suffice.
+    if (describedConfig.value === null) return true;
+    return normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? '');
+  });
+}
 
 /**
  * Makes a requested config value comparable with the described one. Brokers describe the parsed
