@@ -8,17 +8,4 @@ export interface AcceptedCost {
   readonly reason: string;
 }
 
-export const ACCEPTED_COSTS: readonly AcceptedCost[] = [
-  {
-    releaseCommit: 'a54ee1631',
-    figureNames: ['a start and a stop: loaded bytes', 'a start and a stop: instructions'],
-    maxGrowth: 0.05,
-    reason: 'A start checks that it loses no protection, and that the data directory is its own',
-  },
-  {
-    releaseCommit: 'a54ee1631',
-    figureNames: ['a start and a stop: system calls on files'],
-    maxGrowth: 0.15,
-    reason: 'A start looks at the files that its data directory has, and keeps its flags there',
-  },
-];
+export const ACCEPTED_COSTS: readonly AcceptedCost[] = [];
