@@ -89,7 +89,7 @@ function listJobs(sampleName: string, sample: FormatSample, largeSize: number): 
     name: `\`copy --mask-all-except\`, ${sampleName}`,
     peer: 'a plain `copy`',
     sizes: [1000, largeSize / 10],
-    aim: 10,
+    aim: 5,
     async prepare(size, bench) {
       await prepareInput(bench, sample, size);
       await bench.run('blumfeld produce records < input');

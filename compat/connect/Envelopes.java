@@ -8,6 +8,7 @@ import java.math.*;
 import java.time.*;
 import java.util.*;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.*;
@@ -24,10 +25,12 @@ public class Envelopes {
   static final String SECRET = "Confidential";
   static final long DAY_MS = 86_400_000;
   static final List<String> SYMBOLS = List.of("new", "paid", "sent");
+  /** A record with such a key is left out, because these types have no pseudonyms. */
+  static final Pattern KEYLESS_TYPES = Pattern.compile("ZonedTime\"|Interval|Point");
   static final ObjectMapper JSON = new ObjectMapper();
   static final List<JsonConverter> CONVERTERS = List.of(createConverter("BASE64"), createConverter("NUMERIC"));
-  /** For each type: how many values were compared, and how many of them were their own mask. */
-  static final Map<String, int[]> countsByType = new TreeMap<>();
+  /** The first constant that each type has got. */
+  static final Map<String, Object> constantByType = new TreeMap<>();
   static Random random;
 
   record Source(Schema schema, Supplier<Object> values) {}
@@ -40,6 +43,7 @@ public class Envelopes {
     var records = new ArrayList<ProducerRecord<byte[], byte[]>>();
     for (int id = 0; id < count; id++) {
       Source key = pickSource(1);
+      while (KEYLESS_TYPES.matcher(new String(CONVERTERS.get(0).fromConnectData("", key.schema, key.values.get()))).find()) key = pickSource(1);
       Struct value = createValue(id);
       JsonConverter converter = CONVERTERS.get(id % 2);
       byte[] keyBytes = converter.fromConnectData("", key.schema, key.values.get());
@@ -57,15 +61,14 @@ public class Envelopes {
       consumer.assign(List.of(new TopicPartition(args[2], 0)));
       for (int id = 0; id < count; ) {
         for (var copy : consumer.poll(Duration.ofSeconds(1))) {
-          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).key(), copy.key());
-          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).value(), copy.value());
+          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).key(), copy.key(), true);
+          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).value(), copy.value(), false);
           id++;
         }
       }
     }
-    // A short value can be its own mask, but not most values of a type.
-    countsByType.forEach((type, counts) -> require(counts[1] * 2 < counts[0], type + " is not masked"));
-    System.out.println(countsByType.values().stream().mapToInt(counts -> counts[0]).sum() + " values of " + countsByType.size() + " types");
+    require(constantByType.size() > 20, "only these types were checked: " + constantByType.keySet());
+    System.out.println("constants for " + constantByType.size() + " types");
   }
 
   static JsonConverter createConverter(String decimalFormat) {
@@ -123,7 +126,7 @@ public class Envelopes {
       case 7 -> vary(SchemaBuilder.bytes(), () -> SECRET.substring(random.nextInt(12)).getBytes());
       case 8 -> vary(Decimal.builder(scale), () -> BigDecimal.valueOf(pickBits(random.nextInt(4, 65)), scale));
       case 9 -> vary(Date.builder(), () -> new java.util.Date(pickBetween(-719_162, 2_932_896) * DAY_MS));
-      case 10 -> vary(Time.builder(), () -> new java.util.Date(pickBetween(0, DAY_MS)));
+      case 10 -> vary(Time.builder(), () -> new java.util.Date(pickBetween(0, DAY_MS - 1)));
       case 11 -> vary(Timestamp.builder(), () -> new java.util.Date(pickBetween(-DAY_MS, 2_932_896 * DAY_MS)));
       case 12 -> vary(MicroTime.builder(), () -> pickBetween(0, DAY_MS * 1000 - 1));
       case 13 -> vary(NanoTime.builder(), () -> pickBetween(0, DAY_MS * 1_000_000 - 1));
@@ -161,14 +164,15 @@ public class Envelopes {
     return Instant.ofEpochMilli(random.nextLong(2_000_000_000_000L)).atOffset(ZoneOffset.UTC);
   }
 
-  static void checkEnvelope(JsonConverter converter, byte[] original, byte[] copy) {
+  static void checkEnvelope(JsonConverter converter, byte[] original, byte[] copy, boolean isKey) {
     try {
       require(!new String(copy).contains(SECRET), "a text is not masked");
       SchemaAndValue before = converter.toConnectData("", original);
       SchemaAndValue after = converter.toConnectData("", copy);
       ConnectSchema.validateValue(after.schema(), after.value());
       checkSchema(before.schema(), after.schema());
-      checkValue(after.schema(), before.value(), after.value());
+      if (isKey) checkPseudonym(after.schema(), after.value());
+      else checkConstant(after.schema(), after.value(), true);
 
       // JsonConverter cuts off an integer that is too large, without an error. Floats are rounded.
       var rewritten = JSON.readTree(converter.fromConnectData("", after.schema(), after.value()));
@@ -181,7 +185,7 @@ public class Envelopes {
   static void checkSchema(Schema before, Schema after) throws Exception {
     require(before.type() == after.type() && before.isOptional() == after.isOptional(), "another type");
     require(Objects.equals(before.name(), after.name()) && Objects.equals(before.version(), after.version()), "another name or version");
-    checkValue(after, before.defaultValue(), after.defaultValue());
+    checkPseudonym(after, after.defaultValue());
 
     if (before.type() == Schema.Type.STRUCT) {
       for (Field field : before.fields()) checkSchema(field.schema(), after.field(field.name()).schema());
@@ -190,40 +194,47 @@ public class Envelopes {
     }
   }
 
-  static void checkValue(Schema schema, Object before, Object after) throws Exception {
-    require((before == null) == (after == null), "null has changed");
-    if (after == null) return;
+  /** `isOnPath`: whether the struct leads to an excepted field. */
+  static void checkConstant(Schema schema, Object value, boolean isOnPath) throws Exception {
+    require(isOnPath || schema.isOptional() == (value == null), "an optional value is not null");
+    if (value == null) return;
+    requireValid(schema, value);
 
-    String type = Objects.requireNonNullElse(schema.name(), schema.type().getName());
-    require(isValid(type.substring(type.lastIndexOf('.') + 1), before, after), after + " is no valid " + type);
-
-    if (after instanceof Struct struct) {
+    if (value instanceof Struct struct) {
       for (Field field : schema.fields()) {
-        Object original = ((Struct) before).getWithoutDefault(field.name());
-        Object copy = struct.getWithoutDefault(field.name());
-        if (Set.of("op", "scale").contains(field.name())) require(original.equals(copy), field.name() + " has changed");
-        else if (!field.name().equals("id")) checkValue(field.schema(), original, copy);
+        if (!Set.of("id", "op").contains(field.name())) checkConstant(field.schema(), struct.getWithoutDefault(field.name()), field.name().equals("after"));
       }
-    } else if (after instanceof List<?> list) {
-      for (int i = 0; i < 2; i++) checkValue(schema.valueSchema(), ((List<?>) before).get(i), list.get(i));
-    } else if (after instanceof Map<?, ?> map) {
-      var original = ((Map<?, ?>) before).entrySet().iterator().next();
-      checkValue(schema.keySchema(), original.getKey(), map.keySet().iterator().next());
-      checkValue(schema.valueSchema(), original.getValue(), map.values().iterator().next());
-    } else if (!type.equals("Enum")) {
-      int[] counts = countsByType.computeIfAbsent(type, name -> new int[2]);
-      counts[0]++;
-      if (!Objects.deepEquals(before, after)) return;
-      counts[1]++;
-      require((after instanceof byte[] bytes ? bytes.length : JSON.writeValueAsString(after).length()) < 11, after + " is not masked");
+    } else if (value instanceof List<?> || value instanceof Map<?, ?>) {
+      require(value.equals(List.of()) || value.equals(Map.of()), "a list or map is not empty");
+    } else if (!(value instanceof byte[] bytes && bytes.length == 21)) {
+      Object constant = value instanceof BigDecimal decimal ? decimal.unscaledValue() : value;
+      String type = schema.type() + " " + schema.name();
+      require(Objects.deepEquals(constantByType.computeIfAbsent(type, name -> constant), constant), type + " has two constants");
     }
   }
 
+  static void checkPseudonym(Schema schema, Object value) throws Exception {
+    if (value == null) return;
+    requireValid(schema, value);
+
+    if (value instanceof Struct struct) {
+      for (Field field : schema.fields()) checkPseudonym(field.schema(), struct.getWithoutDefault(field.name()));
+    } else if (value instanceof List<?> || value instanceof Map<?, ?>) {
+      for (Object item : value instanceof Map<?, ?> map ? map.values() : (List<?>) value) checkPseudonym(schema.valueSchema(), item);
+    }
+  }
+
+  static void requireValid(Schema schema, Object value) throws Exception {
+    String type = Objects.requireNonNullElse(schema.name(), schema.type().getName());
+    require(isValid(type.substring(type.lastIndexOf('.') + 1), value), value + " is no valid " + type);
+  }
+
   /** What sinks do with a value after JsonConverter has read it. */
-  static boolean isValid(String type, Object before, Object after) throws Exception {
+  static boolean isValid(String type, Object after) throws Exception {
     String text = after.toString();
     return switch (type) {
-      case "Decimal" -> ((BigDecimal) after).precision() <= Math.max(((BigDecimal) before).precision(), ((BigDecimal) before).scale() + 1);
+      case "Decimal" -> ((BigDecimal) after).precision() <= 38;
+      case "VariableScaleDecimal" -> Math.abs(VariableScaleDecimal.toLogical((Struct) after).getDecimalValue().orElseThrow().scale()) < 10;
       case "Date", "Timestamp" -> ((java.util.Date) after).toInstant().atOffset(ZoneOffset.UTC).getYear() <= 9999;
       case "MicroTime" -> LocalTime.ofNanoOfDay((Long) after * 1000) != null;
       case "NanoTime" -> LocalTime.ofNanoOfDay((Long) after) != null;
@@ -231,7 +242,7 @@ public class Envelopes {
       case "ZonedTime" -> OffsetTime.parse(text, ZonedTime.FORMATTER) != null;
       case "Interval" -> Period.parse(text.split("T")[0]) != null && Duration.parse("PT" + text.split("T")[1]) != null;
       case "Year" -> (Integer) after >= 1901 && (Integer) after <= 2155;
-      case "Enum" -> SYMBOLS.get(0).equals(text);
+      case "Enum" -> SYMBOLS.contains(text);
       case "Uuid" -> UUID.fromString(text) != null;
       case "Json" -> JSON.readTree(text) != null;
       case "Xml" -> DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new ByteArrayInputStream(text.getBytes())) != null;

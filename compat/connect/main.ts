@@ -10,7 +10,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { freePort } from '../free-port.ts';
 import { type CrashingBroker, startedIn } from '../streams/crashing-broker.ts';
-import { copyEnvelopesWithMasks, ENVELOPE_COUNT, ENVELOPE_TOPIC } from './masked-copy.ts';
+import { copyEnvelopesWithMasks, copyEventsWithMasks, ENVELOPE_COUNT, ENVELOPE_TOPIC } from './masked-copy.ts';
 import { Worker } from './worker.ts';
 import { until } from '../until.ts';
 
@@ -152,6 +152,10 @@ const STEPS: readonly (readonly [name: string, run: (flow: Flow) => Promise<bool
   [
     'JsonConverter reads a masked copy of what it wrote: all values fit their types, and none is left',
     (flow) => copyEnvelopesWithMasks(classPath, join(folder, 'unmasked'), flow.broker.address),
+  ],
+  [
+    'the consumers of Debezium and CloudEvents read a masked copy in which the fields of their envelopes are excepted',
+    (flow) => copyEventsWithMasks(classPath, join(folder, 'events'), flow.broker.address),
   ],
   [
     'a sink writes every record of the masked copy',

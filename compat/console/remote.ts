@@ -123,7 +123,7 @@ async function copies({ ownServers, servers, login }: RemoteCluster, name: strin
   try {
     const from = ['--from', servers, ...login.map((flag) => flag.replace('--command-config', '--from-command-config'))];
     const { code, stderr } = await runClient(local.address, [
-      ...['copy', ...from, '--topic', 'ord*', '--last', String(COPIED), '--mask', 'value.item'],
+      ...['copy', ...from, '--topic', 'ord*', '--last', String(COPIED), '--pseudonym', 'value.item'],
     ]);
     if (code !== 0 || stderr !== '') return `ended with ${code}: ${stderr}`;
     const ordersOf = async (address: string): Promise<readonly Order[]> =>

@@ -55,10 +55,19 @@ const MISTAKES: Readonly<Record<string, RoomMistake>> = {
     title: 'answers as Docker does lists',
     needsBundle: true,
   },
-  'masks-ignore-key': {
-    change: ['copy/masking/keyed-hash.js', 'this.#key + input', 'input'],
-    testFile: 'copy/masks',
-    title: 'different for different values or keys',
+  'pseudonyms-ignore-key': {
+    change: ['copy/masking/pseudonyms.js', 'this.#secretHash + input', 'input'],
+    testFile: 'copy/pseudonyms',
+    title: 'depend on the secret',
+  },
+  'masks-keep-length': {
+    change: [
+      'copy/masking/part-masker.js',
+      'if (place.field !== undefined)',
+      "if (typeof json === 'string' && !shape.getConstant()) return 'x'.repeat(json.length); if (place.field !== undefined)",
+    ],
+    testFile: 'copy/promise',
+    title: 'gives the same bytes',
   },
 };
 

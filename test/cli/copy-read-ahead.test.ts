@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import type { TopicRecord } from '../../src/cli/client/record-format.ts';
 import type { CopyRange } from '../../src/cli/copy/ranges.ts';
 import { createReadAhead } from '../../src/cli/copy/read-ahead.ts';
-import { inspectSamples, SAMPLE_RECORD_COUNT } from '../../src/cli/copy/sample.ts';
+import { runTrial, TRIAL_RECORD_COUNT } from '../../src/cli/copy/trial.ts';
 import type { Topic } from '../../src/client/metadata.ts';
-import { parseMaskedField } from '../../src/copy/masking/masked-field.ts';
-import { ValueMasker } from '../../src/copy/masking/masks.ts';
+import { parseMaskedFields } from '../../src/copy/masking/masked-field.ts';
+import { Pseudonyms } from '../../src/copy/masking/pseudonyms.ts';
 
 const RECORD_BYTES = 100;
 
@@ -45,21 +45,21 @@ describe('the read-ahead of blumfeld copy', () => {
     expect(await readAll(ranges)).to.deep.equal({ reads: ['ab', 'c'], records });
   });
 
-  it("is let go by a topic's sample before the next topic is read", async () => {
+  it("is let go by a topic's trial before the next topic is read", async () => {
     const record = { offset: 0, timestamp: 0, key: null, value: Buffer.from('{"secret":"hidden"}'), headers: [] };
     const events: string[] = [];
     async function* readRange({ topic: { name } }: CopyRange): AsyncGenerator<TopicRecord[], void> {
       events.push(`open ${name}`);
       try {
-        yield Array.from({ length: SAMPLE_RECORD_COUNT }, () => ({ topic: name, partition: 0, record }));
+        yield Array.from({ length: TRIAL_RECORD_COUNT }, () => ({ topic: name, partition: 0, record }));
       } finally {
         events.push(`close ${name}`);
       }
     }
 
-    await inspectSamples([createRange('a', 1000), createRange('b', 1000)], readRange, {
-      fields: [parseMaskedField('mask', 'value.secret')],
-      valueMasker: new ValueMasker(Buffer.from('key')),
+    await runTrial([createRange('a', 1000), createRange('b', 1000)], readRange, {
+      fields: parseMaskedFields({ mask: ['value.secret'] }),
+      pseudonyms: new Pseudonyms(Buffer.from('key')),
       schemas: { unknownSchemaReason: '', findSchema: () => undefined },
     });
     expect(events).to.deep.equal(['open a', 'close a', 'open b', 'close b']);

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { runClientWith } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
-import type { Message } from 'kafkajs';
+import kafkajs, { type Message } from 'kafkajs';
 
 const ADDRESS = 'ann.smith@example.org';
 const json = (value: unknown): string => JSON.stringify(value);
@@ -36,6 +36,9 @@ describe('the result of blumfeld copy', function () {
     return ((await answer.json()) as { id: number }).id;
   }
 
+  const describeTopic = async (topic: string): Promise<string> =>
+    (await runClientWith({ KAFKA_BOOTSTRAP_SERVERS: target.bootstrapServers }, ['topic', 'describe', topic])).stdout.toString();
+
   /** `records` are those that the target has afterwards, and `bytes` is all of them as text. */
   async function copy(topic: string, flags: readonly string[], variables = {}) {
     const args = ['copy', '--from', source.bootstrapServers, '--topic', topic, '--since', 'beginning', ...flags];
@@ -67,246 +70,138 @@ describe('the result of blumfeld copy', function () {
     expect([code, topics, stderr]).to.deep.equal([
       1,
       [],
-      'blumfeld: Nothing was copied: at offset 1 of keyed-0, the masked value.email is still readable in key; add --mask key\n',
+      'blumfeld: Nothing was copied: at offset 1 of keyed-0, the hidden value.email is still readable in key; add --mask key\n',
     ]);
     const advised = await copy('keyed', ['--mask', 'value.email', '--mask', 'key']);
     expect([advised.code, advised.records.length, advised.bytes.includes(ADDRESS)]).to.deep.equal([0, 2, false]);
   });
 
-  it('stops before a leak that begins after the sample', async () => {
+  it('stops before a leak that begins after the trial, and removes its topic', async () => {
     const record = (key: string) => ({ key, value: json({ email: ADDRESS }) });
     await fill('late', [...listOf(320, () => record('k')), record(ADDRESS)]);
 
-    const { code, stderr, bytes } = await copy('late', ['--mask', 'value.email']);
-    expect([code, bytes.includes(ADDRESS)]).to.deep.equal([1, false]);
-    expect(stderr).to.include('has stopped').and.include('offset 320');
+    const { code, stderr, topics } = await copy('late', ['--mask', 'value.email']);
+    expect([code, topics]).to.deep.equal([1, []]);
+    expect(stderr).to.include('has stopped').and.include('offset 320').and.include('removed again: late');
+
+    const corrected = await copy('late', ['--mask', 'value.email', '--mask', 'key']);
+    expect([corrected.code, corrected.records.length]).to.deep.equal([0, 321]);
   });
 
-  it('also masks the other places that repeat a masked value, and names them and the target', async () => {
-    const value = json({ email: ADDRESS, note: `Write to ${ADDRESS}`, status: 'new' });
-    await fill('repeated', [{ value, headers: { from: ADDRESS, [`seen-${ADDRESS}`]: 'yes' } }]);
+  it('removes all topics that it has created, and names an older one that has a part of the copy', async () => {
+    const records = listOf(320, () => ({ key: 'k', value: json({ email: ADDRESS }) }));
+    await fill('halfway-a', records);
+    await fill('halfway-b', records);
+    await fill('halfway-c', [...records, { key: ADDRESS, value: json({ email: ADDRESS }) }]);
+    await target.createTopic('halfway-b', 1);
 
-    const { code, stdout, bytes } = await copy('repeated', ['--mask', 'value.email']);
-    expect([code, bytes.includes('smith'), bytes.includes('"status":"new"')]).to.deep.equal([0, false, true]);
-    expect(stdout)
-      .to.include(`Copied 1 record of topic repeated to ${target.bootstrapServers}\n`)
-      .and.include('value.note: also masked in 1 of 1 record')
-      .and.not.include('smith');
+    const { code, stdout, stderr, topics } = await copy('halfway-*', ['--mask', 'value.email']);
+    expect([code, stdout, topics]).to.deep.equal([1, '', ['halfway-b']]);
+    expect(stderr).to.include('removed again: halfway-a, halfway-c\n').and.include('delete them first: halfway-b\n');
+    expect(await describeTopic('halfway-b')).to.not.include('max.message.bytes');
   });
 
-  it('tells short values that a place repeats from those that it has by chance', async () => {
-    await fill(
-      'short',
-      listOf(40, (id) => ({ key: `user-${id}`, value: json({ id }) })),
-    );
-    const repeated = await copy('short', ['--mask', 'value.id']);
-    expect([repeated.code, repeated.topics]).to.deep.equal([1, []]);
-    expect(repeated.stderr).to.include('still readable in key');
-
-    const order = (index: number) => ({
-      id: 2010 + index,
-      rank: index % 3,
-      count: index % 3,
-      at: '2024-01-02',
-      ms: 1_720_201_520_300,
-    });
-    await fill(
-      'chance',
-      listOf(40, (index) => ({ key: String(index % 3), value: json(order(index)) })),
-    );
-    const { code, bytes } = await copy('chance', ['--mask', 'value.id', '--mask', 'value.rank']);
-    expect([code, bytes.split('"at":"2024-01-02","ms":1720201520300').length - 1]).to.deep.equal([0, 40]);
-  });
-
-  for (const [topic, schema] of [
-    ['constants', { oneOf: ['sick', 'well'].map((name) => ({ properties: { diagnosis: { const: name } } })) }],
-    ['symbols', { properties: { diagnosis: { enum: ['sick', 'well'] } } }],
-  ] as const) {
-    it(`has masks for two ${topic} that say nothing about the originals`, async () => {
-      const id = await register(source, `${topic}-value`, schema);
-      await fill(
-        topic,
-        listOf(12, (index) => ({ value: withId(id, json({ diagnosis: index < 9 ? 'well' : 'sick' })) })),
-      );
-
-      const { code, records } = await copy(topic, ['--mask', 'value.diagnosis']);
-      const masks = new Set(records.map(({ valueBytes }) => String(valueBytes?.subarray(5))));
-      expect([code, records.length, masks.size]).to.deep.equal([0, 12, 1]);
-    });
-  }
-
-  it('has one mask for few values without a schema, but distinct masks for what joins', async () => {
-    const patient = (index: number) => ({
-      smoker: index < 9 ? 'no' : 'yes',
-      stage: index % 3,
-      wardId: index % 2,
-      city: ['Bonn', 'Bremen'][index % 2],
-      age: 30 + index,
-    });
-    await fill(
-      'few-a',
-      listOf(12, (index) => ({ value: json(patient(index)), headers: { result: index < 2 ? 'POSITIVE' : 'NONE' } })),
-    );
-    await fill('few-b', [{ key: 'Bonn', value: null }]);
-
-    const { code, stdout, records } = await copy('few-*', ['--mask-all-except', 'value.id']);
-    const patients = records.flatMap(({ valueBytes, headerBytes: [header] }) =>
-      valueBytes ? { ...(JSON.parse(String(valueBytes)) as Record<string, unknown>), result: String(header?.value) } : [],
-    ) as Record<string, unknown>[];
-    const countMasks = (name: string): number => new Set(patients.map((copied) => copied[name])).size;
-    expect([code, ...['smoker', 'stage', 'result', 'wardId', 'city', 'age'].map(countMasks)]).to.deep.equal([
-      0, 1, 1, 1, 2, 2, 12,
-    ]);
-    expect(stdout).to.match(/value.smoker.*: all values have one mask/);
-  });
-
-  it('is nothing if the schema allows a masked field only one value', async () => {
-    const id = await register(source, 'single-value', { properties: { diagnosis: { const: 'sick' } } });
-    await fill('single', [{ value: withId(id, json({ diagnosis: 'sick' })) }]);
-
-    const { code, stderr, topics } = await copy('single', ['--mask', 'value.diagnosis']);
-    expect([code, topics, stderr.includes('allows only one value')]).to.deep.equal([1, [], true]);
-  });
-
-  it('has no name that may be data with --mask-all-except, but the names of fields', async () => {
-    const value = (id: number) =>
-      json({ id, firstName: 'Ann', blutgruppe: 'A', vitals: { rate: 60, unit: 'bpm' }, scores: { ann_smith: 3, bob: 4 } });
-    const headers = { 'user-ann.smith': '1', 'x-request-id': '2', traceparent: '3' };
-    await fill(
-      'names',
-      listOf(12, (id) => ({ value: value(id), headers })),
-    );
-
-    const { code, stdout, stderr, bytes } = await copy('names', ['--mask-all-except', 'value.id']);
-    expect([code, stderr]).to.deep.equal([0, '']);
-    expect(bytes + stdout).to.not.match(/smith|bob/);
-    expect(bytes).to.match(/\{"id":11,"firstName":"\w+","blutgruppe":"\w","vitals":\{"rate":\d+,"unit":"\w+"\},"scores":\{/);
-    expect(bytes).to.include('x-request-id').and.include('traceparent');
-    expect(stdout).to.include('all records of the trial have them: value.blutgruppe, value.vitals\n');
-
-    const flags = ['value.scores.ann_smith', 'header.user-ann.smith'].flatMap((path) => ['--mask-all-except', path]);
-    expect((await copy('names', ['--append', ...flags])).bytes)
-      .to.include('"ann_smith":3')
-      .and.include('user-ann.smith')
-      .and.not.include('bob');
-  });
-
-  it('has no unusual name that only some records have, or that is nested', async () => {
-    const value = (id: number) => ({
-      id,
-      ...(id % 2 === 0 && { pregnant: true }),
-      details: id % 10 === 0 ? { hiv: 2019, asthma: 'mild' } : {},
-      team: { ann_smith: 'lead', bob_jones: true },
-      scores: { ann_smith: id % 3, bob_jones: id % 4 },
-    });
-    await fill(
-      'nested',
-      listOf(120, (id) => ({ value: json(value(id)) })),
-    );
-    await fill(
-      'scarce',
-      listOf(6, (id) => ({ value: json({ id, ann_smith: 'lead' }) })),
-    );
-
-    for (const topic of ['nested', 'scarce']) {
-      const { code, stdout, bytes } = await copy(topic, ['--mask-all-except', 'value.id']);
-      expect([code, /pregnant|"hiv"|asthma|smith|jones/.exec(bytes + stdout)?.[0]]).to.deep.equal([0, undefined]);
-    }
-  });
-
-  it('has no e-mail address anywhere if a mask hides such addresses', async () => {
-    const others = [{ contact: { email: ADDRESS } }, { emailAddress: ADDRESS }, { note: `Ask ${ADDRESS}` }];
-    const values = [
-      { email: null, referredBy: ADDRESS },
-      ...listOf(320, (id) => ({ email: `user${id}@example.org`, image: 'shop@1.2.3' })),
-      ...others,
+  it("takes whatever the source holds, and then has the source's configs", async () => {
+    const admin = client(source.bootstrapServers).admin();
+    await admin.connect();
+    const configEntries = [{ name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }];
+    await admin.createTopics({ topics: [{ topic: 'odd', configEntries }] });
+    const producer = client(source.bootstrapServers).producer();
+    await producer.connect();
+    const tomorrow = Date.now() + 86_400_000;
+    const messages = [
+      { value: 'no key' },
+      { key: 'a', value: 'x'.repeat(2_000_000) },
+      { key: 'b', value: 'v', timestamp: String(tomorrow) },
     ];
-    await fill(
-      'addresses',
-      values.map((value) => ({ value: json(value) })),
-    );
+    await producer.send({ topic: 'odd', messages, compression: kafkajs.CompressionTypes.GZIP });
+    await producer.disconnect();
+    const resource = {
+      type: kafkajs.ConfigResourceTypes.TOPIC,
+      name: 'odd',
+      configEntries: [{ name: 'cleanup.policy', value: 'compact' }],
+    };
+    await admin.alterConfigs({ validateOnly: false, resources: [resource] });
+    await admin.disconnect();
 
-    const { code, stdout, records, bytes } = await copy('addresses', ['--mask', 'value.email']);
-    expect([code, records.length, bytes.includes('smith'), bytes.includes('shop@1.2.3')]).to.deep.equal([0, 324, false, true]);
-    expect(stdout).to.include('value.emailAddress: also masked in 1 of 324 records');
+    const { code, stderr, records } = await copy('odd', []);
+    expect([code, stderr, records.map(({ valueBytes }) => valueBytes?.length)]).to.deep.equal([0, '', [6, 2_000_000, 1]]);
+    expect(records[2]?.timestamp).to.equal(tomorrow);
+    expect(await describeTopic('odd'))
+      .to.include('cleanup.policy=compact')
+      .and.not.match(/max\.message\.bytes|max\.ms/);
   });
 
-  it('is nothing if a key has such an address, unless a flag excepts the key', async () => {
-    await fill('sellers', [
-      { key: 'shop@example.org', value: null },
-      { key: 'k', value: json({ email: ADDRESS }) },
-    ]);
+  it('gives each key of few characters its own pseudonym, whatever the first records have', async () => {
+    const keys = listOf(995, (index) => String.fromCharCode(0x4e00 + (index % 40), 0x4e00 + Math.floor(index / 40)));
+    const toRecord = (key: string) => ({ key, value: json({ customer: key }) });
+    await fill('customers', [...listOf(300, (index) => toRecord(keys[index % 2] ?? '')), ...keys.map(toRecord)]);
 
-    const { code, stderr, topics } = await copy('sellers', ['--mask', 'value.email']);
-    expect([code, topics, stderr.includes('add --mask key')]).to.deep.equal([1, [], true]);
-    const excepted = await copy('sellers', ['--mask', 'value.email', '--mask-all-except', 'key']);
-    expect([excepted.code, excepted.bytes.includes('shop@example.org')]).to.deep.equal([0, true]);
+    const { code, records } = await copy('customers', ['--mask', 'key', '--pseudonym', 'value.customer']);
+    expect([code, new Set(records.map(({ key }) => key)).size]).to.deep.equal([0, 995]);
+    for (const { key, value } of records) expect(value).to.equal(json({ customer: key }));
   });
 
-  it('has the mask of a field that has moved, but not in another field of its name', async () => {
-    const values = [
-      { product: { name: 'Kettle' } },
-      { name: 'Rosalind', product: { name: 'Kettle' } },
-      { name: null, contact: { name: 'Annabelle' } },
-      { contact: { name: { first: 'Annabelle', rufname: { text: 'Annabelle' } } } },
-    ];
-    await fill(
-      'moved',
-      values.map((value) => ({ value: json(value) })),
-    );
+  it('lists the names that it has left out, so that a flag can name them', async () => {
+    const value = json({ id: 7, age: 41, 'x$(touch f)': 1, scores: { ann_smith: 3 } });
+    await fill('names', [{ key: '7', value, headers: { trace: '1' } }]);
 
-    const { code, records, bytes } = await copy('moved', ['--mask', 'value.name']);
-    expect([code, records.length, bytes.includes('Annabelle'), bytes.split('Kettle').length - 1]).to.deep.equal([0, 4, false, 2]);
-  });
-
-  it('has no short value in a field that is equal to it, or in a place that repeats longer ones', async () => {
-    const value = (name: string) => ({
-      name,
-      country: 'DE',
-      shipCountry: 'DE',
-      notes: `Patient ${name} is stable`,
-      unit: 'ng/ml',
-    });
-    await fill(
-      'brief',
-      ['Ng', '王', 'Kowalski'].map((name) => ({ value: json(value(name)) })),
-    );
-
-    const { code, bytes } = await copy('brief', ['--mask', 'value.name', '--mask', 'value.country']);
-    expect([code, /Patient|"shipCountry":"DE"/.exec(bytes)?.[0], bytes.split('ng/ml').length - 1]).to.deep.equal([
+    const { code, stdout, bytes } = await copy('names', ['--mask-all-except', 'value.id']);
+    expect([code, bytes, stdout.split('\n').slice(1)]).to.deep.equal([
       0,
-      undefined,
-      3,
+      '7\n{"id":7}',
+      [
+        '  value.id: kept in 1 of 1 record',
+        "  left out, because no flag names them: value.age, 'value.x$(touch f)', value.scores, header.trace",
+        '  the key stays in 1 of 1 record, in which it equals an excepted field',
+        '',
+      ],
+    ]);
+    const second = await copy('names', [
+      '--append',
+      '--json',
+      '--mask-all-except',
+      'value.scores',
+      '--mask-all-except',
+      'header.trace',
+    ]);
+    expect(JSON.parse(second.stdout)).to.deep.include({ leftOutNames: ['value.id', 'value.age', 'value.x$(touch f)'] });
+  });
+
+  it('is nothing if a tombstone would get another key than its record, and the advice helps', async () => {
+    await fill('deleted', [
+      { key: '7', value: json({ id: 7 }) },
+      { key: '7', value: null },
+    ]);
+
+    const { code, stderr, topics } = await copy('deleted', ['--mask-all-except', 'value.id']);
+    expect([code, topics, stderr.includes('add --mask-all-except key')], stderr).to.deep.equal([1, [], true]);
+    const { records } = await copy('deleted', ['--mask-all-except', 'value.id', '--mask-all-except', 'key']);
+    expect(records.map(({ key, value }) => [key, value])).to.deep.equal([
+      ['7', '{"id":7}'],
+      ['7', null],
     ]);
   });
 
-  it('names the field whose mask the schema forbids, and no other', async () => {
-    const properties = { id: {}, mrn: { pattern: '^MRN[0-9]{7}$' }, hiv: { enum: ['NEGATIVE', 'POSITIVE'] } };
-    const id = await register(source, 'pattern-value', { properties });
-    await fill('pattern', [{ value: withId(id, json({ id: 1, mrn: 'MRN4000000', hiv: 'POSITIVE' })) }]);
+  it('names the places that a mask has reached by their name, and an envelope that a path has missed', async () => {
+    const schema = { type: 'struct', fields: [{ field: 'id', type: 'int32' }] };
+    await fill('changes', [{ value: json({ before: { phone: '1' }, after: { phone: '2' } }) }]);
+    await fill('wrapped', [{ value: json({ schema, payload: { id: 1 } }) }]);
 
-    const { code, stderr } = await copy('pattern', ['--mask-all-except', 'value.id']);
-    expect([code, stderr.includes('value.hiv')]).to.deep.equal([1, false]);
-    expect(stderr).to.include('--mask-all-except value.mrn avoids this, but leaves that field readable');
-    expect((await copy('pattern', ['--mask-all-except', 'value.mrn'])).code).to.equal(0);
+    expect((await copy('changes', ['--mask', 'value.after.phone'])).stdout).to.include(
+      '  value.before.phone: masked in 1 of 1 record\n',
+    );
+    expect((await copy('wrapped', ['--mask-all-except', 'value.id'])).stderr).to.include(
+      "for Kafka Connect's JSON, write value.payload.id",
+    );
   });
 
-  it('is nothing if a topic of a pattern has another name for the field', async () => {
-    await fill('people-a', [{ value: json({ email: ADDRESS, name: 'Ann' }) }]);
-    await fill('people-b', [{ value: json({ mail: 'robert@example.org', name: 'Bob' }) }]);
-    await fill('people-c', [{ value: json({ phone: '555 0100' }) }]);
+  it('is nothing if a topic of a pattern has none of the fields', async () => {
+    await fill('people-a', [{ value: json({ email: ADDRESS }) }]);
+    await fill('people-b', [{ value: json({ mail: 'robert@example.org' }) }]);
 
-    for (const [masks, phrase] of [
-      [['value.email'], 'add --mask value.mail'],
-      [['value.email', 'value.name', 'value.phone'], 'add --mask value.mail'],
-      [['value.email', 'value.mail'], 'in topic people-c, no record has value.email or value.mail'],
-    ] as const) {
-      const { code, stderr, topics } = await copy(
-        'people-*',
-        masks.flatMap((mask) => ['--mask', mask]),
-      );
-      expect([code, topics, stderr.includes(phrase)], stderr).to.deep.equal([1, [], true]);
-    }
+    const { code, stderr, topics } = await copy('people-*', ['--mask', 'value.email']);
+    expect([code, topics, stderr.includes('in topic people-b, no record has value.email')], stderr).to.deep.equal([1, [], true]);
   });
 
   it('has no data in the header of a schema id whose value is null', async () => {
@@ -367,9 +262,9 @@ describe('the result of blumfeld copy', function () {
 
   it('quotes the names of the source in its advice', async () => {
     const name = 'x$(touch f)';
-    const id = await register(source, 'quoted-value', { properties: { email: {}, [name]: { properties: { email: {} } } } });
-    await fill('quoted', [{ value: withId(id, json({ email: 'Annabelle', [name]: { email: 'Robert' } })) }]);
+    const id = await register(source, 'quoted-value', { properties: { email: {}, [name]: {} } });
+    await fill('quoted', [{ value: withId(id, json({ email: ADDRESS, [name]: ADDRESS })) }]);
 
-    expect((await copy('quoted', ['--mask', 'value.email'])).stderr).to.include(`add --mask 'value.${name}.email'`);
+    expect((await copy('quoted', ['--mask', 'value.email'])).stderr).to.include(`add --mask 'value.${name}'`);
   });
 });

@@ -15,7 +15,7 @@ interface Copied {
   readonly headers: [string, string | { readonly base64: string }][];
   readonly decoded: {
     readonly key?: string;
-    readonly value?: { readonly id: number; readonly email: { readonly string: string } };
+    readonly value?: { readonly id: number; readonly email: { readonly string: string } | null };
   };
 }
 
@@ -103,14 +103,13 @@ describe('blumfeld copy', function () {
     const again = await copy('--topic', 'plain', '--last', '1');
     expect([again.code, again.stderr]).to.deep.equal([
       1,
-      'blumfeld: Topic plain has records in the target already; add --append, or delete the topic in the target\n',
+      'blumfeld: Topic plain has records in the target already; delete the topic in the target, or add --append to write the copies after them\n',
     ]);
     expect((await copy('--topic', 'plain:2', '--last', '2', '--append')).code).to.equal(0);
     expect((await read(target, 'plain')).filter(({ partition }) => partition === 2)).to.have.length(4);
   });
 
   it('masks fields of JSON, keys and headers, and leaves out what it cannot mask', async () => {
-    // The key of the masks is random, and a number of four digits would be its own mask in one of 9,000 runs.
     const person = '{"id":471147114711,"contacts":[{"email":"anna@example.org"}],"name":"Anna"}';
     const header = ['--header', 'authorization=Basic YW5uYQ=='];
     await runClient(source.bootstrapServers, [
@@ -123,16 +122,16 @@ describe('blumfeld copy', function () {
       person,
       'no JSON',
     ]);
-    const masks = ['value.id', 'value.contacts.email', 'key', 'header.authorization'].flatMap((field) => ['--mask', field]);
-    const { code, stdout, stderr } = await copy('--topic', 'people', '--last', '1000', ...masks);
+    const masks = ['value.contacts.email', 'key', 'header.authorization'].flatMap((field) => ['--mask', field]);
+    const { code, stdout, stderr } = await copy('--topic', 'people', '--last', '1000', ...masks, '--pseudonym', 'value.id');
     expect([code, ...stdout.toString().split('\n')]).to.deep.equal([
       1,
       `Copied 2 records of topic people to ${target.bootstrapServers}`,
-      '  value.id: masked in 2 of 2 records',
       '  value.contacts.email: masked in 2 of 2 records',
       '  key: masked in 2 of 2 records',
       '  header.authorization: masked in 2 of 2 records',
-      '  masked keys are in the partitions that a Java producer chooses for them',
+      '  value.id: pseudonym in 2 of 2 records',
+      '  keys with pseudonyms are in the partitions that a Java producer chooses for them',
       '',
     ]);
     expect(stderr).to.match(
@@ -140,11 +139,9 @@ describe('blumfeld copy', function () {
     );
     const [first, second] = (await read(target, 'people')) as [Copied, Copied];
     expect(second.value).to.equal(first.value);
-    expect(first.value).to.match(/^\{"id":[1-9]\d{11},"contacts":\[\{"email":"[a-z]{12}@example.com"\}\],"name":"Anna"\}$/);
-    expect(first.value).to.include(`"id":${first.key},`).and.not.include('471147114711');
-    expect(first.headers[0]?.[1])
-      .to.match(/^[A-Z][a-z]{4} [\w=]{8}$/)
-      .and.not.include('YW5uYQ');
+    expect(first.value).to.match(/^\{"id":[1-9]\d{15},"contacts":\[\{"email":""\}\],"name":"Anna"\}$/);
+    expect(first.value).to.include(`"id":${first.key},`);
+    expect(first.headers).to.deep.equal([['authorization', '']]);
   });
 
   it('copies schemas, so that the ids in records are valid, and masks by them', async () => {
@@ -162,7 +159,7 @@ describe('blumfeld copy', function () {
     const [{ decoded }] = (await read(target, 'orders')) as [Copied];
     expect(decoded).to.deep.include({ key: '4711' });
     expect(decoded.value).to.deep.include({ id: 4711, total: { cents: 5 } });
-    expect(decoded.value?.email.string).to.match(/^[a-z]{12}@example\.com$/);
+    expect(decoded.value?.email).to.equal(null);
     expect(await ask(target, '/subjects')).to.have.members(['other', 'money', 'orders-value', 'orders-key']);
     expect(await ask(target, '/subjects/orders-value/versions')).to.deep.equal([1, 2]);
     expect(await ask(target, '/config/orders-value')).to.deep.equal({ compatibilityLevel: 'NONE' });
@@ -363,12 +360,12 @@ describe('blumfeld copy', function () {
       '{"id":471147114711,"e":{"$extension":[55,""]}}',
     );
     await produce('balances', '--key', 'other', 'data');
-    const masks = ['key', 'value.id', 'value.e'].flatMap((field) => ['--mask', field]);
+    const masks = ['--mask', 'key', '--pseudonym', 'value.id', '--mask', 'value.e'];
     const { code, stderr } = await copy('--topic', 'balances', '--last', '2', ...formats, ...masks);
-    expect(`${code} ${stderr}`).to.match(/^1 blumfeld: Left out 1 .* does not fit --key-format time-window:long\n/);
+    expect(`${code} ${stderr}`).to.match(/^1 blumfeld: Left out 1 .* does not fit --value-format gzip:msgpack\n/);
     const { stdout } = await runClient(target.bootstrapServers, ['consume', 'balances', ...formats, '--format', '%k %s']);
     expect(stdout.toString())
-      .to.match(/^\{"key":(\d{12}),"start":5\} \{"id":\1,"e":\{"\$extension":\[55,""\]\}\}$/)
+      .to.match(/^\{"key":(\d{16}),"start":5\} \{"id":\1,"e":\{"\$extension":\[0,""\]\}\}$/)
       .and.not.include('471147114711');
   });
 

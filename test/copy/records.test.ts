@@ -1,45 +1,17 @@
 /** Data can have bytes that its JSON does not show, and that the masks therefore never see. */
 import { gzipSync } from 'fflate';
 import { expect } from 'chai';
-import { Unmaskable } from '../../src/copy/masking/findings.ts';
-import { parseMaskedField } from '../../src/copy/masking/masked-field.ts';
-import { ValueMasker } from '../../src/copy/masking/masks.ts';
-import { loadValueShapeForMasking } from '../../src/copy/masking/shapes.ts';
-import { type CopiedRecord, RecordCopier } from '../../src/copy/records.ts';
+import { Unmaskable } from '../../src/copy/masking/errors.ts';
 import type { SchemaWithReferences } from '../../src/registry/records/codec.ts';
-import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
-import { loadFormatCodec } from '../../src/registry/records/plain/codecs.ts';
 import type { DataFormat } from '../../src/registry/records/plain/data-format.ts';
+import { createCopier, type Encoding, PARTITION } from './copier.ts';
 
 const SECRET = 'Annabelle';
-const PARTITION = 3;
-
-/** Without a format and a schema, the data is plain JSON. */
-interface Encoding {
-  readonly format?: DataFormat;
-  readonly schema?: SchemaWithReferences;
-}
 
 /** Copies a record whose key and value are `data`, and masks all but their `id`. */
-async function copyData({ format, schema }: Encoding, data: Uint8Array): Promise<CopiedRecord> {
-  const maskable = format && {
-    format,
-    flag: 'the format',
-    codec: await loadFormatCodec(format),
-    shape: await loadValueShapeForMasking(format),
-  };
-  const sourceSchema = schema && { schema, codec: await loadSchemaCodec(schema) };
-  const copier = new RecordCopier({
-    fields: ['key.id', 'value.id'].map((path) => parseMaskedField('mask-all-except', path)),
-    valueMasker: new ValueMasker(Buffer.from('key')),
-    formats: { key: maskable, value: maskable },
-    schemas: { unknownSchemaReason: '', findSchema: () => Promise.resolve(sourceSchema) },
-    getTargetSchemas: () => Promise.resolve(undefined),
-  });
-
-  const bytes = Buffer.from(data);
-  const record = { offset: 0, timestamp: 0, key: bytes, value: bytes, headers: [] };
-  return (await copier.copyRecord({ topic: 't', partition: PARTITION, record })).copy;
+async function copyData(encoding: Encoding, data: Uint8Array) {
+  const copy = await createCopier({ 'mask-all-except': ['key.id', 'value.id'] }, { key: encoding, value: encoding });
+  return copy({ key: data, value: data });
 }
 
 const concat = (...parts: (string | number[])[]): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part)));
@@ -99,8 +71,8 @@ describe('bytes that the masks do not see', () => {
       expect(await copyData(encoding, data).catch((error: unknown) => error)).to.be.instanceOf(Unmaskable);
     });
 
-  it('do not include a repeated key of MessagePack, which is masked', async () => {
-    const data = concat([0x82, 0xa2], 'id', [0xa0 + SECRET.length], SECRET, [0xa2], 'id', [7]);
+  it('do not include a repeated key of MessagePack, which is left out', async () => {
+    const data = concat([0x82, 0xa1], 'n', [0xa0 + SECRET.length], SECRET, [0xa1], 'n', [7]);
     expect(String((await copyData(toFormat('msgpack'), data)).value)).to.not.include(SECRET);
   });
 });

@@ -7,7 +7,6 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { endsWithThis } from '../../../test/support/own-children.ts';
 
-/** A marker has only letters, because a masker could take such a key of a map for the name of a field. */
 export const MARKER_PATTERN = /mrk[a-z]{9}/g;
 
 /** protoc warns of each unused import before a real error. */

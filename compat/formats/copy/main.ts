@@ -30,11 +30,12 @@ interface SourceTopic extends Topic {
   readonly originals: ReadonlyMap<number, ReadRecord | undefined>;
 }
 
-/** `exceptions` and `masks` are empty for a plain copy. */
+/** `exceptions` and `masks` are empty for a plain copy. `maskFlag` is the flag for the masks. */
 interface Copy {
   readonly name: string;
   readonly exceptions: readonly string[];
   readonly masks: readonly string[];
+  readonly maskFlag?: string;
 }
 
 /** Faults by the name of their check. A check without faults has passed. */
@@ -50,8 +51,12 @@ const normalizePath = (path: string): string => `${path}.`.replaceAll('_', '').t
 const isWithin = (path: string, fields: readonly string[]): boolean =>
   fields.some((field) => normalizePath(path).startsWith(normalizePath(field)));
 
+/** A mask also applies to each other field of its name. */
+const hasNameOfMask = (path: string, masks: readonly string[]): boolean =>
+  masks.some((mask) => normalizePath(path).includes(normalizePath(mask.slice(mask.lastIndexOf('.')))));
+
 const staysReadable = (path: string, { exceptions, masks }: Copy): boolean =>
-  !isWithin(path, masks) && (exceptions.length === 0 || isWithin(path, exceptions));
+  !hasNameOfMask(path, masks) && (exceptions.length === 0 || isWithin(path, exceptions));
 
 const hasMasks = ({ exceptions, masks }: Copy): boolean => exceptions.length + masks.length > 0;
 
@@ -149,7 +154,7 @@ async function judgeTopic(target: Broker, topic: SourceTopic, copy: Copy): Promi
   }
 
   // The manual says that masked keys follow Java's hash, which kafkajs has, too, but librdkafka has not.
-  const findsItsKeys = staysReadable('key', copy) || topic.client.name !== 'Python';
+  const findsItsKeys = staysReadable('key.id', copy) || topic.client.name !== 'Python';
   const ids = stored.flatMap(({ key, value }) => [key.readInt32BE(1), value.readInt32BE(1)]);
   return {
     'has each record': isComplete || mayBeRefused ? [] : [`${stored.length} of ${topic.records.length} records are there`],
@@ -182,7 +187,7 @@ async function judgeCopy(source: Broker, allTopics: readonly SourceTopic[], copy
   await using target = await startTarget();
   const flags = [
     ...copy.exceptions.flatMap((field) => ['--mask-all-except', field]),
-    ...copy.masks.flatMap((field) => ['--mask', field]),
+    ...copy.masks.flatMap((field) => [copy.maskFlag ?? '--mask', field]),
   ];
   const topicFlags = copy.masks.length === 0 ? ['--topic', 'random-*'] : topics.flatMap(({ name }) => ['--topic', name]);
   const args = ['copy', '--from', source.bootstrapServers, ...topicFlags, '--since', 'beginning', ...flags];
@@ -236,7 +241,8 @@ async function judgeCopies([javaProgram = '', pythonProgram = '', nodeProgram = 
 
   const copies: readonly Copy[] = [
     { name: 'a plain copy', exceptions: [], masks: [] },
-    { name: 'a copy with masked fields', exceptions: [], masks: ['value.id', 'value.result'] },
+    { name: 'a copy with masked fields', exceptions: [], masks: ['value.id', 'value.result', 'header.link'] },
+    { name: 'a copy with pseudonyms', exceptions: [], masks: ['value.id', 'header.link'], maskFlag: '--pseudonym' },
     { name: 'a copy with masked keys', exceptions: ['value.id', ...pickExceptions(topics)], masks: [] },
     { name: 'a masked copy with readable keys', exceptions: ['key', 'header.trace', ...pickExceptions(topics)], masks: [] },
   ];

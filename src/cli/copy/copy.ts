@@ -7,16 +7,11 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ByteRateLimiter } from '../../client/reader/read-rate.ts';
-import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
+import { canEncodeDataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import { defineClientCommand, type CommandSession } from '../client/command.ts';
-import {
-  type ByRecordPart,
-  FORMAT_FLAGS,
-  loadKeyAndValueFormats,
-  RECORD_PARTS,
-} from '../client/data-formats.ts';
+import { FORMAT_FLAGS, loadKeyAndValueFormats, RECORD_PARTS } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
 import { readCopySource } from '../client/target.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
@@ -30,11 +25,12 @@ import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import { Unmaskable, UnsafeCopy } from '../../copy/masking/findings.ts';
-import { hasMasks, parseMaskedField } from '../../copy/masking/masked-field.ts';
-import { describeRecordProblem, inspectSamples, SAMPLE_RECORD_COUNT } from './sample.ts';
+import { Unmaskable, UnsafeCopy } from '../../copy/masking/errors.ts';
+import { parseMaskedFields } from '../../copy/masking/masked-field.ts';
+import { Place } from '../../copy/masking/places.ts';
+import { describeRecordProblem, runTrial } from './trial.ts';
 import { requireNamedTarget } from './target.ts';
-import { ValueMasker } from '../../copy/masking/masks.ts';
+import { Pseudonyms } from '../../copy/masking/pseudonyms.ts';
 import { KeyPlacement, type ReadableClusters } from './key-placement.ts';
 import {
   resolveCopyRanges,
@@ -43,16 +39,13 @@ import {
   type CopyStart,
 } from './ranges.ts';
 import { createReadAhead, groupSmallRanges } from './read-ahead.ts';
-import { type MaskableFormat, type CopyOptions, RecordCopier } from '../../copy/records.ts';
+import { type CopyOptions, RecordCopier } from '../../copy/records.ts';
 import { MaskReport } from '../../copy/masking/report.ts';
 import { createSubjectMatcher, SchemaCopier } from '../../copy/schemas.ts';
-import { loadValueShapeForMasking } from '../../copy/masking/shapes.ts';
-import {
-  prepareTargetTopics,
-  planTopicCopies,
-  requireDistinctClusters,
-  type TopicCopyPlan,
-} from './topic.ts';
+import { loadPartFormat } from '../../copy/masking/shapes.ts';
+import { planTopicCopies, requireDistinctClusters, type TopicCopyPlan } from './topic.ts';
+import { TargetTopics } from './target-topics.ts';
+import { onShutdownSignals } from '../framework/signals.ts';
 import {
   repeatableFlag,
   valueFlag,
@@ -63,8 +56,8 @@ import {
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 
 /**
- * The environment variable with the secret from which masked values are derived. With the same
- * secret, several runs create the same masks. By default, the secret is random.
+ * The environment variable with the secret from which pseudonyms are derived. With the same
+ * secret, several runs create the same ones. By default, the secret is random.
  */
 const MASK_KEY_ENV_VARIABLE = 'BLUMFELD_MASK_KEY';
 const MASK_KEY_BYTES = 32;
@@ -87,13 +80,14 @@ const FLAGS = {
     parse: createIntegerParser(),
   }),
   since: valueFlag('POSITION', `instead, copies from this position on: ${POSITION_HELP_TEXT}`),
-  mask: repeatableFlag(
-    'FIELD',
-    'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`',
-  ),
   'mask-all-except': repeatableFlag(
     'FIELD',
-    'replaces everything in keys, values and headers, except this field',
+    'copies this field, and hides all else: `value.order.id`, `key.id`, `header.type`, `value` or `key`',
+  ),
+  mask: repeatableFlag('FIELD', 'hides this field, and each other one of its name'),
+  pseudonym: repeatableFlag(
+    'FIELD',
+    'gives this field, and each other one of its name, a keyed hash, by which records still join',
   ),
   ...FORMAT_FLAGS,
   append: booleanFlag('also copies to topics that have records, if they have enough partitions'),
@@ -131,13 +125,12 @@ export const COPY_COMMAND = defineClientCommand({
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
     const start = parseCopyStart(values);
 
-    const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
-      values[flag].map((text) => parseMaskedField(flag, text)),
-    );
+    const fields = parseMaskedFields(values);
     const requestedFormats = { key: values['key-format'], value: values['value-format'] };
     for (const part of RECORD_PARTS) {
       const format = requestedFormats[part];
-      if (format !== undefined && !canEncodeDataFormat(format) && hasMasks(fields, part)) {
+      const { hasOwnMasks } = Place.createRoot(part, fields);
+      if (format !== undefined && !canEncodeDataFormat(format) && hasOwnMasks) {
         throw new Error(
           `--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`,
         );
@@ -162,13 +155,13 @@ export const COPY_COMMAND = defineClientCommand({
       }
       requireNamedTarget(session.target);
 
-      const formats = await loadCopyFormats(requestedFormats);
+      const { key, value } = await loadKeyAndValueFormats(requestedFormats);
+      const formats = {
+        key: key && (await loadPartFormat(key)),
+        value: value && (await loadPartFormat(value)),
+      };
       const source = createKafkaClient(sourceTarget.config);
       const maskKey = process.env[MASK_KEY_ENV_VARIABLE] || source.random.bytes(MASK_KEY_BYTES);
-      const valueMasker = new ValueMasker(
-        Buffer.from(maskKey),
-        RECORD_PARTS.some((part) => requestedFormats[part]?.name === 'short'),
-      );
 
       const advice = 'name the schema registry with --from-schema-registry URL';
       const schemas = new RecordSchemas(source, registries.source, advice, openClusterRegistry);
@@ -184,7 +177,7 @@ export const COPY_COMMAND = defineClientCommand({
 
       const options: CopyOptions = {
         fields,
-        valueMasker,
+        pseudonyms: new Pseudonyms(Buffer.from(maskKey)),
         formats,
         schemas,
         schemasOfTarget: new RecordSchemas(session.client, registries.target),
@@ -204,34 +197,36 @@ export const COPY_COMMAND = defineClientCommand({
         const readRanges = createRangesReader(source);
         const ranges = await resolveCopyRanges(source, topics, start, readRanges);
         const plans = await planTopicCopies(ranges, session.client, values.append);
-        const readSample = createReadAhead(ranges, readRanges);
-        const traitsByTopic = await inspectSamples(ranges, readSample, options);
+        await runTrial(ranges, createReadAhead(ranges, readRanges), options);
 
         const readableClusters = {
           source: { client: source, readRanges },
           target: { client: session.client, readRanges: createRangesReader(session.client) },
         };
-        const finalizeTopics = await prepareTargetTopics(plans, clusters);
-        let skippedCount = 0;
-        // A copy that stops must not leave topics and subjects with their temporary configs.
-        await runThenFinish(
-          async () => {
-            for (const group of groupSmallRanges(plans)) {
-              skippedCount += await copyTopics(session, group, readableClusters, (topic) => ({
-                ...options,
-                ...traitsByTopic.get(topic),
-              }));
-            }
-          },
-          async () => {
-            await finalizeTopics();
-            await (await schemaCopier)?.finish();
-          },
-        );
+        const targetTopics = new TargetTopics(plans, clusters);
+        const interruption = new AbortController();
+        onShutdownSignals(() => interruption.abort(new Failure('The copy was interrupted')));
 
+        const sentTopics: SentTopic[] = [];
+        try {
+          await targetTopics.prepare();
+          for (const group of groupSmallRanges(plans)) {
+            const route = { clusters: readableClusters, signal: interruption.signal };
+            sentTopics.push(...(await copyTopics(group, route, targetTopics, options)));
+          }
+          await targetTopics.finish();
+        } catch (error) {
+          // New subjects must not keep their temporary compatibility level.
+          await schemaCopier?.then((copier) => copier?.finish()).catch(() => undefined);
+          throw await targetTopics.undo(error);
+        }
+        await (await schemaCopier)?.finish();
+
+        for (const sentTopic of sentTopics) await reportTopic(session, sentTopic);
+        const skippedCount = sentTopics.reduce((sum, sent) => sum + sent.skippedCount, 0);
         if (skippedCount > 0) {
           throw new Failure(
-            `The copy lacks ${formatCountWithNoun(skippedCount, 'record')} that cannot be masked`,
+            `The copy lacks ${formatCountWithNoun(skippedCount, 'record')} that cannot be masked. The target keeps the others, so delete their topics before you copy again`,
           );
         }
       } finally {
@@ -240,28 +235,6 @@ export const COPY_COMMAND = defineClientCommand({
     };
   },
 });
-
-/** Like `finally`, but an error of `finish` does not replace that of `action`. */
-async function runThenFinish(
-  action: () => Promise<void>,
-  finish: () => Promise<void>,
-): Promise<void> {
-  await action().catch(async (error: unknown) => {
-    await finish().catch(() => undefined);
-    throw error;
-  });
-  await finish();
-}
-
-async function loadCopyFormats(
-  requestedFormats: ByRecordPart<DataFormat>,
-): Promise<ByRecordPart<MaskableFormat>> {
-  const { key, value } = await loadKeyAndValueFormats(requestedFormats);
-  return {
-    key: key && { ...key, shape: await loadValueShapeForMasking(key.format) },
-    value: value && { ...value, shape: await loadValueShapeForMasking(value.format) },
-  };
-}
 
 function parseTopicFlag(text: string): TopicPartitions {
   const topicPartitions = parseTopicPartitions(text);
@@ -333,56 +306,56 @@ function createRangesReader(source: KafkaClient): RangesReader {
 /** A topic whose records have all been given to the sender. */
 interface SentTopic {
   readonly topic: string;
-  readonly copier: RecordCopier;
   readonly report: MaskReport;
   readonly keyPlacement: KeyPlacement;
   readonly copiedCount: number;
+  readonly lookalikeCount: number;
   readonly skippedCount: number;
   readonly firstMaskProblem: string;
 }
 
-/** Copies topics that share their requests. Returns the number of records that were left out. */
+interface CopyRoute {
+  readonly clusters: ReadableClusters;
+  readonly signal: AbortSignal;
+}
+
+/** Copies topics that share their requests. */
 async function copyTopics(
-  session: CommandSession,
   plans: readonly TopicCopyPlan[],
-  clusters: ReadableClusters,
-  getOptions: (topic: string) => CopyOptions,
-): Promise<number> {
+  route: CopyRoute,
+  targetTopics: TargetTopics,
+  options: CopyOptions,
+): Promise<readonly SentTopic[]> {
+  const { source, target } = route.clusters;
   const [topic = '', ...furtherTopics] = plans.map((plan) => plan.topic.name);
-  const sender = await RecordSender.open(session.client, {
+  const sender = await RecordSender.open(target.client, {
     topic,
     furtherTopics,
     partition: undefined,
   });
-  const readRange = createReadAhead(plans, clusters.source.readRanges);
+  const readRange = createReadAhead(plans, source.readRanges);
 
-  // If the copy stops at a topic, those before it are still reported, once they are stored.
-  const sentTopics: SentTopic[] = [];
-  await runThenFinish(
-    async () => {
-      for (const plan of plans) {
-        const options = getOptions(plan.topic.name);
-        sentTopics.push(await sendTopic(plan, { readRange, sender, clusters }, options));
-      }
-    },
-    async () => {
-      await sender.flush().finally(() => sender.close());
-      for (const sentTopic of sentTopics) await reportTopic(session, sentTopic);
-    },
-  );
-
-  return sentTopics.reduce((sum, { skippedCount }) => sum + skippedCount, 0);
-}
-
-interface CopyRoute {
-  readonly readRange: RangeReader;
-  readonly sender: RecordSender;
-  readonly clusters: ReadableClusters;
+  try {
+    const sentTopics: SentTopic[] = [];
+    for (const plan of plans) {
+      const send = async (records: readonly InputRecord[]): Promise<void> => {
+        if (records.length > 0) targetTopics.noteWrite(plan);
+        await sender.send(records, undefined, plan.topic.name);
+      };
+      sentTopics.push(await sendTopic(plan, readRange(plan), send, route, options));
+    }
+    await sender.flush();
+    return sentTopics;
+  } finally {
+    await sender.close();
+  }
 }
 
 async function sendTopic(
   plan: TopicCopyPlan,
-  { readRange, sender, clusters }: CopyRoute,
+  batches: ReturnType<RangeReader>,
+  send: (records: readonly InputRecord[]) => Promise<void>,
+  { clusters, signal }: CopyRoute,
   options: CopyOptions,
 ): Promise<SentTopic> {
   const topic = plan.topic.name;
@@ -393,22 +366,18 @@ async function sendTopic(
   let skippedCount = 0;
   let firstMaskProblem = '';
 
-  const createStopFailure = (problem: string): Failure =>
-    new Failure(
-      `The copy has stopped after ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}: ${problem}`,
-    );
+  for await (const batch of batches) {
+    signal.throwIfAborted();
 
-  for await (const batch of readRange(plan)) {
     const copiedRecords: InputRecord[] = [];
     for (const topicRecord of batch) {
       try {
-        const { copy, maskingFindings, repeats, hasNewKeyId } =
-          await copier.copyRecord(topicRecord);
+        const { copy, masked, hasNewKeyId } = await copier.copyRecord(topicRecord);
         copiedRecords.push(await keyPlacement.place(copy, hasNewKeyId));
-        report.add(maskingFindings, repeats);
+        if (masked !== undefined) report.add(masked);
       } catch (error) {
         if (error instanceof UnsafeCopy) {
-          throw createStopFailure(describeRecordProblem(topicRecord, error));
+          throw new Failure(`The copy has stopped: ${describeRecordProblem(topicRecord, error)}`);
         }
         if (!(error instanceof Unmaskable)) throw error;
 
@@ -418,21 +387,27 @@ async function sendTopic(
       }
     }
 
-    // Fewer records have been judged as part of the sample, and alone they may match by chance.
-    const leak = report.recordCount > SAMPLE_RECORD_COUNT ? report.findLeak() : undefined;
-    if (leak !== undefined) throw createStopFailure(leak);
-
-    await sender.send(copiedRecords, undefined, topic);
+    await send(copiedRecords);
     copiedCount += copiedRecords.length;
   }
 
-  return { topic, copier, report, keyPlacement, copiedCount, skippedCount, firstMaskProblem };
+  const lookalikeCount = copier.lookalikeCount + copier.unknownSchemaIdCount;
+  return {
+    topic,
+    report,
+    keyPlacement,
+    copiedCount,
+    lookalikeCount,
+    skippedCount,
+    firstMaskProblem,
+  };
 }
 
 async function reportTopic(
   { client: target, output, isJson }: CommandSession,
-  { topic, copier, report, keyPlacement, copiedCount, skippedCount, firstMaskProblem }: SentTopic,
+  sentTopic: SentTopic,
 ): Promise<void> {
+  const { topic, report, keyPlacement, copiedCount, skippedCount } = sentTopic;
   const targetServers = target.config.brokers.map(formatHostAndPort).join();
   if (isJson) {
     await output.writeJson({
@@ -440,7 +415,7 @@ async function reportTopic(
       target: targetServers,
       copied: copiedCount,
       leftOut: skippedCount,
-      ...report.toJsonCounts(),
+      ...report.toJsonFields(),
       ...keyPlacement.toJsonFields(),
     });
   } else {
@@ -452,15 +427,14 @@ async function reportTopic(
   for (const warning of [...report.formatWarnings(), ...keyPlacement.formatWarnings()]) {
     warn(warning);
   }
-  const lookalikeCount = copier.lookalikeCount + copier.unknownSchemaIdCount;
-  if (lookalikeCount > 0) {
+  if (sentTopic.lookalikeCount > 0) {
     warn(
-      `${lookalikeCount} keys and values begin like the id of a schema, but no schema fits them, so they were copied unchanged to topic ${topic}; if they have no schema, use --key-format or --value-format`,
+      `${sentTopic.lookalikeCount} keys and values begin like the id of a schema, but no schema fits them, so they were copied to topic ${topic} as data without a schema; if they have no schema, use --key-format or --value-format`,
     );
   }
   if (skippedCount > 0) {
     warn(
-      `Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskProblem}`,
+      `Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${sentTopic.firstMaskProblem}`,
     );
   }
 }

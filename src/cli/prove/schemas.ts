@@ -19,7 +19,8 @@ import {
 } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from '../client/data-formats.ts';
 import { ignoreNotFound } from '../../registry/client/registry-requests.ts';
-import { tryDecodeWithSchema, replaceSchemaIdAndData } from '../../copy/records.ts';
+import { tryDecode } from '../../copy/masking/record-masker.ts';
+import { replaceSchemaIdAndData } from '../../copy/records.ts';
 import { SchemaCopier } from '../../copy/schemas.ts';
 
 const { signal } = new AbortController();
@@ -230,9 +231,7 @@ export class SchemaMapping implements InputSchemas {
 
     const candidateVersions = [...subjectVersions, ...otherSubjectVersions.flat()];
     const matchingVersions = candidateVersions.filter((version) => {
-      const decodedJson = isJsonOnly
-        ? undefined
-        : tryDecodeWithSchema(version, schemaReference.data);
+      const decodedJson = isJsonOnly ? undefined : tryDecode(version.codec, schemaReference.data);
       if (decodedJson === undefined) return false;
       return json === undefined || printJson(parseJson(decodedJson)) === json;
     });

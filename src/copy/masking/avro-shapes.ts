@@ -1,95 +1,156 @@
-/**
- * Tells the masking code, from an Avro schema, what each value in Avro's JSON encoding is and which
- * masks are valid for it (its `ValueShape`).
- */
-import { JsonNumber } from '../../basics/json-text.ts';
+/** The shapes of the values in Avro's JSON encoding. */
+import type { Json, JsonObject } from '../../basics/json-text.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { once } from '../../basics/once.ts';
 import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
 import { parseAvroType } from '../../registry/records/avro.ts';
 import { getLogicalType, precisionOf, scaleOf } from '../../registry/records/avro-reader.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
+import { findConnectFieldShape, findConnectTypeShape } from './connect-types.ts';
+import type { IntegerRange } from './pseudonyms.ts';
 import {
-  ANY_SHAPE,
+  BOOLEAN_SHAPE,
+  buildBytesShape,
+  buildConstantShape,
+  buildDecimalShape,
   buildEnumShape,
+  buildFixedShape,
   buildIntegerShape,
+  buildRecordShape,
   dateRangeOf,
   DAY_MS,
-  DOUBLE_SHAPE,
+  EMPTY_OBJECT,
   FLOAT_SHAPE,
-  OPEN_SHAPE,
+  NUMBER_SHAPE,
+  signedRangeOf,
+  TEXT_SHAPE,
+  toRequiredField,
+  UUID_SHAPE,
   type ValueShape,
 } from './value-shape.ts';
 
-/**
- * The units per day of each date type whose masks must be kept within the years 1 to 9999, because
- * Python cannot read a later date. Timestamps in nanoseconds cannot reach that far.
- */
-const UNITS_PER_DAY = new Map([
-  ['date', 1n],
-  ['timestamp-millis', DAY_MS],
-  ['timestamp-micros', DAY_MS * 1000n],
+const RANGE_BY_TYPE = new Map<string, IntegerRange>([
+  ['int date', dateRangeOf(1n)],
+  ['int time-millis', [0n, DAY_MS - 1n]],
+  ['long time-micros', [0n, DAY_MS * 1000n - 1n]],
+  ['long timestamp-millis', dateRangeOf(DAY_MS)],
+  ['long local-timestamp-millis', dateRangeOf(DAY_MS)],
 ]);
 
+/** One byte of zero with its length, and the scale 0. */
+const BIG_DECIMAL_ZERO = '\x02\0\0';
+
+const shapeByType = new WeakMap<AvroType, ValueShape>();
+
 export const buildAvroShape = (schema: SchemaWithReferences): ValueShape =>
-  buildTypeShape(parseAvroType(schema));
+  getTypeShape(parseAvroType(schema));
+
+const getTypeShape = (type: AvroType): ValueShape =>
+  getOrAdd(shapeByType, type, () => findConnectShape(type) ?? buildTypeShape(type));
+
+/** Connect's converters for Avro write the name of Connect's type beside that of Avro. */
+function findConnectShape(type: AvroType): ValueShape | undefined {
+  if (type.kind === 'union' || getLogicalType(type.props) !== '') return undefined;
+
+  const { props } = type;
+  const connectType =
+    props.get('connect.type') ?? { int: 'int32', long: 'int64' }[type.kind as string];
+  return findConnectTypeShape(
+    connectType ?? type.kind,
+    props.get('connect.name'),
+    props.get('connect.parameters'),
+  );
+}
 
 function buildTypeShape(type: AvroType): ValueShape {
   switch (type.kind) {
-    case 'union':
+    case 'union': {
+      const branches = new Map(type.branches.map((branch) => [getUnionBranchName(branch), branch]));
       return {
-        describeMember(name) {
-          const branch = type.branches.find((candidate) => getUnionBranchName(candidate) === name);
-          return branch === undefined ? ['key', OPEN_SHAPE] : ['branch', buildTypeShape(branch)];
-        },
+        getConstant: once(() => buildUnionConstant(type.branches)),
+        getBranch: (name) => getTypeShape(branches.get(name) as AvroType),
       };
+    }
     case 'record':
-      return {
-        describeMember(name) {
-          const field = type.fields.find((candidate) => candidate.name === name);
-          return field === undefined ? ['key', OPEN_SHAPE] : ['field', buildTypeShape(field.type)];
-        },
-      };
+      return buildRecordShape(() =>
+        type.fields.map(({ name, type: fieldType }) => {
+          const connectShape = findConnectFieldShape(
+            type.props.get('connect.name'),
+            name,
+            'latin1',
+          );
+          return [name, toRequiredField(connectShape ?? getTypeShape(fieldType))];
+        }),
+      );
     case 'map':
-      return { describeMember: () => ['key', buildTypeShape(type.values)] };
+      return { getConstant: () => EMPTY_OBJECT, getEntryShape: () => getTypeShape(type.values) };
     case 'array':
-      return { getItemShape: () => buildTypeShape(type.items) };
+      return { getConstant: () => [], getItemShape: () => getTypeShape(type.items) };
     case 'enum':
       return buildEnumShape(type.symbols);
+    case 'null':
+      return buildConstantShape(null);
+    case 'boolean':
+      return BOOLEAN_SHAPE;
     case 'float':
       return FLOAT_SHAPE;
     case 'double':
-      return DOUBLE_SHAPE;
+      return NUMBER_SHAPE;
     case 'int':
-    case 'long': {
-      const unitsPerDay = UNITS_PER_DAY.get(getLogicalType(type.props).replace(/^local-/, ''));
-      return unitsPerDay === undefined ? ANY_SHAPE : buildIntegerShape(dateRangeOf(unitsPerDay));
-    }
-    case 'bytes':
-    case 'fixed':
-      return getLogicalType(type.props) === 'decimal'
-        ? buildDecimalShape(precisionOf(type.props), scaleOf(type.props))
-        : { encoding: 'latin1', hasFixedLength: type.kind === 'fixed' };
-    case 'null':
-    case 'boolean':
+    case 'long':
+      return buildIntegerShape(
+        RANGE_BY_TYPE.get(`${type.kind} ${getLogicalType(type.props)}`) ??
+          signedRangeOf(type.kind === 'int' ? 32 : 64),
+      );
     case 'string':
-      return ANY_SHAPE;
+      return getLogicalType(type.props) === 'uuid' ? UUID_SHAPE : TEXT_SHAPE;
+    case 'fixed':
+      return findDecimalShape(type.props) ?? buildFixedShape(type.size);
+    case 'bytes':
+      if (getLogicalType(type.props) === 'big-decimal') return buildConstantShape(BIG_DECIMAL_ZERO);
+      return findDecimalShape(type.props) ?? buildBytesShape('latin1');
   }
 }
 
-/**
- * Masks the digits of a decimal and not its bytes, because other bytes of the same length could
- * exceed the precision.
- */
-const buildDecimalShape = (precision: number, scale: number): ValueShape => ({
-  mask(text, valueMasker) {
-    const hexDigits = Buffer.from(text, 'latin1').toString('hex');
-    const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${hexDigits}`));
-    const magnitude = value < 0n ? -value : value;
-    const unscaledDigits = String(magnitude % 10n ** BigInt(precision));
+const findDecimalShape = (props: JsonObject): ValueShape | undefined =>
+  getLogicalType(props) === 'decimal'
+    ? buildDecimalShape(precisionOf(props), scaleOf(props), 'latin1')
+    : undefined;
 
-    const digits = valueMasker.maskText(unscaledDigits).padStart(scale + 1, '0');
-    const sign = value < 0n ? '-' : '';
-    const integerPart = digits.slice(0, digits.length - scale);
-    const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
-    return new JsonNumber(`${sign}${integerPart}${fraction}`);
-  },
-});
+/** Takes null, or else the branch that ends soonest, since another may contain the union itself. */
+function buildUnionConstant(branches: readonly AvroType[]): Json | undefined {
+  if (branches.some(({ kind }) => kind === 'null')) return null;
+
+  const depths = measureDepths(branches);
+  const [branch] = branches
+    .filter((type) => depths.has(type))
+    .toSorted((a, b) => (depths.get(a) ?? 0) - (depths.get(b) ?? 0));
+  const constant = branch && getTypeShape(branch).getConstant();
+  return branch && constant !== undefined
+    ? new Map([[getUnionBranchName(branch), constant]])
+    : undefined;
+}
+
+/** How many records and unions the smallest value of each type nests. Endless types are missing. */
+function measureDepths(roots: readonly AvroType[]): ReadonlyMap<AvroType, number> {
+  const listParts = (type: AvroType): readonly AvroType[] => {
+    if (type.kind === 'record') return type.fields.map((field) => field.type);
+    return type.kind === 'union' ? type.branches : [];
+  };
+  const remainingTypes = new Set(roots);
+  for (const type of remainingTypes) for (const part of listParts(type)) remainingTypes.add(part);
+
+  const depths = new Map<AvroType, number>();
+  const isMeasured = (type: AvroType): boolean => depths.has(type);
+  for (let depth = 0; ; depth++) {
+    const types = [...remainingTypes].filter((type) =>
+      type.kind === 'union' ? type.branches.some(isMeasured) : listParts(type).every(isMeasured),
+    );
+    if (types.length === 0) return depths;
+
+    for (const type of types) {
+      depths.set(type, depth);
+      remainingTypes.delete(type);
+    }
+  }
+}

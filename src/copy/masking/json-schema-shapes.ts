@@ -1,195 +1,172 @@
-/**
- * Tells the masking code, from a JSON Schema, what each value is and which masks are valid for it
- * (its `ValueShape`). A member's name counts as data and is masked, unless the schema declares it.
- */
-import { NextStack, Resolve, Stack, type XStack } from 'typebox/schema';
-import { type Json, JsonNumber } from '../../basics/json-text.ts';
+/** The shapes of the values of a JSON schema. A member's name is data, unless the schema declares it. */
+import { Stack } from 'typebox/schema';
+import { isArray, type Json, JsonNumber, printJson } from '../../basics/json-text.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { once } from '../../basics/once.ts';
+import { toUnscaledInteger } from '../../registry/formats/json/decimal.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
-import { IGNORED_SCHEMA_KEYWORD } from '../../registry/records/json-drafts.ts';
-import { compileSchemaPattern } from '../../registry/records/json-patterns.ts';
+import type { NumberSubstitutes } from '../../registry/records/json-drafts.ts';
 import { prepareJsonSchema } from '../../registry/records/json-schema.ts';
-import type { ValueShape } from './value-shape.ts';
+import { findConstant, SHAPE_BY_FORMAT } from './json-schema-constants.ts';
+import {
+  type Conjunction,
+  listAlternatives,
+  listDeclaredNames,
+  listRequiredNames,
+  listSymbols,
+  listTypes,
+  readKeyword,
+  satisfies,
+  selectItemSchemas,
+  selectMemberSchemas,
+  toSubschemas,
+} from '../../registry/records/json-subschemas.ts';
+import {
+  BOOLEAN_SHAPE,
+  buildEnumShape,
+  buildIntegerShape,
+  type DeclaredField,
+  NUMBER_SHAPE,
+  type ShapeVariant,
+  signedRangeOf,
+  TEXT_SHAPE,
+  UNTYPED_SHAPE,
+  type ValueShape,
+} from './value-shape.ts';
 
-type Keywords = Readonly<Record<string, unknown>>;
-
-interface Subschema {
-  readonly keywords: Keywords;
-  /** The validator's state at this place, with which it resolves references. */
-  readonly stack: XStack;
-  /** Whether the subschema applies only in some cases, as within `anyOf`, `oneOf` or `then`. */
-  readonly isChoice: boolean;
-}
+/** With one of these, a further member can make an object invalid. */
+const MEMBER_CONDITIONS = [
+  'oneOf',
+  'if',
+  'not',
+  'dependencies',
+  'dependentRequired',
+  'dependentSchemas',
+  'maxProperties',
+  'propertyNames',
+];
 
 export function buildJsonSchemaShape(schema: SchemaWithReferences): ValueShape {
   const { mainSchema, validatorSchemasByAddress, substitutes } = prepareJsonSchema(schema);
-  const rootSchemas = enterSchemas(Stack(validatorSchemasByAddress, mainSchema), [mainSchema]);
-  return buildShape(rootSchemas, (value) => substitutes.toExactJson(value));
+  const rootSchemas = toSubschemas(Stack(validatorSchemasByAddress, mainSchema), [mainSchema]);
+  return new SchemaShapes(substitutes).getShape(rootSchemas);
 }
 
-/** Converts a value of `const` or `enum`, in which the validator's schema has substitutes for numbers. */
-type SymbolReader = (value: unknown) => Json;
+class SchemaShapes {
+  readonly #substitutes: NumberSubstitutes;
+  readonly #idByKeywords = new Map<object, number>();
+  readonly #shapeByIds = new Map<string, ValueShape>();
 
-function buildShape(declaredSchemas: readonly Subschema[], readSymbol: SymbolReader): ValueShape {
-  const subschemas = collectApplicableSchemas(declaredSchemas);
-  const buildChildShape = (selectSchemas: (keywords: Keywords) => readonly unknown[]): ValueShape =>
-    buildShape(
-      subschemas.flatMap(({ keywords, stack, isChoice }) =>
-        enterSchemas(stack, selectSchemas(keywords), isChoice),
-      ),
-      readSymbol,
+  constructor(substitutes: NumberSubstitutes) {
+    this.#substitutes = substitutes;
+  }
+
+  /** The same subschemas give the same shape, so a recursive schema has a limited number. */
+  getShape(schemas: Conjunction): ValueShape {
+    const ids = schemas.map(({ keywords }) =>
+      getOrAdd(this.#idByKeywords, keywords, () => this.#idByKeywords.size),
     );
+    return getOrAdd(this.#shapeByIds, ids.join(), () => this.#buildShape(schemas));
+  }
 
-  return {
-    describeMember(name) {
-      const isField = subschemas.some(({ keywords }) => declaresName(keywords, name));
-      const shape = buildChildShape((keywords) => selectMemberSchemas(keywords, name, isField));
-      return [isField ? 'field' : 'key', shape];
-    },
-    getItemShape: (index) => buildChildShape((keywords) => [selectItemSchema(keywords, index)]),
-    listSymbols: (json) => listSymbols(subschemas, json, readSymbol),
-    isPlainText: true,
-    hasUniqueItems: subschemas.some(({ keywords }) => keywords['uniqueItems'] === true),
-  };
-}
+  #buildShape(schemas: Conjunction): ValueShape {
+    const alternatives = listAlternatives(schemas);
+    const selectAlternatives = (...types: string[]): readonly Conjunction[] =>
+      alternatives.filter(
+        (alternative) => listTypes(alternative)?.some((t) => types.includes(t as string)) ?? true,
+      );
 
-function listSymbols(
-  subschemas: readonly Subschema[],
-  json: string | JsonNumber,
-  readSymbol: SymbolReader,
-): readonly Json[] | undefined {
-  const type = typeof json === 'string' ? 'string' : 'number';
-  const isValue = (symbol: Json): boolean =>
-    symbol instanceof JsonNumber && json instanceof JsonNumber
-      ? Number(symbol.text) === Number(json.text)
-      : symbol === json;
-  const readSymbols = (values: readonly unknown[]): Json[] =>
-    values.filter((value) => typeof value === type).map(readSymbol);
-  const listOwnSymbols = ({ keywords }: Subschema): Json[] =>
-    readSymbols([...toList(keywords['enum']), keywords['const']]);
+    const symbolLists = alternatives.map((alternative) =>
+      listTypes(alternative)?.every((type) => type === 'null') ? [] : listSymbols(alternative),
+    );
+    const symbols = symbolLists.flatMap((list) => list ?? []).filter((symbol) => symbol !== null);
+    const enumShape = symbolLists.includes(undefined)
+      ? undefined
+      : buildEnumShape([...new Map(symbols.map((json) => [printJson(json), json])).values()]);
 
-  const isConstant = subschemas.some(
-    ({ keywords, isChoice }) => !isChoice && readSymbols([keywords['const']]).some(isValue),
-  );
-  if (isConstant) return [json];
+    const getTextShape = once(() => {
+      const [format] = readKeyword(selectAlternatives('string').flat(), 'format');
+      return SHAPE_BY_FORMAT.get(format) ?? TEXT_SHAPE;
+    });
+    const getNumberShape = once(() => buildNumberShape(selectAlternatives('integer', 'number')));
+    const getArrayVariants = once(() =>
+      selectAlternatives('array').map((one) => this.#toVariant(one, this.#buildArrayShape(one))),
+    );
+    const getObjectVariants = once(() => this.#listObjectVariants(selectAlternatives('object')));
 
-  const symbols = [...new Set(subschemas.flatMap(listOwnSymbols))];
-  if (!symbols.some(isValue)) return undefined;
+    return {
+      getConstant: once(() => findConstant(schemas, this.#substitutes)),
+      listVariants: (json) => (isArray(json) ? getArrayVariants() : getObjectVariants()),
+      staysInPseudonyms: enumShape?.staysInPseudonyms === true,
+      toPseudonym(value, pseudonyms) {
+        const otherShape = value instanceof JsonNumber ? getNumberShape() : BOOLEAN_SHAPE;
+        const shape = enumShape ?? (typeof value === 'string' ? getTextShape() : otherShape);
+        return shape.toPseudonym?.(value, pseudonyms);
+      },
+    };
+  }
 
-  // A single symbol would stand out among the masks of the values that another choice allows.
-  const allowsOtherValues = subschemas.some(
-    (subschema) =>
-      subschema.isChoice &&
-      listOwnSymbols(subschema).length === 0 &&
-      [subschema.keywords['type']]
-        .flat()
-        .some((name) => (name === 'integer' ? 'number' : name) === type),
-  );
-  return symbols.length === 1 && allowsOtherValues ? undefined : symbols;
-}
+  #getUndeclaredShape(schemas: Conjunction): ValueShape {
+    return schemas.length === 0 ? UNTYPED_SHAPE : this.getShape(schemas);
+  }
 
-const declaresName = (
-  { properties, required, dependencies, dependentRequired }: Keywords,
-  name: string,
-): boolean =>
-  getMember(properties, name) !== undefined ||
-  [required, ...listMembers(dependencies), ...listMembers(dependentRequired)].some((names) =>
-    toList(names).includes(name),
-  );
+  #toVariant(schemas: Conjunction, shape: ValueShape): ShapeVariant {
+    return { shape, accepts: (json) => satisfies(schemas, json, this.#substitutes) };
+  }
 
-function selectMemberSchemas(
-  keywords: Keywords,
-  name: string,
-  isField: boolean,
-): readonly unknown[] {
-  const { properties, patternProperties, additionalProperties, unevaluatedProperties } = keywords;
-  const patternSchemas = Object.entries(isKeywords(patternProperties) ? patternProperties : {})
-    .filter(([pattern]) => compileSchemaPattern(pattern)?.test(name))
-    .map(([, schema]) => schema);
+  #buildArrayShape(schemas: Conjunction): ValueShape {
+    return {
+      getConstant: () => undefined,
+      getItemShape: (index) => this.#getUndeclaredShape(selectItemSchemas(schemas, index)),
+      hasUniqueItems: readKeyword(schemas, 'uniqueItems').includes(true),
+    };
+  }
 
-  const schemas = [getMember(properties, name), ...patternSchemas].filter(
-    (schema) => schema !== undefined,
-  );
-  if (schemas.length > 0) return schemas;
-  return [additionalProperties ?? (isField ? undefined : unevaluatedProperties)];
-}
+  /**
+   * A hidden field is written even if the source lacks it, so that its presence is hidden, too. If
+   * a condition forbids that, it is always left out, and so are the fields of the other choices.
+   */
+  #listObjectVariants(alternatives: readonly Conjunction[]): readonly ShapeVariant[] {
+    const allNames = new Set(alternatives.flatMap(listDeclaredNames));
 
-function selectItemSchema(
-  { prefixItems, items, additionalItems, unevaluatedItems }: Keywords,
-  index: number,
-): unknown {
-  const [tupleSchemas, restSchema] = Array.isArray(items)
-    ? [items, additionalItems]
-    : [prefixItems, items];
-  return toList(tupleSchemas)[index] ?? restSchema ?? unevaluatedItems;
-}
+    return alternatives.flatMap((schemas) => {
+      const requiredNames = listRequiredNames(schemas);
+      const hasConditions = MEMBER_CONDITIONS.some((name) => readKeyword(schemas, name).length > 0);
+      const nameLists = [listDeclaredNames(schemas), ...(hasConditions ? [requiredNames] : [])];
 
-/**
- * Adds the subschemas that can apply to the same value, such as those of `allOf` and `$ref`. Leaves
- * out `if` and `not`, which only test the value.
- */
-function collectApplicableSchemas(declaredSchemas: readonly Subschema[]): readonly Subschema[] {
-  const subschemaByKeywords = new Map<Keywords, Subschema>();
-  const collect = (subschema: Subschema): void => {
-    const { keywords, stack, isChoice } = subschema;
-    if (subschemaByKeywords.has(keywords)) return;
-    subschemaByKeywords.set(keywords, subschema);
-
-    const choices = [...toList(keywords['anyOf']), ...toList(keywords['oneOf'])];
-    const conditionalSchemas = [
-      keywords[IGNORED_SCHEMA_KEYWORD],
-      keywords['then'],
-      keywords['else'],
-      ...listMembers(keywords['dependencies']),
-      ...listMembers(keywords['dependentSchemas']),
-    ];
-    for (const nested of [
-      ...enterSchemas(stack, toList(keywords['allOf']), isChoice),
-      ...enterSchemas(stack, [...choices, ...conditionalSchemas], true),
-      ...resolveReferences(subschema),
-    ]) {
-      collect(nested);
-    }
-  };
-
-  for (const subschema of declaredSchemas) collect(subschema);
-  return [...subschemaByKeywords.values()];
-}
-
-function resolveReferences({ keywords, stack, isChoice }: Subschema): readonly Subschema[] {
-  const { $ref, $dynamicRef, $recursiveRef } = keywords;
-  try {
-    const target = typeof $ref === 'string' ? Resolve.Ref(stack, { $ref }) : undefined;
-    const dynamicTargets = [
-      typeof $dynamicRef === 'string' && Resolve.DynamicRef(stack, { $dynamicRef }),
-      typeof $recursiveRef === 'string' && Resolve.RecursiveRef(stack, { $recursiveRef }),
-    ];
-    return [
-      ...enterSchemas(target?.stack ?? stack, [target?.schema], isChoice),
-      ...enterSchemas({ ...stack, pendingResource: true }, dynamicTargets, isChoice),
-    ];
-  } catch {
-    // Ignore a malformed reference. The member names that it would declare then count as data, and
-    // are masked.
-    return [];
+      return nameLists.map((writtenNames) => {
+        const toField = (name: string): DeclaredField => {
+          const shape = this.getShape(selectMemberSchemas(schemas, name));
+          return {
+            shape: writtenNames.includes(name) ? shape : { ...shape, getConstant: () => undefined },
+            isRequired: requiredNames.includes(name),
+          };
+        };
+        return this.#toVariant(schemas, {
+          getConstant: () => undefined,
+          getFields: once(() => new Map([...allNames].map((name) => [name, toField(name)]))),
+          getEntryShape: (name) => this.#getUndeclaredShape(selectMemberSchemas(schemas, name)),
+        });
+      });
+    });
   }
 }
 
-/**
- * Wraps nested schemas as `Subschema`s. Leaves out what is no object, such as the schemas `true`
- * and `false`, which declare nothing.
- */
-const enterSchemas = (stack: XStack, schemas: readonly unknown[], isChoice = false): Subschema[] =>
-  schemas
-    .filter(isKeywords)
-    .map((keywords) => ({ keywords, stack: NextStack(stack, keywords), isChoice }));
+/** A pseudonym stays within the limits of an integer. Other numbers with limits may have none. */
+function buildNumberShape(alternatives: readonly Conjunction[]): ValueShape {
+  const [schemas = []] = alternatives;
+  if (listTypes(schemas)?.includes('number') !== false) return NUMBER_SHAPE;
 
-const isKeywords = (value: unknown): value is Keywords =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-
-const listMembers = (value: unknown): readonly unknown[] =>
-  isKeywords(value) ? Object.values(value) : [];
-
-const getMember = (value: unknown, name: string): unknown =>
-  isKeywords(value) && Object.hasOwn(value, name) ? value[name] : undefined;
+  const readLimits = (name: string, margin: bigint): bigint[] =>
+    readKeyword(schemas, name).flatMap((json: Json) => {
+      const limit = json instanceof JsonNumber ? toUnscaledInteger(json, 0) : undefined;
+      return limit === undefined ? [] : [limit + margin];
+    });
+  const [lowest, highest] = signedRangeOf(64);
+  const minimums = [...readLimits('minimum', 0n), ...readLimits('exclusiveMinimum', 1n)];
+  const maximums = [...readLimits('maximum', 0n), ...readLimits('exclusiveMaximum', -1n)];
+  return buildIntegerShape([
+    minimums.reduce((a, b) => (a > b ? a : b), lowest),
+    maximums.reduce((a, b) => (a < b ? a : b), highest),
+  ]);
+}

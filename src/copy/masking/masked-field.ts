@@ -1,67 +1,49 @@
-/** The paths of `--mask` and `--mask-all-except`, such as `value.customer.email`. */
-import { formatShellCommand } from '../../basics/shell-command.ts';
+/** The fields that the flags of a masked copy name, such as `value.customer.email`. */
 
 const MASKABLE_PARTS = ['key', 'value', 'header'] as const;
 export type MaskablePart = (typeof MASKABLE_PARTS)[number];
 
-/** A `--mask` or a `--mask-all-except` of the user. */
+/** If two flags apply to one place, the earlier one here decides. */
+export const MASK_FLAGS = ['mask', 'pseudonym', 'mask-all-except'] as const;
+export type MaskFlag = (typeof MASK_FLAGS)[number];
+
 export interface MaskedField {
+  readonly flag: MaskFlag;
+  /** As the user has written it. */
   readonly pathText: string;
   readonly part: MaskablePart;
-  readonly pathSegments: readonly string[];
-  /**
-   * True for `--mask-all-except`: this field stays readable, and all fields without such a flag are
-   * masked.
-   */
-  readonly staysReadable: boolean;
+  readonly normalizedPath: string;
 }
 
-/** Parses a path such as `value.customer.email`. Throws an Error if it names no field. */
-export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string): MaskedField {
-  const [partName, ...pathSegments] = text.split('.');
+/** Ignores case and underscores, because Protobuf's JSON writes `user_id` as `userId`. */
+export const normalizeName = (name: string): string => name.replaceAll('_', '').toLowerCase();
+
+export const isException = ({ flag }: MaskedField): boolean => flag === 'mask-all-except';
+
+/** Returns the fields in the order of `MASK_FLAGS`. Throws an Error for a path that cannot work. */
+export function parseMaskedFields(
+  pathsByFlag: Readonly<Partial<Record<MaskFlag, readonly string[]>>>,
+): readonly MaskedField[] {
+  const fields = MASK_FLAGS.flatMap((flag) =>
+    (pathsByFlag[flag] ?? []).map((text) => parseMaskedField(flag, text)),
+  );
+
+  const hiddenPaths = new Set(pathsByFlag.mask?.map(normalizeName));
+  const conflict = pathsByFlag.pseudonym?.find((text) => hiddenPaths.has(normalizeName(text)));
+  if (conflict !== undefined) {
+    throw new Error(`Both --mask and --pseudonym name ${conflict}; leave one of them out`);
+  }
+  return fields;
+}
+
+function parseMaskedField(flag: MaskFlag, text: string): MaskedField {
+  const [partName, ...names] = text.split('.');
   const part = MASKABLE_PARTS.find((candidate) => candidate === partName);
-  if (
-    part === undefined ||
-    pathSegments.includes('') ||
-    (part === 'header' && pathSegments.length === 0)
-  ) {
+  if (part === undefined || names.includes('') || (part === 'header' && names.length === 0)) {
     throw new Error(
       `--${flag} ${text} names no field; write value.FIELD, key.FIELD, header.NAME, or value or key for all of it`,
     );
   }
 
-  return { pathText: text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
+  return { flag, pathText: text, part, normalizedPath: normalizeName(text) };
 }
-
-/**
- * Advice for a field that was not found: if the part is a Kafka Connect envelope, the path has to
- * begin with `payload`. Empty if it does, if it begins with `schema`, or for other parts.
- */
-export function adviseEnvelopePath(
-  { part, pathSegments }: MaskedField,
-  envelopeParts: ReadonlySet<string>,
-): string {
-  if (!envelopeParts.has(part) || /^(?:payload|schema)$/i.test(pathSegments[0] ?? 'payload')) {
-    return '';
-  }
-  return `; for Kafka Connect's JSON, write ${formatShellCommand([part, 'payload', ...pathSegments].join('.'))}`;
-}
-
-/** Whether anything within the part has to be masked. */
-export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): boolean {
-  const partFields = fields.filter((field) => field.part === part);
-  if (partFields.some(({ staysReadable }) => !staysReadable)) return true;
-
-  const masksByDefault = fields.some(({ staysReadable }) => staysReadable);
-  return masksByDefault && !partFields.some(({ pathSegments }) => pathSegments.length === 0);
-}
-
-/** Ignores case and underscores, because Protobuf's JSON writes `user_id` as `userId`. */
-export const isSameFieldName = (a: string, b: string): boolean =>
-  a === b || normalizeFieldName(a) === normalizeFieldName(b);
-
-/** Whether the path is that of the field, or of a value within it. */
-export const isWithinField = (path: string, { pathText }: MaskedField): boolean =>
-  normalizeFieldName(`${path}.`).startsWith(normalizeFieldName(`${pathText}.`));
-
-const normalizeFieldName = (name: string): string => name.replaceAll('_', '').toLowerCase();

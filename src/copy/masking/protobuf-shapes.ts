@@ -1,149 +1,130 @@
-/**
- * Tells the masking code, from a Protobuf schema, what each value in Protobuf's JSON format is and
- * which masks are valid for it (its `ValueShape`).
- */
+/** The shapes of the values in Protobuf's JSON format. A hidden field is not set. */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
-import type { Json } from '../../basics/json-text.ts';
+import { isObject, type Json } from '../../basics/json-text.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { loadMessageType } from '../../registry/records/protobuf.ts';
 import { getJsonForm, type ProtobufTypes } from '../../registry/records/protobuf-types.ts';
 import {
-  ANY_SHAPE,
-  BASE64_SHAPE,
+  BOOLEAN_SHAPE,
+  buildBytesShape,
   buildEnumShape,
-  DOUBLE_SHAPE,
-  FIXED_SHAPE,
+  buildIntegerShape,
+  buildRecordShape,
+  buildStructureShape,
+  buildTextShape,
+  DATE_TIME_SHAPE,
+  type DeclaredField,
+  EMPTY_OBJECT,
   FLOAT_SHAPE,
-  OPEN_SHAPE,
+  NUMBER_SHAPE,
+  signedRangeOf,
+  TEXT_SHAPE,
+  toRequiredField,
+  UNTYPED_SHAPE,
   type ValueShape,
 } from './value-shape.ts';
 
-/**
- * The shape of all integer types. It has `mask` because Protobuf's JSON writes 64-bit integers as
- * strings.
- */
-const INTEGER_SHAPE: ValueShape = {
-  mask: (text, valueMasker) => valueMasker.maskText(text),
-  textOfUnsetField: '0',
-};
-
-const SHAPE_BY_SCALAR_TYPE = new Map<string, ValueShape>([
-  ['string', ANY_SHAPE],
-  ['bool', ANY_SHAPE],
-  ['bytes', BASE64_SHAPE],
-  ['float', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
-  ['double', { ...DOUBLE_SHAPE, textOfUnsetField: '0' }],
+const SHAPE_BY_TYPE_NAME = new Map<string, ValueShape>([
+  ['string', TEXT_SHAPE],
+  ['bool', BOOLEAN_SHAPE],
+  ['bytes', buildBytesShape('base64')],
+  ['float', FLOAT_SHAPE],
+  ['double', NUMBER_SHAPE],
+  ['Timestamp', DATE_TIME_SHAPE],
+  ['Duration', buildTextShape('0s', (digits) => `${digits.slice(0, -6)}.${digits.slice(-6)}s`)],
+  ['FieldMask', buildTextShape('', (digits) => `f${digits}`)],
 ]);
 
-const MAX_DURATION_SECONDS = 315_576_000_000;
+/** JSON has the keys of maps as text. */
+const BOOLEAN_KEY_SHAPE = buildEnumShape(['false', 'true']);
 
-const isValidDuration = (seconds: string): boolean =>
-  Math.abs(Number.parseInt(seconds, 10)) <= MAX_DURATION_SECONDS;
-
-const DURATION_SHAPE: ValueShape = {
-  mask: (text, valueMasker) =>
-    `${valueMasker.maskNumberWithin(text.slice(0, -1), isValidDuration)}s`,
-};
-
-/**
- * For the `@type` of an Any. Readers need only the name after the last slash, so that stays. An
- * unusual address before it can be data, and is masked.
- */
-const TYPE_URL_SHAPE: ValueShape = {
-  selectShape: (json) =>
-    typeof json === 'string' && /^(?:(?:type\.googleapis\.com)?\/)?[^/]*$/.test(json)
-      ? FIXED_SHAPE
-      : {
-          mask: (url, valueMasker) =>
-            url.replace(/^.*(?=\/)/s, (address) => valueMasker.maskText(address)),
-        },
-};
+const shapeByType = new WeakMap<Type, ValueShape>();
+const anyShapeByType = new WeakMap<Type, ValueShape>();
 
 export function buildProtobufShape(
   schema: SchemaWithReferences,
   message: string | undefined,
 ): ValueShape {
   const { types, type } = loadMessageType(schema, message);
-  return buildMessageShape(types, type);
+  return getMessageShape(types, type);
 }
+
+const getMessageShape = (types: ProtobufTypes, type: Type): ValueShape =>
+  getOrAdd(shapeByType, type, () => buildMessageShape(types, type));
 
 function buildMessageShape(types: ProtobufTypes, type: Type): ValueShape {
   switch (getJsonForm(type)) {
     case 'text':
-      return type.name === 'Duration' ? DURATION_SHAPE : ANY_SHAPE;
+      return getScalarShape(type.name);
     case 'only field':
-      // A wrapper such as Int32Value is left out if it is not set, so a zero in it is real data,
-      // and not the default of an unset field.
-      return {
-        ...buildFieldShape(types, type.fieldsArray[0] as Field),
-        textOfUnsetField: undefined,
-      };
+      return buildFieldShape(types, type.fieldsArray[0] as Field);
     case 'value':
-      return OPEN_SHAPE;
+      return { ...UNTYPED_SHAPE, isUntyped: false };
     case 'any':
-      return buildAnyShape(types);
+      return { getConstant: () => EMPTY_OBJECT, select: (json) => selectAnyShape(types, json) };
     case 'fields':
-      return {
-        describeMember(name) {
-          const field = type.fieldsArray.find(({ jsonName }) => jsonName === name);
-          return field === undefined
-            ? ['key', OPEN_SHAPE]
-            : ['field', buildFieldShape(types, field)];
-        },
-      };
+      return buildRecordShape(() => listFields(types, type));
   }
 }
 
-const buildAnyShape = (types: ProtobufTypes): ValueShape => ({
-  describeMember(name, object) {
-    const type = tryResolveTypeUrl(types, object.get('@type'));
-    if (type === undefined) return ['key', OPEN_SHAPE];
-    if (name === '@type') return ['field', TYPE_URL_SHAPE];
+const listFields = (types: ProtobufTypes, type: Type): (readonly [string, DeclaredField])[] =>
+  type.fieldsArray.map((field) => {
+    const shape = buildFieldShape(types, field);
+    return [
+      field.jsonName,
+      field.required
+        ? toRequiredField(shape)
+        : { shape: { ...shape, getConstant: () => undefined }, isRequired: false },
+    ];
+  });
 
-    // A well-known type with a JSON form of its own is in the member `value`.
-    const shape = buildMessageShape(types, type);
-    if (getJsonForm(type) !== 'fields') return ['field', shape];
-    return shape.describeMember?.(name, object) ?? ['key', OPEN_SHAPE];
-  },
-});
+/** The decoder has already refused an Any whose type is unknown. */
+function selectAnyShape(types: ProtobufTypes, json: Json): ValueShape {
+  const url = isObject(json) ? json.get('@type') : undefined;
+  if (typeof url !== 'string') return buildRecordShape(() => []);
 
-function tryResolveTypeUrl(types: ProtobufTypes, url: Json | undefined): Type | undefined {
-  try {
-    return typeof url === 'string' ? types.resolveTypeUrl(url, '') : undefined;
-  } catch {
-    return undefined;
-  }
+  const type = types.resolveTypeUrl(url, '');
+  return getOrAdd(anyShapeByType, type, () =>
+    buildRecordShape(() => [
+      [
+        '@type',
+        toRequiredField(buildStructureShape(`type.googleapis.com/${type.fullName.slice(1)}`)),
+      ],
+      ...(getJsonForm(type) === 'fields'
+        ? listFields(types, type)
+        : [['value', toRequiredField(getMessageShape(types, type))] as const]),
+    ]),
+  );
 }
 
 function buildFieldShape(types: ProtobufTypes, field: Field): ValueShape {
-  const shape = buildItemShape(types, field);
-  if (field.repeated) return { getItemShape: () => shape };
+  const shape = getItemShape(types, field);
+  if (field.repeated) return { getConstant: () => [], getItemShape: () => shape };
   if (!field.map) return shape;
 
-  // Treat the keys of a map of booleans as field names, which stay readable, because `true` and
-  // `false` have no distinct masks.
-  const kind = (field as unknown as MapField).keyType === 'bool' ? 'field' : 'key';
-  return { describeMember: () => [kind, shape] };
+  const { keyType } = field as unknown as MapField;
+  const entryNameShape = keyType === 'bool' ? BOOLEAN_KEY_SHAPE : getScalarShape(keyType);
+  return { getConstant: () => EMPTY_OBJECT, getEntryShape: () => shape, entryNameShape };
 }
 
-function buildItemShape(types: ProtobufTypes, { type, resolvedType }: Field): ValueShape {
-  if (resolvedType instanceof protobuf.Type) return buildMessageShape(types, resolvedType);
-  if (resolvedType instanceof protobuf.Enum) {
-    const symbols = listDistinctSymbols(resolvedType);
-    return { ...buildEnumShape(symbols), textOfUnsetField: symbols[0] };
-  }
-
-  return SHAPE_BY_SCALAR_TYPE.get(type) ?? INTEGER_SHAPE;
+function getItemShape(types: ProtobufTypes, { type, resolvedType }: Field): ValueShape {
+  if (resolvedType instanceof protobuf.Type) return getMessageShape(types, resolvedType);
+  if (resolvedType instanceof protobuf.Enum) return buildEnumShape(listSymbols(resolvedType));
+  return getScalarShape(type);
 }
 
-/**
- * Returns one name for each number of the enum. Masking a symbol to its alias would leave the value
- * unchanged.
- */
-function listDistinctSymbols({ values }: Enum): readonly string[] {
-  const symbolByNumber = new Map<number, string>();
-  for (const [symbol, number] of Object.entries(values)) {
-    if (!symbolByNumber.has(number)) symbolByNumber.set(number, symbol);
-  }
-  return [...symbolByNumber.values()];
+function getScalarShape(type: string): ValueShape {
+  const bits = type.endsWith('64') ? 64 : 32;
+  const isUnsigned = /^(?:uint|fixed)/.test(type);
+  return (
+    SHAPE_BY_TYPE_NAME.get(type) ??
+    buildIntegerShape(isUnsigned ? [0n, 2n ** BigInt(bits) - 1n] : signedRangeOf(bits))
+  );
 }
+
+/** The first name of each number, which is the one that the decoder prints. */
+const listSymbols = ({ values }: Enum): readonly string[] =>
+  [...Map.groupBy(Object.keys(values), (name) => values[name]).values()].flatMap((names) =>
+    names.slice(0, 1),
+  );

@@ -30,7 +30,7 @@ const FIRST_SUBSTITUTE = 10 ** MAX_EXACT_DIGITS;
 export class NumberSubstitutes {
   readonly #substituteByKey = new Map<string, number>();
   readonly #numbers: JsonNumber[] = [];
-  /** Messages and masks show a number as the schema spells it, such as `1.0`. */
+  /** Messages show a number as the schema spells it, such as `1.0`. */
   readonly #schemaNumberByValue = new Map<number, JsonNumber>();
 
   /** Converts a value of the schema to plain JavaScript values, with substitutes. */
@@ -145,6 +145,9 @@ const IGNORED_BESIDE_REF_PATTERN =
  */
 export const IGNORED_SCHEMA_KEYWORD = '~ignored';
 
+/** Under this key, each schema has its JSON as it was written. The validator skips it, too. */
+export const WRITTEN_SCHEMA_KEYWORD = '~written';
+
 /**
  * The members of these keywords have names that users chose, so their names must not be treated as
  * keywords.
@@ -219,6 +222,7 @@ export function toValidatorSchema(
   }
 
   if (refinements.length > 0) schema['~refine'] = refinements;
+  schema[WRITTEN_SCHEMA_KEYWORD] = json;
   return schema;
 }
 

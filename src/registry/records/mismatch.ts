@@ -19,17 +19,8 @@ const MAX_DISPLAYED_LENGTH = 40;
  * An error that begins with `path`, such as `lines[2].total`. The path of the whole value
  * is empty.
  */
-export class ErrorAtJsonPath extends Error {
-  readonly path: string;
-
-  constructor(path: string, problem: string) {
-    super(path === '' ? problem : `${path}: ${problem}`);
-    this.path = path;
-  }
-}
-
 export const createErrorAtJsonPath = (path: string, problem: string): Error =>
-  new ErrorAtJsonPath(path, problem);
+  new Error(path === '' ? problem : `${path}: ${problem}`);
 
 export const createMismatchError = (path: string, expected: string, actualValue: Json): Error =>
   createErrorAtJsonPath(path, `expected ${expected}, not ${describeValue(actualValue)}`);
