@@ -90,7 +90,9 @@ const withSortedCollection = (line: string): string =>
   );
 
 function linesOf({ code, stdout, stderr }: Output, isOlderRelease: boolean): string[] {
-  const lines = stdout.toString('latin1').split(/\n|(?=\{"key")/);
+  // Apache Kafka ends the JSON of a coordinator's record with a line break only from 4.4.1 on (apache/kafka 24287).
+  const text = stdout.toString('latin1').replace(/(?<=\})\n$/, '');
+  const lines = text.split(/\n|(?=\{"key")/);
   const total = /Processed a total of \d+/.exec(stderr)?.[0] ?? stderr;
   return [`exit code ${code}`, total, ...(isOlderRelease ? lines.map(withSortedCollection) : lines)];
 }

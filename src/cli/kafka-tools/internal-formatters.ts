@@ -26,7 +26,7 @@ const createJsonFormat =
   (key, value) => {
     const record = read(key, value);
     if (record === undefined || kinds?.test(record.kind) === false) return '';
-    return formatCoordinatorJson(record, key, value);
+    return `${formatCoordinatorJson(record, key, value)}\n`;
   };
 
 const JSON_FORMAT_BY_CLASS: Readonly<Record<string, CoordinatorFormat>> = {

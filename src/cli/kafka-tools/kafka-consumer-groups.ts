@@ -178,8 +178,11 @@ async function findConsumerGroup(
   kafka: Kafka,
 ): Promise<GroupDescription | undefined> {
   const group = await findGroup(name, kafka);
-  return group?.type === 'classic' || group?.type === 'consumer' ? group : undefined;
+  return isConsumerGroup(group) ? group : undefined;
 }
+
+const isConsumerGroup = (group: GroupDescription | undefined): group is GroupDescription =>
+  group?.type === 'classic' || group?.type === 'consumer';
 
 async function runDescribe(invocation: ToolInvocation): Promise<void> {
   const { client, output } = invocation;
@@ -427,7 +430,12 @@ async function runResetOffsets(invocation: ToolInvocation): Promise<void> {
   const file = options.value('from-file');
   let plan: ResetPlan | undefined;
   const resets = mapWithMergedRequests(client, groups, async (groupId, kafka) => {
-    const { state = 'Dead', type } = (await findConsumerGroup(groupId, kafka)) ?? {};
+    const group = await findGroup(groupId, kafka);
+    if (group?.type === 'streams') {
+      return `Group '${groupId}' is a streams group. Use kafka-streams-groups.sh to reset its offsets.`;
+    }
+
+    const { state = 'Dead', type } = isConsumerGroup(group) ? group : {};
     // The members of an active group would overwrite the new offsets with their next commit.
     if (state !== 'Empty' && state !== 'Dead') {
       return `Assignments can only be reset if the group '${groupId}' is inactive, but the current state is ${state}.`;

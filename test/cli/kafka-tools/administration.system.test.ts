@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
+import { JOINS, subtopology } from '../../machine/group/streams/applications.ts';
 import { runClient } from '../../support/client-command.ts';
+import { handlersOf } from '../../support/handlers.ts';
+import { eventually } from '../../support/kafkajs.ts';
 
 describe('the Kafka tools for administration', function () {
   this.timeout(60_000);
@@ -169,6 +172,23 @@ describe('the Kafka tools for administration', function () {
   it('list groups with their type', async () => {
     await said('kafka-consumer-groups --reset-offsets --group billing --topic p --to-earliest --execute');
     expect(await said('kafka-groups --list')).to.match(/^GROUP +TYPE +PROTOCOL *\nbilling +Classic *\n$/);
+  });
+
+  it('leave the offsets of a streams group to its own tool', async () => {
+    const ask = handlersOf(broker);
+    const topology = { epoch: 0, subtopologies: [subtopology('0', { sourceTopics: ['p'] })] };
+    await ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['app'] });
+    const member = { groupId: 'app', memberId: 'm', endpointInformationEpoch: -1 };
+    await eventually(
+      () => ask('streamsGroupHeartbeat', 1, { ...JOINS, ...member, memberEpoch: 0, topology }),
+      ({ errorCode }) => errorCode === 0,
+    );
+    await ask('streamsGroupHeartbeat', 1, { ...member, memberEpoch: -1 });
+
+    const output = await said('kafka-consumer-groups --reset-offsets --group app --topic p --to-earliest --execute');
+
+    expect(output).to.include("Error: Group 'app' is a streams group. Use kafka-streams-groups.sh to reset its offsets.");
+    expect(output).to.not.match(/^app +p/m);
   });
 
   it('describe the partitions in each log directory', async () => {

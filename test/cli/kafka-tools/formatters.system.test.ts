@@ -151,9 +151,9 @@ describe('the formatters of kafka-console-consumer', () => {
     const key = '{"key":{"type":1,"data":{"group":"g","topic":"t","partition":1}},"value":';
     const records = [commit(4), commit(1), { ...commit(4), value: null }];
     expect(await Promise.all(records.map((record) => print(`${CONSUMER}.OffsetsMessageFormatter`, {}, record)))).to.deep.equal([
-      `${key}{"version":4,"data":{"offset":1152921504606846977,"leaderEpoch":3,"metadata":"","commitTimestamp":9}}}`,
-      `${key}{"version":1,"data":{"offset":1152921504606846977,"metadata":"","commitTimestamp":9,"expireTimestamp":-1}}}`,
-      `${key}null}`,
+      `${key}{"version":4,"data":{"offset":1152921504606846977,"leaderEpoch":3,"metadata":"","commitTimestamp":9}}}\n`,
+      `${key}{"version":1,"data":{"offset":1152921504606846977,"metadata":"","commitTimestamp":9,"expireTimestamp":-1}}}\n`,
+      `${key}null}\n`,
     ]);
     expect(await print(`${CONSUMER}.TransactionLogMessageFormatter`, {}, transaction)).to.include(
       '{"producerId":1,"producerEpoch":2,"transactionTimeoutMs":3,"transactionStatus":"Ongoing",',
