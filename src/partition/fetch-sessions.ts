@@ -403,8 +403,9 @@ export class FetchSessions {
 
 function canKeepInSession(results: readonly FetchedData[], isFromFollower: boolean): boolean {
   for (const { data } of results) {
-    if (data.errorCode !== ErrorCode.NONE && endsSession(data.errorCode, isFromFollower))
+    if (data.errorCode !== ErrorCode.NONE && endsSession(data.errorCode, isFromFollower)) {
       return false;
+    }
   }
   return true;
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
 import { appendEndMarker } from '../../src/partition/transaction-end.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { allowingOnly } from '../support/small-authorizer.ts';
 import { acquiredIn, partsOf, ShareBroker, ShareMember, valuesIn } from '../support/share-group.ts';
 import { batchOf } from '../support/small-broker.ts';
 
@@ -261,6 +262,20 @@ describe('ShareFetch', () => {
     expect(tooMany.answer.errorCode).to.equal(ErrorCode.SHARE_SESSION_LIMIT_REACHED);
     await broker.enable(0);
     expect(await errorOf(anna, { shareSessionEpoch: 2 })).to.equal(ErrorCode.UNSUPPORTED_VERSION);
+  });
+
+  it('returns UNKNOWN_TOPIC_ID for a deleted topic, even if ACLs apply', async () => {
+    const topics = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }];
+    const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 1, maxRecords: 1, batchSize: 1 };
+    const request = { groupId: 'workers', memberId: 'anna', shareSessionEpoch: 0, ...limits, topics, forgottenTopicsData: [] };
+
+    const asked = broker.share('shareFetch', 2, request, {
+      connection: anna.connection,
+      authorizer: allowingOnly(['GROUP', 'workers', 'READ']),
+    });
+    await broker.turn();
+
+    expect(partsOf(asked.answer).map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.UNKNOWN_TOPIC_ID]);
   });
 
   it('returns errors per partition, and can remove partitions from the session', async () => {

@@ -129,6 +129,40 @@ describe('WriteTxnMarkers', () => {
 describe('TransactionMarkers', () => {
   const end = { producerId: 5, producerEpoch: 1, coordinatorEpoch: 0, committed: true, transactionVersion: 2 };
 
+  it('waits for a partition without a leader, and does not take it for a deleted one', async () => {
+    const small = new SmallBroker();
+    await small.createTopic('t', 1, {}, [1, 2]);
+    const { topicId } = small.partition('t');
+    const elect = (leader: number) =>
+      small.applyRecords([{ kind: 'PartitionChangeRecord', value: { topicId, partitionId: 0, leader } }]);
+    await elect(-1);
+    const steps: string[] = [];
+    const { clock, image, partitions } = small;
+    const markers = new TransactionMarkers({
+      clock,
+      image,
+      partitions,
+      writeOffsetsTopicMarker: () => Promise.resolve(ErrorCode.NONE),
+      writeRemotely: (brokerId) => {
+        steps.push(`sent to ${brokerId}`);
+        return Promise.resolve(ErrorCode.NONE);
+      },
+    });
+
+    markers.writeAll({
+      marker: end,
+      partitions: new Map([['t', new Set([0])]]),
+      onMarkersWritten: () => steps.push('written'),
+      onFenced: () => undefined,
+    });
+    await small.turn();
+    await small.advance(2000);
+    await elect(2);
+    await small.advance(2000);
+
+    expect(steps).to.deep.equal(['sent to 2', 'written']);
+  });
+
   it('retries each partition, even while another one does not respond', async () => {
     const small = new SmallBroker();
     await small.createTopic('t', 2, {}, [1, 2]);

@@ -95,6 +95,26 @@ describe('Recovery', () => {
     });
   }
 
+  it('deletes no record if it cannot write a producer snapshot', async () => {
+    const disk = await stopped();
+    for (const name of Object.keys(content(disk))) if (name.endsWith('.snapshot')) disk.remove(`${DIRECTORY}/${name}`);
+    const segmentsOf = (files: FakeFiles) => Object.entries(content(files)).filter(([name]) => name.endsWith('.log'));
+    const before = segmentsOf(disk);
+    let refusedCount = 0;
+    const files = disk.copy({
+      beforeOperation: (_operation, path) => {
+        if (!path.includes('.snapshot')) return;
+        refusedCount++;
+        throw new Error('no space left');
+      },
+    });
+
+    await reopened(files).catch(() => undefined);
+
+    expect(refusedCount).to.be.above(0);
+    expect(segmentsOf(files.kill())).to.deep.equal(before);
+  });
+
   it('restores the producer state if there are no snapshots, even after a clean shutdown', async () => {
     const files = await stopped();
     const before = content(files);

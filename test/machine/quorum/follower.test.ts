@@ -16,6 +16,17 @@ function followerAfter(...responses: readonly Partial<QuorumResponse>[]): Node {
   return node;
 }
 
+describe('an observer whose voters do not respond', () => {
+  for (const leaderId of [-1, 2]) {
+    it(`waits between its steps, ${leaderId < 0 ? 'without' : 'with'} a known leader`, () => {
+      const voterIds = [2, 3, 4];
+      const node = new Node({ staticVoters: staticVoters(voterIds) }, { epoch: 3, leaderId, votedFor: undefined, voterIds });
+
+      for (const nowMs of [2000, 5000, 60_000]) expect(node.wakeAt(nowMs).q.wakeAtMs).to.be.above(nowMs);
+    });
+  }
+});
+
 describe('a node without a leader', () => {
   it('asks every address once, at the controller listener', () => {
     const third = { ...voterOf(3), endpoints: [{ name: 'OTHER', host: 'node', port: 30 }, ...endpointsAt(3)] };

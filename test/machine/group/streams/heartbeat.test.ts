@@ -330,6 +330,15 @@ describe('Heartbeats of a streams group with two tasks', () => {
     ]);
   });
 
+  it('give a member that has left none of its former tasks before the next assignment', () => {
+    const streams = new TwoTasks({ assignmentIntervalMs: 1000 });
+    streams.add('a');
+    streams.add('b');
+    streams.send('a', { memberEpoch: -1 });
+
+    expect(streams.add('a').activeTasks).to.deep.equal([]);
+  });
+
   it('remove the rack of a static member that returns without one', () => {
     const streams = new TwoTasks();
     streams.add('a', { instanceId: 'i', rackId: 'r' });
