@@ -18,8 +18,11 @@ const CHANGED_REASON =
 /** What the checks of the logs in one directory share. */
 export interface DirectoryFileChecks {
   lastCheckMs: number;
-  /** A backup may lack a partition, but has metadata that makes a stray of it. */
-  checkMetadataLog(): void;
+  /**
+   * A backup may lack a partition, but has metadata that makes a stray of it. Does nothing if
+   * `writtenSegment` is that of the metadata log.
+   */
+  checkMetadataLog(writtenSegment: Segment): void;
 }
 
 export class ActiveFileCheck {
@@ -48,8 +51,9 @@ export class ActiveFileCheck {
       return;
     }
 
-    this.#directory.checkMetadataLog();
-    this.#checkFile(segment, position);
+    this.#directory.checkMetadataLog(segment);
+    // An empty file has nothing that a copy could have cut off.
+    if (position > 0) this.#checkFile(segment, position);
 
     this.#segment = segment;
     this.#batchPosition = position;

@@ -162,7 +162,10 @@ export class LogDirectory {
   #createFileChecks(): DirectoryFileChecks {
     return {
       lastCheckMs: Number.NEGATIVE_INFINITY,
-      checkMetadataLog: () => this.get(CLUSTER_METADATA_TOPIC, 0)?.checkActiveFile(),
+      checkMetadataLog: (writtenSegment) => {
+        const log = this.get(CLUSTER_METADATA_TOPIC, 0);
+        if (log?.segmentList().at(-1) !== writtenSegment) log?.checkActiveFile();
+      },
     };
   }
 

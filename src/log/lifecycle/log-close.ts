@@ -2,6 +2,7 @@
  * Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's
  * UnifiedLog.close.
  */
+import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { runDiskOperationAsync, type LogState } from '../log-state.ts';
 
 export interface LogCloseOptions {
@@ -50,7 +51,8 @@ function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void>
 async function flushAndClose(log: LogState): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles } = log;
   await writer.flush();
-  writer.checkActiveFile();
+  // The metadata log has just recorded the shutdown, and checked its file for that write.
+  if (log.options.topic !== CLUSTER_METADATA_TOPIC) writer.checkActiveFile();
   markLogClosed(log);
 
   const { active: activeSegment } = segments;
