@@ -14,8 +14,10 @@ import {
   withoutUndefined,
 } from '../../library/description/broker-sources.ts';
 import type { Description } from '../../library/description/description.ts';
+import { parseRegistry } from '../../library/description/values.ts';
+import type { RegistryConfig } from '../../library/laboratory/control-config.ts';
 import type { Flags } from '../framework/flags.ts';
-import { parseExternalRegistryConfig, toControlConfig } from '../start/control-options.ts';
+import { toControlConfig } from '../start/control-options.ts';
 
 export interface RunOptions {
   /** The options to start the broker with, including the sources of its settings. */
@@ -69,7 +71,7 @@ export function toRunOptions(
 
   const control = values.control && {
     ...toControlConfig(values),
-    ...parseExternalRegistryConfig(undefined, undefined, environment),
+    ...readRegistryOfConsole(environment),
   };
   const { ofProject, overrides } = toSettingsSources(description);
   return {
@@ -89,6 +91,16 @@ export function toRunOptions(
     furtherImages:
       values.testcontainers === undefined ? undefined : splitCommaList(values.testcontainers),
     command,
+  };
+}
+
+/** `run` has a registry of its own, whatever the variables say. They can name another for its console. */
+function readRegistryOfConsole(environment: Environment): RegistryConfig {
+  const name = 'BLUMFELD_SCHEMA_REGISTRY';
+  const registry = parseRegistry(environment[name] ?? '', name);
+  return {
+    schemaRegistry: typeof registry === 'string' ? registry : undefined,
+    schemaRegistryCa: environment[`${name}_CA`] || undefined,
   };
 }
 

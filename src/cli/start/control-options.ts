@@ -1,8 +1,7 @@
 /** Configures the broker's HTTP control interface and its schema registry, for several commands. */
 import type { Environment } from '../../basics/environment.ts';
 import type { OptionValues } from '../../library/description/description.ts';
-import type { ControlConfig, RegistryConfig } from '../../library/laboratory/control-config.ts';
-import { parseRegistryUrl } from '../../library/laboratory/registry-config.ts';
+import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { valueFlag } from '../framework/flags.ts';
@@ -42,24 +41,6 @@ export function toControlConfig(values: OptionValues): ControlConfig | undefined
     token: requireValidToken(controlToken),
     schemaRegistry: typeof schemaRegistry === 'string' ? schemaRegistry : undefined,
     schemaRegistryCa,
-  };
-}
-
-/**
- * Reads the URL and CA of a schema registry other than the broker's own, from the flags or else
- * from the environment.
- */
-export function parseExternalRegistryConfig(
-  address: string | undefined,
-  ca: string | undefined,
-  environment: Environment,
-  addressName = '--schema-registry',
-): RegistryConfig {
-  const name = address === undefined ? 'BLUMFELD_SCHEMA_REGISTRY' : addressName;
-  const text = address ?? environment[name] ?? '';
-  return {
-    schemaRegistry: /^\d+$/.test(text) ? undefined : parseRegistryUrl(text, name),
-    schemaRegistryCa: ca ?? (environment['BLUMFELD_SCHEMA_REGISTRY_CA'] || undefined),
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Options of `Cluster.start`. They are validated in the same way as the options of `Broker.start`.
  */
+import { describeOptionValue, isPlainObject } from '../description/validators.ts';
 import { isVirtualClockOption } from '../laboratory/clock-option.ts';
 import {
   type BrokerOptions,
@@ -31,13 +32,16 @@ export interface ClusterSources extends NodeCounts {
 export function parseClusterOptions(
   options: ClusterOptions,
 ): ClusterSources & { readonly sharedSources: DescribedSources } {
-  const sharedSources = parseBrokerOptions(options, 'Cluster.start');
-  const { brokers, controllers, settings, clock } = sharedSources.description.values;
+  // The nodes share one clock, so the cluster takes fewer kinds than a broker.
+  const clock: unknown = isPlainObject(options) ? options['clock'] : undefined;
   if (clock !== undefined && !isVirtualClockOption(clock)) {
     throw new SettingsError(
-      "clock of Cluster.start takes 'virtual' or { virtual: new Date('2030-01-01') }, not an object",
+      `clock of Cluster.start takes 'virtual' or { virtual: new Date('2030-01-01') }, not ${describeOptionValue(clock)}`,
     );
   }
+
+  const sharedSources = parseBrokerOptions(options, 'Cluster.start');
+  const { brokers, controllers, settings } = sharedSources.description.values;
   rejectPerNodeSettings(new Map(settings).keys(), 'settings');
 
   return { brokers: Number(brokers), controllers: Number(controllers), sharedSources };

@@ -8,11 +8,7 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import type { GivenWorld } from '../../world/world.ts';
 import type { ControlConfig } from '../laboratory/control-config.ts';
-import {
-  isRegistryAddress,
-  parseRegistryUrl,
-  REGISTRY_ADDRESS_DESCRIPTION,
-} from '../laboratory/registry-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../laboratory/registry-config.ts';
 import type { BrokerOptions, ControlOptions, TopicOptions } from '../broker-options.ts';
 import type { NamedText } from './declaration.ts';
 import {
@@ -154,9 +150,18 @@ export function parseSchema(text: string): NamedText {
   );
 }
 
-/** Returns the port of the broker's own registry, or the URL of another. */
-export const parseRegistry = (text: string, name: string): number | string | undefined =>
-  /^\d+$/.test(text) ? parsePort(text, name) : parseRegistryUrl(text, name);
+/**
+ * Returns the port of the broker's own registry, or the URL of another. Errors do not show the text,
+ * because it may contain a password.
+ */
+export function parseRegistry(text: string, name: string): number | string | undefined {
+  if (text === '') return undefined;
+  if (/^\d+$/.test(text)) return parsePort(text, name);
+  if (isRegistryAddress(text)) return text;
+  throw new SettingsError(
+    `${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`,
+  );
+}
 
 /** The host has to be a name, because containers get it from `extra_hosts`. */
 export function parseContainerAddress(text: string, flag: string): true | string {

@@ -13,18 +13,6 @@ export const REGISTRY_ADDRESS_DESCRIPTION =
 export const isRegistryAddress = (value: unknown): boolean =>
   typeof value === 'string' && /^https?:/i.test(value) && parseRegistryAddress(value) !== undefined;
 
-/**
- * Takes the text of a flag or variable that is no port, and returns undefined if it is empty. Errors
- * do not show the text, because it may contain a password.
- */
-export function parseRegistryUrl(text: string, name: string): string | undefined {
-  if (text === '') return undefined;
-  if (isRegistryAddress(text)) return text;
-  throw new SettingsError(
-    `${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`,
-  );
-}
-
 /** Returns the configured CA certificates in PEM. Throws SettingsError if the file is unusable. */
 export function readRegistryCa({
   schemaRegistry = '',
