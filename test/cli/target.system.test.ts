@@ -146,7 +146,7 @@ describe('the target of a command', function () {
     for (const [folder, line, variables] of [
       ['shop', 'topic list', shell],
       ['shop', 'topic list', { KAFKA_BOOTSTRAP_SERVERS }],
-      ['empty', 'topic list', shell],
+      ['empty', 'topic list', { ...shell, KAFKA_SASL_MECHANISM: 'scram-sha-256' }],
       ['empty', `topic list --bootstrap-server ${KAFKA_BOOTSTRAP_SERVERS}`, shell],
       ['shop', 'explain topic orders', shell],
       ['shop', 'run -- SELF topic list', {}],

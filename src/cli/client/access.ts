@@ -34,7 +34,8 @@ export function readVariableAccess(environment: Environment): Access {
   return {
     securityProtocol: fromVariable(securityProtocol, environment),
     caFile: fromVariable(caFile, environment),
-    mechanism: fromVariable(mechanism, environment),
+    // KafkaJS writes the mechanisms in lower case.
+    mechanism: fromVariable(mechanism, { [mechanism]: environment[mechanism]?.toUpperCase() }),
     user: fromVariable(user, environment),
     password: environment[password] || undefined,
     missingLogin: new Failure(
