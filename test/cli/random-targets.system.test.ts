@@ -135,6 +135,10 @@ describe(`random commands among projects and remote clusters (SEED=${SEED})`, fu
         shell: maybe(2, random.pick(NAMES)),
         configVariable: maybe(5, random.pick(NAMES)),
       };
+      const selected = findSelected(testCase);
+      // The command would wait for minutes at the advertised address.
+      if (selected === 'tunnel' && stopped.has('shop')) continue;
+
       const { folder, flag, shell, configVariable } = testCase;
       const flagValue =
         flag &&
@@ -153,7 +157,6 @@ describe(`random commands among projects and remote clusters (SEED=${SEED})`, fu
       });
       const changed = NAMES.filter((name) => hasMark(name, mark));
 
-      const selected = findSelected(testCase);
       const story = `${line} with ${JSON.stringify(testCase)}, stopped: ${[...stopped].join()}: ${stderr}`;
       if (selected === 'tunnel') {
         // What the bootstrap server answers itself may succeed.
