@@ -262,7 +262,8 @@ describe("the user's files", function () {
     const paths = ['data/.gitkeep', 'named/notes.txt'];
     for (const path of paths) write(path);
 
-    await run('start --tls auto --topic a -d');
+    // A running broker has a note in the temporary folder, which here is the repository by default.
+    await run('start --tls auto --topic a -d', 0, { TMPDIR: at('.git') });
     await run('cluster --brokers 1 --tls auto --data-dir named');
     git('add', '.');
     expect(git('ls-files').toString().split('\n').filter(Boolean)).to.deep.equal(paths);
