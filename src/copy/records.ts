@@ -13,6 +13,7 @@ import {
 import type { RecordCodec, SchemaWithReferences } from '../registry/records/codec.ts';
 import type { MaybePromise } from '../basics/maybe-promise.ts';
 import { once } from '../basics/once.ts';
+import { tryOrUndefined } from '../basics/thrown.ts';
 import type { KafkaRecord } from '../wire/record.ts';
 import { UnsafeCopy } from './masking/errors.ts';
 import type { MaskedField } from './masking/masked-field.ts';
@@ -292,7 +293,7 @@ async function loadSchemaFormat(
   source: SourceSchema,
 ): Promise<PartFormat> {
   const { schema, codec } = source;
-  const messageName = tryReadMessageName(codec, data);
+  const messageName = tryOrUndefined(() => codec.messages?.readName(data));
   const isReadable = codec.messages === undefined || messageName !== undefined;
   const framing = await loadProtobufFraming(source);
 
@@ -308,14 +309,6 @@ async function loadSchemaFormat(
         ? framing.MISSING_INDEXES_REASON
         : `does not match schema ${id}; if it has no schema, use --${part}-format`,
   };
-}
-
-function tryReadMessageName({ messages }: RecordCodec, data: Uint8Array): string | undefined {
-  try {
-    return messages?.readName(data);
-  } catch {
-    return undefined;
-  }
 }
 
 /**

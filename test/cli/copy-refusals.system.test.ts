@@ -196,6 +196,23 @@ describe('the result of blumfeld copy', function () {
     );
   });
 
+  it('is nothing if only the key has the name of a field, and warns of an exception that misses', async () => {
+    const value = json({ after: { id: 1 } });
+    await fill('unwrapped', [
+      { key: json({ id: 1 }), value },
+      { key: json({ id: 2 }), value },
+    ]);
+
+    const { code, stderr } = await copy('unwrapped', ['--mask-all-except', 'value.op', '--pseudonym', 'value.payload.after.id']);
+    expect([code, stderr]).to.deep.equal([
+      1,
+      'blumfeld: No record has value.payload.after.id, so nothing was copied; check the name\n',
+    ]);
+    expect((await copy('unwrapped', ['--mask-all-except', 'value.op', '--mask-all-except', 'value.after.id'])).stderr)
+      .to.include('No record of topic unwrapped has value.op\n')
+      .and.include('Only some keys of topic unwrapped equal an excepted field');
+  });
+
   it('is nothing if a topic of a pattern has none of the fields', async () => {
     await fill('people-a', [{ value: json({ email: ADDRESS }) }]);
     await fill('people-b', [{ value: json({ mail: 'robert@example.org' }) }]);

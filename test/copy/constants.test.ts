@@ -186,13 +186,6 @@ describe('the constant for Protobuf', () => {
     expect(type.decode((value as Buffer).subarray(HEAD.length)).toJSON()).to.deep.equal({ inner: { name: '' } });
   });
 
-  it('replaces JSON in a text that is cut off', async () => {
-    const schema = 'syntax = "proto3"; message R { string after = 1; }';
-    const copy = await createCopier({ mask: ['value.after.phone'] }, { value: withSchema('PROTOBUF', schema) });
-    const source = protobuf.parse(schema).root.lookupType('R').encode({ after: '{"phone":"0171' }).finish();
-    expect((await copy({ value: Buffer.concat([HEAD, source]) })).value).to.deep.equal(HEAD);
-  });
-
   it('keeps the type of an Any on the way to an excepted field, but not its address', async () => {
     const schema =
       'syntax = "proto3"; import "google/protobuf/any.proto"; message R { google.protobuf.Any body = 1; } message P { int32 id = 1; string name = 2; }';

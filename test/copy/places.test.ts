@@ -1,6 +1,6 @@
 /** Which places the flags reach, in data without a registry. */
 import { expect } from 'chai';
-import { UnsafeCopy } from '../../src/copy/masking/errors.ts';
+import { Unmaskable, UnsafeCopy } from '../../src/copy/masking/errors.ts';
 import { parseMaskedFields } from '../../src/copy/masking/masked-field.ts';
 import { withinCpuTime } from '../support/cpu-time.ts';
 import { createCopier, type Flags, PARTITION } from './copier.ts';
@@ -84,7 +84,6 @@ describe('the flags of a masked copy', () => {
       { after: '{"id":1,"phone":2}' },
       json({ after: '{"id":1}' }),
     ],
-    ['hide JSON in a text that is cut off', { mask: ['value.after.phone'] }, { after: '{"phone":"0171' }, '{"after":""}'],
     [
       'give the names in an object pseudonyms, too',
       { pseudonym: ['value.scores'] },
@@ -116,6 +115,23 @@ describe('the flags of a masked copy', () => {
       partition: undefined,
       headers: { phone: '', meta: '{"phone":""}', other: '1' },
     });
+  });
+
+  it('leave out a record whose JSON in a text is cut off', async () => {
+    const error = await copy({ mask: ['value.after.phone'] }, { value: json({ after: '{"phone":"0171' }) }).catch(
+      (cause: unknown) => cause,
+    );
+    expect(error).to.be.instanceOf(Unmaskable).with.property('message').that.includes('add --mask value.after');
+  });
+
+  it('list no key of a map that a schema declares', async () => {
+    const schema = {
+      type: 'struct',
+      fields: [{ field: 'roles', type: 'map', keys: { type: 'string' }, values: { type: 'string' } }],
+    };
+    const copyRecord = await createCopier({ 'mask-all-except': ['value.payload.roles.admin'] });
+    const { leftOutPaths } = await copyRecord({ value: json({ schema, payload: { roles: { [ADDRESS]: 'x' }, further: 1 } }) });
+    expect(leftOutPaths).to.deep.equal(['value.payload.further']);
   });
 
   it('refuse a mask and a pseudonym for one field', () => {

@@ -201,7 +201,11 @@ async function judgeCopy(source: Broker, allTopics: readonly SourceTopic[], copy
   if (!staysReadable('value.result', copy)) await judgeSymbols(target, topics, copy);
 
   const paths = new Map(topics.flatMap(({ records }) => records.flatMap(({ markers }) => Object.entries(markers))));
-  const printed = (`${stdout.toString()}${stderr}`.match(MARKER_PATTERN) ?? []).flatMap((marker) => paths.get(marker) ?? []);
+  const listPaths = (line: string): string[] => (line.match(MARKER_PATTERN) ?? []).flatMap((marker) => paths.get(marker) ?? []);
+  // The summary lists the names that no schema describes, so that a flag can name them.
+  const printed = `${stdout.toString()}${stderr}`
+    .split('\n')
+    .flatMap((line) => listPaths(line).filter((path) => !line.startsWith('  left out') || !path.endsWith('.*')));
   const shownSecrets = printed.filter((path) => !staysReadable(path, copy));
   if (flags.length > 0) checks.check(`${copy.name} prints no masked marker`, shownSecrets.join('\n') || undefined);
 

@@ -40,8 +40,8 @@ class TopicTrial {
     this.recordCount++;
     try {
       const { masked } = await this.#copier.copyRecord(topicRecord);
-      for (const { namingFields } of masked?.findings.namedPlaces ?? []) {
-        for (const field of namingFields) this.foundFields.add(field);
+      for (const place of masked?.findings.namedPlaces ?? []) {
+        for (const field of place.foundFields) this.foundFields.add(field);
       }
     } catch (error) {
       if (error instanceof UnsafeCopy) {

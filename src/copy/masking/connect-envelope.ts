@@ -161,7 +161,7 @@ export function maskEnvelopeSchema(schema: ConnectSchema, place: Place, masks: S
         ? new Map([...value].filter(([parameter]) => NEEDED_PARAMETER_PATTERN.test(parameter)))
         : undefined;
     if (parameters?.size !== (isObject(value) ? value.size : -1)) masks.onChange();
-    return parameters;
+    return parameters?.size === 0 ? undefined : parameters;
   };
 
   const masked = new Map<string, Json>();

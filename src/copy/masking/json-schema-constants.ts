@@ -1,6 +1,7 @@
 /** Finds the constant for a JSON schema: proposes small values, and lets the validator choose. */
 import RandExp from 'randexp';
 import { isArray, type Json, JsonNumber, printJson } from '../../basics/json-text.ts';
+import { tryOrUndefined } from '../../basics/thrown.ts';
 import type { NumberSubstitutes } from '../../registry/records/json-drafts.ts';
 import { compileSchemaPattern } from '../../registry/records/json-patterns.ts';
 import {
@@ -143,13 +144,9 @@ function* proposeTexts(schemas: Conjunction): Generator<Json> {
 /** Begins with the shortest match. The others come from a generator with a fixed seed. */
 function* proposeMatches(pattern: Json, minLength: number): Generator<string> {
   const regExp = typeof pattern === 'string' ? compileSchemaPattern(pattern) : undefined;
-  let generator: RandExp;
-  try {
-    generator = new RandExp(regExp?.source ?? '');
-  } catch {
-    // The library does not know each syntax. The schema's examples may still fit.
-    return;
-  }
+  // The library does not know each syntax. The schema's examples may still fit.
+  const generator = tryOrUndefined(() => new RandExp(regExp?.source ?? ''));
+  if (generator === undefined) return;
 
   generator.randInt = (min) => min;
   yield generator.gen();

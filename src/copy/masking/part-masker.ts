@@ -137,7 +137,10 @@ export class PartMasker {
   /** Returns the name and the value of a member whose name is data, or undefined to leave it out. */
   maskEntry<Value, Masked>(
     [name, value]: readonly [Json, Value],
-    nameShape: ValueShape,
+    {
+      nameShape = TEXT_SHAPE,
+      isUntyped = true,
+    }: { nameShape?: ValueShape | undefined; isUntyped?: boolean },
     parent: Place,
     maskValue: (value: Value, place: Place) => Masked,
   ): readonly [Json, Masked] | undefined {
@@ -146,7 +149,8 @@ export class PartMasker {
     if (place.isNamed) return [name, maskValue(value, place)];
 
     if (parent.action === 'hide') {
-      const isListed = parent.field === undefined && (parent.isRoot || parent.isNamed);
+      // Where a schema has a map, the names are certainly data.
+      const isListed = isUntyped && parent.field === undefined && (parent.isRoot || parent.isNamed);
       if (isListed) this.#findings.leftOutPaths.push(place.path);
       return undefined;
     }
@@ -272,7 +276,7 @@ export class PartMasker {
     const valueShape = shape.getEntryShape?.(typeof name === 'string' ? name : '') ?? UNTYPED_SHAPE;
     const entry = this.maskEntry(
       [name, value],
-      shape.entryNameShape ?? TEXT_SHAPE,
+      { nameShape: shape.entryNameShape, isUntyped: valueShape.isUntyped === true },
       parent,
       (json, place) => this.#maskRequired(json, valueShape, place),
     );
@@ -334,11 +338,11 @@ export class PartMasker {
     const changeCountBefore = this.changeCount;
     const json = this.tryParseJson(text, place);
     if (json === undefined) {
-      // The text may be JSON that was cut off after the field of a mask.
-      if (place.action !== 'keep' || place.fieldsBelow.length === 0) return undefined;
+      if (place.action !== 'keep' || !place.hasOwnMasks) return undefined;
 
-      this.changeCount++;
-      return '';
+      throw new Unmaskable(
+        `${place.path} is broken JSON, which may have the field of a mask; add ${formatShellCommand('--mask', place.path)}`,
+      );
     }
 
     const maskedText = printJson(this.#maskRequired(json, UNTYPED_SHAPE, place));

@@ -99,6 +99,11 @@ export class Place {
     return this.action !== 'keep' || this.fieldsBelow.some((field) => !isException(field));
   }
 
+  /** The flags that count as found. A namesake in another part is no sign of a right path. */
+  get foundFields(): readonly MaskedField[] {
+    return this.namingFields.filter(({ part }) => part === this.#rules.part);
+  }
+
   get isRoot(): boolean {
     return this.path === this.#rules.part;
   }

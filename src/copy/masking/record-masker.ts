@@ -1,6 +1,6 @@
 /** Masks a whole record, and checks what only the whole record shows. */
 import { printJson } from '../../basics/json-text.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
+import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import type { RecordCodec } from '../../registry/records/codec.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Unmaskable, UnsafeCopy } from './errors.ts';
@@ -16,7 +16,7 @@ import {
 import { Place } from './places.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { refuseRemainingValues } from './remaining-values.ts';
-import { TEXT_SHAPE, type ValueShape } from './value-shape.ts';
+import type { ValueShape } from './value-shape.ts';
 
 /** How a key or value with a schema or a format is read and written. */
 export interface PartFormat {
@@ -94,7 +94,7 @@ export class RecordMasker {
     const masker = new PartMasker(this.#pseudonyms, findings);
     const entry = masker.maskEntry(
       [header.key, header.value],
-      TEXT_SHAPE,
+      {},
       this.#roots.header,
       (value, place) =>
         value === null && place.action !== 'hide'
@@ -162,7 +162,7 @@ export class RecordMasker {
       return masker.changeCount === 0 && bytes.equals(data) ? data : bytes;
     } catch (error) {
       throw new Unmaskable(
-        `the masked ${place.path} does not fit ${name}: ${getErrorMessage(error)}`,
+        `the masked ${place.path} does not fit ${name}: ${getErrorMessage(error)}; give that field another flag`,
         { cause: error },
       );
     }
@@ -180,10 +180,5 @@ function areAllExcepted(texts: readonly PlacedText[], excepted: readonly PlacedT
 }
 
 /** Drops the error, because it could contain values that have to be hidden. */
-export function tryDecode(codec: RecordCodec, data: Uint8Array): string | undefined {
-  try {
-    return codec.decode(data);
-  } catch {
-    return undefined;
-  }
-}
+export const tryDecode = (codec: RecordCodec, data: Uint8Array): string | undefined =>
+  tryOrUndefined(() => codec.decode(data));

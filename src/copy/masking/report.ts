@@ -1,7 +1,7 @@
 /** Counts what the masks have done to the records of a topic. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import { isException, MASK_FLAGS, type MaskedField, type MaskFlag } from './masked-field.ts';
+import { MASK_FLAGS, type MaskedField, type MaskFlag } from './masked-field.ts';
 import type { MaskedRecord } from './record-masker.ts';
 
 /** The keys of maps can give a topic any number of paths. */
@@ -45,11 +45,11 @@ export class MaskReport {
     for (const part of findings.envelopeParts) this.#envelopeParts.add(part);
 
     const counts = new Set<PathCount | undefined>();
-    for (const { path, namingFields, isNamedByPath } of findings.namedPlaces) {
-      for (const field of namingFields) {
-        this.#foundFields.add(field);
-        counts.add(isNamedByPath ? this.#countByField.get(field) : this.#findCount(path, field));
-      }
+    for (const { path, field, foundFields, isNamedByPath } of findings.namedPlaces) {
+      for (const foundField of foundFields) this.#foundFields.add(foundField);
+      if (field === undefined) continue;
+
+      counts.add(isNamedByPath ? this.#countByField.get(field) : this.#findCount(path, field));
     }
     for (const count of counts) if (count !== undefined) count.recordCount++;
 
@@ -113,16 +113,21 @@ export class MaskReport {
     if (this.#recordCount === 0) return [];
 
     const missingFields = [...this.#countByField.keys()].filter((f) => !this.#foundFields.has(f));
-    return missingFields.flatMap((field) => {
-      const absence = `No record of topic ${this.#topic} has ${field.pathText}`;
-      if (!isException(field)) return `${absence}, so this mask has changed nothing there`;
+    const warnings = missingFields.map(({ part, pathText }) => {
+      const absence = `No record of topic ${this.#topic} has ${pathText}`;
+      if (!this.#envelopeParts.has(part) || /^\w+\.(?:payload|schema)\b/i.test(pathText))
+        return absence;
 
-      const [part, ...names] = field.pathText.split('.');
-      if (!this.#envelopeParts.has(field.part) || /^(?:payload|schema)$/i.test(names[0] ?? '')) {
-        return [];
-      }
-      const path = formatShellCommand([part, 'payload', ...names].join('.'));
+      const path = formatShellCommand(pathText.replace('.', '.payload.'));
       return `${absence}; for Kafka Connect's JSON, write ${path}`;
     });
+
+    const { masked, excepted } = this.#countByKeyOutcome;
+    if (masked > 0 && excepted > 0) {
+      warnings.push(
+        `Only some keys of topic ${this.#topic} equal an excepted field, and stay readable; if that is by chance, copy again with --pseudonym key`,
+      );
+    }
+    return warnings;
   }
 }
