@@ -21,6 +21,8 @@ export interface Membership {
   /** The generation of a classic member. Each protocol joins and leaves with the epochs of the consumer protocol. */
   epoch: number;
   assigned: readonly Target[];
+  /** By default, chance selects it. */
+  readonly assignor?: string | undefined;
   /** Replaces the pattern of a member that subscribes with one. */
   readonly getNewPattern?: (() => string | undefined) | undefined;
   /** Runs when the member leads a classic group, before it sends the assignments. */
@@ -66,7 +68,7 @@ function createConsumerHeartbeat(member: Membership, pattern: string | null): He
     rebalanceTimeoutMs: MEMBER_TIMEOUT_MS,
     subscribedTopicNames: pattern === null ? group.topicNames : [],
     subscribedTopicRegex: pattern,
-    serverAssignor: client.random.pick([null, 'uniform', 'range']),
+    serverAssignor: member.assignor ?? client.random.pick([null, 'uniform', 'range']),
   };
   // As in Java's consumer, a request after a failure has all fields. Its response then repeats the assignment.
   let hasFailed = false;

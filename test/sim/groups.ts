@@ -137,14 +137,15 @@ async function upgradeAndUnsubscribe(world: SimulatedWorld, targets: readonly Ta
   let isUpgradeDue = false;
   let isUnsubscribed = false;
 
-  const start = (client: Client, protocol: Protocol, hooks: MemberHooks): void =>
-    void members.push(world.supervise(runMember(client, group, protocol, () => isStopped, hooks)));
+  const start = (client: Client, protocol: Protocol, options: MemberOptions): void =>
+    void members.push(world.supervise(runMember(client, group, protocol, () => isStopped, options)));
   const beforeAssigning = async (): Promise<void> => {
     if (!isUpgradeDue) return;
 
     isUpgradeDue = false;
     await startRebalance(newcomer, group.groupId);
-    start(newcomer, 'pattern', { getNewPattern: () => (isUnsubscribed ? 'nothing-.*' : undefined) });
+    // The assignor `range` may give the third member no partition.
+    start(newcomer, 'pattern', { assignor: 'uniform', getNewPattern: () => (isUnsubscribed ? 'nothing-.*' : undefined) });
     world.count('upgrade during a second rebalance');
     await world.scheduler.sleep(MEMBER_TIMEOUT_MS / 4);
   };
@@ -186,18 +187,18 @@ async function comeAndGo(client: Client, group: GroupOwners, protocols: readonly
   }
 }
 
-type MemberHooks = Pick<Membership, 'getNewPattern' | 'beforeAssigning'>;
+type MemberOptions = Pick<Membership, 'assignor' | 'getNewPattern' | 'beforeAssigning'>;
 
 async function runMember(
   client: Client,
   group: GroupOwners,
   protocol: Protocol,
   isOver: () => boolean,
-  hooks: MemberHooks = {},
+  options: MemberOptions = {},
 ): Promise<void> {
   const { random, world } = client;
   const memberId = `${client.name}-${random.below(2 ** 30)}`;
-  const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [], ...hooks };
+  const member: Membership = { client, group, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, assigned: [], ...options };
   const sendHeartbeat = PROTOCOLS[protocol](member);
 
   while (!isOver()) {
