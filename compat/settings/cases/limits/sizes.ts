@@ -157,6 +157,12 @@ const responseSize: Case = {
 const offsetMetadata: Case = {
   name: 'a commit is too large',
   covers: ['offset.metadata.max.bytes'],
+  differences: [
+    {
+      question: 'offset 95, if the log takes batches',
+      reason: 'a commit that exceeds `max.message.bytes` gets INVALID_COMMIT_OFFSET_SIZE, which is UNKNOWN_SERVER_ERROR in 4.4.0',
+    },
+  ],
   async run({ nodes, answer }) {
     const commit = (bytes: number): Promise<string> =>
       startJob(nodes, 'commit', { topic: 'commits', offset: bytes, bytes, config: { 'group.id': 'commits' } }).finish();
