@@ -24,7 +24,11 @@ describe('docs/', () => {
 
   it('has the pages and headings that messages and comments name', () => {
     const links = codeFiles.flatMap(linksOfCode);
-    expect(links).to.deep.include({ from: 'src/library/options.ts', path: 'docs/reference/testing.md', anchor: 'requests' });
+    expect(links).to.deep.include({
+      from: 'src/library/broker-options.ts',
+      path: 'docs/reference/testing.md',
+      anchor: 'requests',
+    });
     expect(brokenLinks(links)).to.deep.equal([]);
   });
 

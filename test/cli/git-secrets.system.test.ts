@@ -18,6 +18,8 @@ describe('git add', function () {
   }
 
   it('leaves out a file of --write-settings that has secrets, and no other', async () => {
+    write('main/.git/info/exclude', 'notes.txt');
+    write('main/notes.txt');
     await run('start --data-dir main/data --tls auto --write-settings main/tls[1].properties');
     await run('start --data-dir main/data --user ann:secret --write-settings main/login.properties');
     await run('start --data-dir main/data --write-settings main/tls1.properties');

@@ -40,10 +40,10 @@ export function excludeFromGit(files: Files, folder: string, patterns: readonly 
     .filter((line) => !content.includes(`\n${line}\n`));
   if (newLines.length === 0) return true;
 
+  // On a full disk, a write in place would lose the user's own lines.
+  const addition = Buffer.from(`\n# Added by Blumfeld.\n${newLines.join('\n')}\n`);
   files.makeDirectory(dirname(file));
-  files.writeFile(
-    file,
-    Buffer.concat([content, Buffer.from(`\n# Added by Blumfeld.\n${newLines.join('\n')}\n`)]),
-  );
+  files.writeFile(`${file}.blumfeld.tmp`, Buffer.concat([content, addition]));
+  files.rename(`${file}.blumfeld.tmp`, file);
   return true;
 }
