@@ -136,7 +136,7 @@ describe('the target of a command', function () {
   });
 
   it('keeps its login and its CA in the shell of status --env, and under run', async () => {
-    describeProject('shop', { tls: 'auto', users: { alice: 'open sesame' } });
+    describeProject('shop', { tls: 'auto', users: { alice: 'open sesame' }, schemaRegistry: 0 });
     describeProject('plain');
     write('empty/.git/config');
     await run('shop', 'start -d');
@@ -156,6 +156,13 @@ describe('the target of a command', function () {
       expect((await run(folder, line, 0, variables)).stdout).to.include('orders');
     }
     await run('shop', 'run -- SELF schema list', 0, { BLUMFELD_SCHEMA_REGISTRY: 'http://broker..invalid' });
+
+    const registryLines = [`schema.registry.url=${shell['SCHEMA_REGISTRY_URL']}`, 'basic.auth.user.info=alice:open sesame'];
+    const storeLines = ['type=PEM', 'location=../shop/data/tls-ca.pem'].map((text) => `schema.registry.ssl.truststore.${text}`);
+    write('empty/untrusting', registryLines.join('\n'));
+    write('empty/trusting', [...registryLines, ...storeLines].join('\n'));
+    expect((await run('empty', 'schema list --command-config untrusting', 3, shell)).stderr).to.include('is not trusted');
+    await run('empty', 'schema list --command-config trusting', 0, shell);
 
     const { stderr } = await run('empty', 'topic list', 3, { ...shell, KAFKA_SASL_PASSWORD: 'wrong' });
     expect(stderr).to.include('the login of KAFKA_SASL_USERNAME and the CA of KAFKA_SSL_CA_LOCATION');
