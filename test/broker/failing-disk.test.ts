@@ -35,7 +35,9 @@ describe('A file system that the program provides', () => {
         const refused = await producer.send({ topic: 'orders', messages: [{ value: 'two' }] }).catch((reason: unknown) => reason);
         expect(refused).to.be.instanceOf(Error);
         expect(await fatal).to.have.property('name', 'StorageFailure');
-        expect((await fatal).message).to.match(what === 'a code' ? /failed: ENOSPC$/ : /failed: Error: the disk is gone$/);
+        expect((await fatal).message).to.match(
+          what === 'a code' ? /failed: ENOSPC \(the disk is full/ : /failed: Error: the disk is gone$/,
+        );
         await producer.disconnect();
         isBroken = false;
         await broker.stop();

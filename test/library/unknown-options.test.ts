@@ -30,7 +30,7 @@ describe('An unknown option', () => {
   const start = (options: object) => Broker.start(untyped({ port: 0, ...options }));
   const callByMessage: Readonly<Record<string, () => unknown>> = {
     'Broker.start has no option user; did you mean users?': () => start({ user: { alice: 'secret' } }),
-    'Broker.start has no option partitions; there are port, topics, ': () => start({ partitions: 3 }),
+    'Broker.start has no option partitions; there are port, dataDir, topics, ': () => start({ partitions: 3 }),
     'world has no option disk; there are clock, files, ': () => start({ world: { disk: {} } }),
     'control has no option prot; did you mean port?': () => start({ control: { prot: 0 } }),
     'topic a has no option partition; did you mean partitions?': () => start({ topics: { a: { partition: 3 } } }),
