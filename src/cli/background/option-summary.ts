@@ -11,7 +11,7 @@ import {
   getDeclaration,
   getFlagName,
   hasTrait,
-  listOptions,
+  OPTION_NAMES,
   type OptionName,
 } from '../../library/description/description.ts';
 import type { DescribedSources } from '../../library/options.ts';
@@ -95,8 +95,7 @@ export function summarizeOptions(
   effectiveValues: { readonly [Name in OptionName]?: unknown } = {},
 ): OptionSummary {
   const { values, entries, project } = description;
-  const comparedValues = {
-    ...values,
+  const ownValues: typeof effectiveValues = {
     topics,
     like: values.like ?? DEFAULT_RELEASE,
     worstCase: resolveWorstCase(values),
@@ -106,10 +105,12 @@ export function summarizeOptions(
   };
 
   const options: Record<string, string | number> = {};
-  for (const [option, { flag, nameOf, toCompared }] of listOptions()) {
-    if (hasTrait(option, 'uncompared') || comparedValues[option] === undefined) continue;
+  for (const option of OPTION_NAMES) {
+    const compared = (option in ownValues ? ownValues : values)[option];
+    if (compared === undefined || hasTrait(option, 'uncompared')) continue;
 
-    for (const item of nameOf ? (comparedValues[option] as unknown[]) : [comparedValues[option]]) {
+    const { flag, nameOf, toCompared } = getDeclaration(option);
+    for (const item of nameOf ? (compared as unknown[]) : [compared]) {
       const value = toCompared === undefined ? item : toCompared(item);
       if (value === undefined || value === false) continue;
 

@@ -13,7 +13,7 @@ export {
 
 interface FlagDetails {
   /** Describes what applies without the flag, if that is not a fixed value. */
-  readonly defaultDescription?: string;
+  readonly defaultDescription?: string | undefined;
   /** The only subcommand on which the flag has an effect, or several with `|` between them. */
   readonly onlyForSubcommand?: string;
   /** The flag has an effect only beside one of these flags. */
@@ -21,9 +21,9 @@ interface FlagDetails {
   /** The flag has no effect beside any of these flags. */
   readonly notWith?: readonly string[];
   /** One letter, which stands for the flag after a single dash. */
-  readonly short?: string;
+  readonly short?: string | undefined;
   /** For an output file: whether it is written before or after the inputs are read. */
-  readonly writesFile?: 'before-reading' | 'after-reading';
+  readonly writesFile?: 'before-reading' | 'after-reading' | undefined;
   /**
    * For a value that is valid but probably a mistake, returns the text that follows the flag's name
    * in the warning. Throws an IneffectiveFlag if the value certainly has no effect.
@@ -35,9 +35,9 @@ export interface Flag<T = unknown> extends FlagDetails {
   /** One sentence in Markdown. Links are relative to `docs/reference/`. */
   readonly description: string;
   /** Stands for the value in the help, such as `FILE`. Undefined if the flag takes no value. */
-  readonly valuePlaceholder?: string;
+  readonly valuePlaceholder?: string | undefined;
   /** Like `valuePlaceholder`, for a value that may follow an equals sign. */
-  readonly optionalValuePlaceholder?: string;
+  readonly optionalValuePlaceholder?: string | undefined;
   readonly default?: string | undefined;
   readonly isRepeatable?: boolean;
   /** Computes the flag's value. `rawValues` has one item for each time that the flag is given. */

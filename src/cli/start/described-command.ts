@@ -25,26 +25,26 @@ type Arguments = Pick<ParsedArguments<Flags>, 'givenFlags' | 'positionals'>;
 /** Commands share the object of a flag that they have alike, so the manual describes it once. */
 const flagByText = new Map<string, Flag>();
 
-function createFlag(command: CommandName, option: OptionName): [name: string, flag: Flag][] {
+function createFlag(command: CommandName, option: OptionName): Flag | undefined {
   const { flag, defaults, nameOf } = getDeclaration(option);
-  if (flag === undefined) return [];
+  if (flag === undefined) return undefined;
 
   const name = getFlagName(option);
   const { placeholder, short, writesFile, findMistake, findNoEffect } = flag;
   const { text, defaultText } = findCommandFlag(flag, command) ?? flag;
-  const defaultValue = defaults?.[command] as string | number | undefined;
 
   const sharedFlag = flagByText.get(text) ?? {
     description: text,
     isRepeatable: nameOf !== undefined,
-    ...(placeholder && {
-      [flag.isValueOptional ? 'optionalValuePlaceholder' : 'valuePlaceholder']: placeholder,
-    }),
-    ...(defaultText === undefined
-      ? { default: defaultValue?.toString() }
-      : { defaultDescription: defaultText }),
-    ...(short && { short }),
-    ...(writesFile && { writesFile }),
+    valuePlaceholder: flag.isValueOptional ? undefined : placeholder,
+    optionalValuePlaceholder: flag.isValueOptional ? placeholder : undefined,
+    default:
+      defaultText === undefined
+        ? (defaults?.[command] as string | number | undefined)?.toString()
+        : undefined,
+    defaultDescription: defaultText,
+    short,
+    writesFile,
     findMistake(givenText, laterTexts) {
       const reason = findNoEffect?.(givenText, laterTexts);
       if (reason !== undefined) throw new IneffectiveFlag(name, reason);
@@ -54,13 +54,17 @@ function createFlag(command: CommandName, option: OptionName): [name: string, fl
     read: () => undefined,
   };
   flagByText.set(text, sharedFlag);
-  return [[name, sharedFlag]];
+  return sharedFlag;
 }
 
-export const createOptionFlags = (command: CommandName): Flags => ({
-  ...Object.fromEntries(listOptions(command).flatMap(([option]) => createFlag(command, option))),
-  ...PROJECT_FLAGS,
-});
+export function createOptionFlags(command: CommandName): Flags {
+  const flags: Record<string, Flag> = {};
+  for (const [option] of listOptions(command)) {
+    const flag = createFlag(command, option);
+    if (flag !== undefined) flags[getFlagName(option)] = flag;
+  }
+  return Object.assign(flags, PROJECT_FLAGS);
+}
 
 const createMachine = (environment: Environment, files: Files = new NodeFiles()): Machine => ({
   environment,

@@ -7,10 +7,11 @@ import type { NamedText } from './declaration.ts';
 import type { Description, OptionName, OptionValues, Origin } from './description.ts';
 
 /** Leaves out the members that are undefined, as optional members demand. */
-export const withoutUndefined = <T extends object>(members: T) =>
-  Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined)) as {
-    readonly [Name in keyof T]?: Exclude<T[Name], undefined>;
-  };
+export function withoutUndefined<T extends object>(members: T) {
+  const defined: Partial<T> = {};
+  for (const name in members) if (members[name] !== undefined) defined[name] = members[name];
+  return defined as { readonly [Name in keyof T]?: Exclude<T[Name], undefined> };
+}
 
 /** Returns the scale for the usual delays, a text for any other selection, and undefined for none. */
 export function resolveWorstCase({

@@ -66,16 +66,34 @@ export interface Description {
 
 export const getDeclaration = (option: OptionName) => OPTIONS[option] as Declaration<unknown>;
 
-export const listOptions = (taker?: Taker): [OptionName, Declaration<unknown>][] =>
-  (Object.entries(OPTIONS) as [OptionName, Declaration<unknown>][]).filter(
-    ([, { takers }]) => taker === undefined || takers.includes(taker),
-  );
+export const OPTION_NAMES = Object.keys(OPTIONS) as readonly OptionName[];
+
+const optionsByTaker = new Map<Taker | undefined, [OptionName, Declaration<unknown>][]>();
+
+export function listOptions(taker?: Taker): readonly [OptionName, Declaration<unknown>][] {
+  const options =
+    optionsByTaker.get(taker) ??
+    (Object.entries(OPTIONS) as [OptionName, Declaration<unknown>][]).filter(
+      (entry) => taker === undefined || entry[1].takers.includes(taker),
+    );
+  optionsByTaker.set(taker, options);
+  return options;
+}
 
 export const hasTrait = (option: OptionName, trait: Trait): boolean =>
   getDeclaration(option).traits?.includes(trait) === true;
 
-export const getFlagName = (option: OptionName): string =>
-  getDeclaration(option).flag?.name ?? option.replaceAll(/[A-Z]/g, '-$&').toLowerCase();
+/** Every start asks for each name several times. */
+const flagNames = new Map<OptionName, string>();
+
+export function getFlagName(option: OptionName): string {
+  const name =
+    flagNames.get(option) ??
+    getDeclaration(option).flag?.name ??
+    option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  flagNames.set(option, name);
+  return name;
+}
 
 export const findCommandFlag = ({ byCommand }: FlagDeclaration<unknown>, command: Taker) =>
   byCommand?.[(command === 'check' ? 'run' : command) as CommandName];
@@ -107,12 +125,10 @@ export function readFlags(
   givenFlags: readonly { readonly name: string; readonly value: string | undefined }[],
   machine: Machine,
 ): Entry[] {
-  const optionByFlag = new Map(
-    listOptions(command).map(([option]) => [getFlagName(option), option]),
-  );
+  const options = listOptions(command);
 
   return givenFlags.flatMap(({ name, value: text }, index): Entry[] => {
-    const option = optionByFlag.get(name);
+    const option = options.find((entry) => getFlagName(entry[0]) === name)?.[0];
     if (option === undefined) return [];
     const isRepeated = givenFlags.slice(index + 1).some((later) => later.name === name);
     if (isRepeated && getDeclaration(option).nameOf === undefined) return [];
@@ -126,9 +142,11 @@ export function readFlags(
 
 /** An empty variable counts as not set. */
 export const readVariables = (taker: Taker, machine: Machine): Entry[] =>
-  listOptions(taker).flatMap(([option, { variable = '', variableTakers }]): Entry[] => {
-    const text = machine.environment[variable];
-    if (!text || !(variableTakers?.includes(taker) ?? !taker.endsWith('.start'))) return [];
+  listOptions(taker).flatMap(([option, declaration]): Entry[] => {
+    const { variable } = declaration;
+    const text = variable && machine.environment[variable];
+    if (!variable || !text) return [];
+    if (!(declaration.variableTakers?.includes(taker) ?? !taker.endsWith('.start'))) return [];
 
     const resolve = () => parseText(taker, option, text, variable, machine);
     return [{ option, value: text, origin: { kind: 'variable', name: variable }, resolve }];
@@ -202,12 +220,16 @@ export function mergeSources(
     resolve === undefined ? entry : { ...entry, value: resolve() },
   );
 
-  const values = listOptions().map(([option, { nameOf, defaults }]) => {
-    const items = entries.filter((entry) => entry.option === option).map(({ value }) => value);
-    if (nameOf !== undefined) return [option, items];
-    return [option, items.length === 0 ? defaults?.[taker] : items.at(-1)];
-  });
-  return { values: Object.fromEntries(values) as OptionValues, entries, project };
+  const values = Object.create(null) as Record<OptionName, unknown>;
+  for (const option of OPTION_NAMES) {
+    const { nameOf, defaults } = getDeclaration(option);
+    values[option] = nameOf === undefined ? defaults?.[taker] : [];
+  }
+  for (const { option, value } of entries) {
+    if (getDeclaration(option).nameOf === undefined) values[option] = value;
+    else (values[option] as unknown[]).push(value);
+  }
+  return { values: values as OptionValues, entries, project };
 }
 
 /** Returns the flag for an entry as text for a shell, without secrets. */
