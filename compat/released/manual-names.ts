@@ -47,7 +47,9 @@ function listCommandParts(manual: Manual): PromisedName[] {
 
   return sections.flatMap((section) => {
     const [, command = 'any cluster', actions = ''] = /^blumfeld (\S+)(?: ([a-z|]+\|[a-z]+))?/.exec(section) ?? [];
-    const flags = findAll(section, /^\| `(?:-\w`?, `?)?(--[a-z][a-z0-9.-]*)/gm);
+    // A row may have several flags, in any order.
+    const firstCells = findAll(section, /^\| (`-.*?) \|/gm).join('\n');
+    const flags = findAll(firstCells, /[` ](--[a-z][a-z0-9.-]*)/g);
     return [
       ...flags.map((name) => ({ kind: 'flag', name, command })),
       ...findAll(actions, /(\w+)/g).map((name) => ({ kind: 'action', name, command })),

@@ -9,6 +9,7 @@ const RELEASED = {
     '| `--from OFFSET` | where it starts |',
     '## blumfeld topic list|create',
     '| `--json` | prints JSON |',
+    '| `--yes`, `--project FILE` | as for others |',
   ].join('\n'),
   'docs/node.md': [
     '| `dataDir` | a folder |',
@@ -30,6 +31,7 @@ describe("The guard of the released manual's names", () => {
   for (const [removedText, lost] of [
     ['| `--json` | prints JSON |\n', ['flag --json consume']],
     ['--from', ['flag --from', 'flag --from consume']],
+    [', `--project FILE`', ['flag --project', 'flag --project topic']],
     ['|create', ['action list topic', 'action create topic']],
     ['dataDir', ['option dataDir']],
     ['BLUMFELD_KAFKA', ['variable BLUMFELD_KAFKA']],
@@ -48,6 +50,10 @@ describe("The guard of the released manual's names", () => {
 
   it('does not take a longer name for the lost one', () => {
     expect(findLost((text) => text.replace('dataDir', 'dataDirs'), '`dataDirectory`')).to.deep.equal(['option dataDir']);
+  });
+
+  it('lets the flags of a row change their order', () => {
+    expect(findLost((text) => text.replace('`--yes`, `--project FILE`', '`--project FILE`, `--yes`'))).to.deep.equal([]);
   });
 
   it('lets internal names and descriptions change', () => {
