@@ -9,6 +9,7 @@ import {
   readRegistryCa,
 } from '../../library/laboratory/registry-config.ts';
 import {
+  formatLoginAdvice,
   parseRegistryAddress,
   type RegistryAddress,
 } from '../../registry/client/registry-address.ts';
@@ -38,9 +39,17 @@ export interface RegistrySources {
 
 type ClientFile = NonNullable<RegistrySources['file']>;
 
+interface Login {
+  /** `USER:PASSWORD`. */
+  readonly text: string;
+  /** What to do if the registry rejects it. */
+  readonly advice: string;
+}
+
 const CONFIG_PREFIX = 'schema.registry.';
 const URL_CONFIG = `${CONFIG_PREFIX}url`;
 const CREDENTIALS_SOURCE_CONFIG = 'basic.auth.credentials.source';
+const USER_INFO_CONFIG = 'basic.auth.user.info';
 
 /** The flag wins over the file, and the file over the variable, as for the cluster. */
 export function findNamedRegistry(sources: RegistrySources): NamedRegistry | undefined {
@@ -53,10 +62,9 @@ export function findNamedRegistry(sources: RegistrySources): NamedRegistry | und
   if (origin === undefined || text === undefined || text === '') return undefined;
 
   const isOfFile = flag === undefined && fileUrl !== undefined;
-  const address = parseAddress(
-    text,
-    isOfFile ? `${URL_CONFIG} (${file?.sourceName})` : origin.name,
-  );
+  const fileUrlPlace = `${URL_CONFIG} (${file?.sourceName})`;
+  const place = isOfFile ? fileUrlPlace : origin.name;
+  const address = parseAddress(text, place);
   const findSame = (otherText = ''): RegistryAddress | undefined => {
     const other = parseRegistryAddress(otherText);
     return other?.url === address.url ? other : undefined;
@@ -67,17 +75,26 @@ export function findNamedRegistry(sources: RegistrySources): NamedRegistry | und
   const isFileForRegistry = fileUrl === undefined ? isTypedWithFile : isOfFile || findSame(fileUrl);
   const ownFile = isFileForRegistry ? file : undefined;
   const login =
-    address.login ??
-    (ownFile && (readLogin(ownFile) ?? findSame(fileUrl)?.login)) ??
-    (isOfFile ? findSame(variable?.value)?.login : undefined);
+    getUrlLogin(address, place) ??
+    (ownFile && (readLogin(ownFile) ?? getUrlLogin(findSame(fileUrl), fileUrlPlace))) ??
+    (variable && getUrlLogin(findSame(variable.value), variable.origin.name));
   const ca =
     readRegistryCa({ schemaRegistry: address.url, schemaRegistryCa: caFile }) ??
     (ownFile && readTrustStore(ownFile));
 
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
-  const client = new SchemaRegistry(address.url, createHttpClient(ca), { retries, login });
+  const client = new SchemaRegistry(address.url, createHttpClient(ca), {
+    retries,
+    login: login?.text,
+    loginAdvice: login?.advice ?? formatLoginAdvice(address.url, place),
+  });
   return { client, origin };
 }
+
+const getUrlLogin = (address: RegistryAddress | undefined, place: string): Login | undefined =>
+  address?.login === undefined
+    ? undefined
+    : { text: address.login, advice: formatLoginAdvice(address.url, place) };
 
 /** A number is a port of this machine. The error does not show the text, which may have a password. */
 function parseAddress(text: string, name: string): RegistryAddress {
@@ -87,18 +104,25 @@ function parseAddress(text: string, name: string): RegistryAddress {
   throw new Failure(`${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}`, EXIT_CODE.usageError);
 }
 
-function readLogin({ properties, sourceName }: ClientFile): string | undefined {
-  const get = (name: string): string | undefined =>
-    properties.get(CONFIG_PREFIX + name) || properties.get(name) || undefined;
+function readLogin({ properties, sourceName }: ClientFile): Login | undefined {
+  const findConfig = (baseName: string) =>
+    [CONFIG_PREFIX + baseName, baseName]
+      .map((name) => ({ name, value: properties.get(name) ?? '' }))
+      .find(({ value }) => value !== '');
 
-  const credentialsSource = get(CREDENTIALS_SOURCE_CONFIG)?.toUpperCase() ?? 'USER_INFO';
+  const credentialsSource =
+    findConfig(CREDENTIALS_SOURCE_CONFIG)?.value.toUpperCase() ?? 'USER_INFO';
   if (credentialsSource === 'URL') return undefined;
-  if (credentialsSource === 'USER_INFO') return get('basic.auth.user.info');
-  throw createConfigFailure(
-    CREDENTIALS_SOURCE_CONFIG,
-    sourceName,
-    `${credentialsSource} is not supported; write USER_INFO, and basic.auth.user.info=USER:PASSWORD`,
-  );
+  if (credentialsSource !== 'USER_INFO') {
+    throw createConfigFailure(
+      CREDENTIALS_SOURCE_CONFIG,
+      sourceName,
+      `${credentialsSource} is not supported; write USER_INFO, and ${USER_INFO_CONFIG}=USER:PASSWORD`,
+    );
+  }
+
+  const config = findConfig(USER_INFO_CONFIG);
+  return config && { text: config.value, advice: `correct ${config.name} in ${sourceName}` };
 }
 
 function readTrustStore({ properties, sourceName }: ClientFile): string | undefined {

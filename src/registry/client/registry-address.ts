@@ -26,3 +26,7 @@ export function parseRegistryAddress(text: string): RegistryAddress | undefined 
   if (login === '' || login.startsWith(':')) return { url, login: undefined };
   return { url, login: login.includes(':') ? login : `${login}:` };
 }
+
+/** `place` is where the URL stands. The example keeps its scheme, which may encrypt the password. */
+export const formatLoginAdvice = (url: string, place: string): string =>
+  `write them into ${place}, as in ${url.replace('://', '://USER:PASSWORD@')}`;

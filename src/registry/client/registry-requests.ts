@@ -8,7 +8,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { HttpClient } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
 import { parseContextName } from '../subject.ts';
-import { parseRegistryAddress } from './registry-address.ts';
+import { formatLoginAdvice, parseRegistryAddress } from './registry-address.ts';
 
 /**
  * An error of the registry. Its own class lets callers tell a missing schema from a missing topic.
@@ -21,6 +21,8 @@ export class RejectedLogin extends RegistryRefusal {}
 export interface RegistryRequestOptions {
   /** `USER:PASSWORD`. Default: the login in the URL. */
   readonly login?: string | undefined;
+  /** Says where the user corrects the login. Default: in the URL. */
+  readonly loginAdvice?: string | undefined;
   /** The timeout of each attempt. */
   readonly timeoutMs?: number;
   /**
@@ -67,6 +69,7 @@ export class RegistryHttpClient {
   /** The context that the URL names, such as `.shop` for `/contexts/shop`. */
   readonly context: string | undefined;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #loginAdvice: string;
   readonly #callHttp: HttpClient;
   readonly #timeoutMs: number;
   readonly #retries: RegistryRequestOptions['retries'];
@@ -74,7 +77,7 @@ export class RegistryHttpClient {
   constructor(
     url: string,
     callHttp: HttpClient,
-    { timeoutMs = TIMEOUT_MS, retries, login }: RegistryRequestOptions,
+    { timeoutMs = TIMEOUT_MS, retries, login, loginAdvice }: RegistryRequestOptions,
   ) {
     const address = parseRegistryAddress(url);
     if (address === undefined) throw new TypeError('the address of the schema registry is no URL');
@@ -89,6 +92,7 @@ export class RegistryHttpClient {
         ? {}
         : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }),
     };
+    this.#loginAdvice = loginAdvice ?? formatLoginAdvice(address.url, 'its address');
     this.#callHttp = callHttp;
     this.#timeoutMs = timeoutMs;
     this.#retries = retries;
@@ -111,7 +115,7 @@ export class RegistryHttpClient {
     if (status === 401 || (status === 403 && message === undefined)) {
       throw new RejectedLogin(
         'conflict',
-        `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
+        `the schema registry at ${this.address} rejected the user or password; ${this.#loginAdvice}`,
       );
     }
 
