@@ -271,6 +271,11 @@ describe('the result of blumfeld copy', function () {
       expect([code, topics, stderr.includes(`${flag} ${address}`)], stderr).to.deep.equal([2, [], true]);
     }
 
+    const both = { KAFKA_BOOTSTRAP_SERVERS: 'broker..invalid:9092', BLUMFELD_SCHEMA_REGISTRY: 'http://broker..invalid:8081' };
+    expect((await copy('far', [], both)).stderr).to.include(
+      '--bootstrap-server broker..invalid:9092 --schema-registry http://broker..invalid:8081',
+    );
+
     const named = await copy('far', ['--bootstrap-server', target.bootstrapServers], {
       KAFKA_BOOTSTRAP_SERVERS: 'broker..invalid:9092',
     });

@@ -107,6 +107,9 @@ describe('the target of a command', function () {
     expect((await run('', `schema list --schema-registry http://${login}@${host}`)).stdout).to.include('orders-value');
     const { stderr } = await run('', `schema list --schema-registry http://${login}x@${host}`, 1);
     expect(stderr).to.include(`at http://${host} rejected`).and.not.include('cr+et');
+
+    const byVariable = { BLUMFELD_SCHEMA_REGISTRY: `http://${login}@${host}` };
+    await run('', `schema list --schema-registry http://${host}`, 0, byVariable);
   });
 
   it("is not another folder's broker if only a variable leads there", async () => {
@@ -126,6 +129,13 @@ describe('the target of a command', function () {
     write('billing/client', `bootstrap.servers=${servers}`);
     await run('billing', 'topic clear orders', 2, { BLUMFELD_COMMAND_CONFIG: 'client' });
     await run('billing', 'schema delete items-value', 2, { BLUMFELD_SCHEMA_REGISTRY: shell['SCHEMA_REGISTRY_URL'] ?? '' });
+
+    const registryUrl = shell['SCHEMA_REGISTRY_URL'] ?? '';
+    write('billing/both', `bootstrap.servers=${servers}\nschema.registry.url=${registryUrl}`);
+    for (const variables of [{ BLUMFELD_COMMAND_CONFIG: 'both' }, { ...shell, BLUMFELD_SCHEMA_REGISTRY: registryUrl }]) {
+      const { stderr } = await run('billing', 'produce plain x', 2, variables);
+      await run('billing', `produce plain x ${/confirm \w+ with (.*)/.exec(stderr)?.[1]}`, 0, variables);
+    }
 
     const reading = await run('billing', 'consume orders', 0, shell);
     expect(reading.stdout).to.equal('kept\n');
@@ -163,6 +173,25 @@ describe('the target of a command', function () {
     write('empty/trusting', [...registryLines, ...storeLines].join('\n'));
     expect((await run('empty', 'schema list --command-config untrusting', 3, shell)).stderr).to.include('is not trusted');
     await run('empty', 'schema list --command-config trusting', 0, shell);
+
+    const registryUrl = shell['SCHEMA_REGISTRY_URL'] ?? '';
+    const withLogin = (login: string): string => registryUrl.replace('https://', `https://${login}@`);
+    const example = `, as in ${withLogin('USER:PASSWORD')}`;
+    for (const [lines, flags, advice] of [
+      [[registryLines[0], 'basic.auth.user.info=alice:wrong'], '', 'correct basic.auth.user.info in bad'],
+      [
+        [registryLines[0], 'schema.registry.basic.auth.user.info=a:wrong'],
+        '',
+        'correct schema.registry.basic.auth.user.info in bad',
+      ],
+      [[`schema.registry.url=${withLogin('alice:wrong')}`], '', `write them into schema.registry.url (bad)${example}`],
+      [[registryLines[0]], '', `write them into schema.registry.url (bad)${example}`],
+      [registryLines, ` --schema-registry ${withLogin('alice:wrong')}`, `write them into --schema-registry${example}`],
+    ] as const) {
+      write('empty/bad', [...lines, ...storeLines].join('\n'));
+      const refusal = await run('empty', `schema list --command-config bad${flags}`, 1, shell);
+      expect(refusal.stderr).to.include(`rejected the user or password; ${advice}`).and.not.include('wrong');
+    }
 
     const { stderr } = await run('empty', 'topic list', 3, { ...shell, KAFKA_SASL_PASSWORD: 'wrong' });
     expect(stderr).to.include('the login of KAFKA_SASL_USERNAME and the CA of KAFKA_SSL_CA_LOCATION');

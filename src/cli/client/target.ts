@@ -4,6 +4,7 @@
  */
 import type { Environment } from '../../basics/environment.ts';
 import { BOOTSTRAP_SERVERS_VARIABLE } from '../../library/client-variables.ts';
+import { formatLocalCommand } from '../background/local-command.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { warn } from '../framework/warn.ts';
 import type { FolderBroker } from '../project/folder-broker.ts';
@@ -56,6 +57,13 @@ interface Names {
   readonly registry: NamedRegistry | undefined;
 }
 
+interface VariableServer {
+  readonly kind: 'cluster' | 'registry';
+  readonly variable: string;
+  readonly addresses: string;
+  readonly flag: string;
+}
+
 const DEFAULT_CLUSTER: Given<string> = {
   value: DEFAULT_SERVERS,
   origin: { kind: 'default', name: 'the default' },
@@ -68,29 +76,18 @@ export async function findTarget(
 ): Promise<Target> {
   const names = readNames(request, environment);
   const { cluster, registry } = names;
-  if (registry?.origin.kind === 'variable') {
-    await findOwnBroker(
-      { value: registry.client.address, origin: registry.origin },
-      'registry',
-      request,
-    );
-  }
-  if (request.usesCluster?.(registry !== undefined) === false) {
-    return buildTarget(names, {}, environment);
-  }
-
-  if (cluster === undefined) return findTargetOfFolder(names, request, environment);
-  if ((request.project ?? 'none') !== 'none') {
+  const usesCluster = request.usesCluster?.(registry !== undefined) !== false;
+  if (usesCluster && cluster !== undefined && (request.project ?? 'none') !== 'none') {
     throw new IneffectiveFlag(
       'project',
       `while a variable or --command-config names ${cluster.value}; leave out one of them`,
     );
   }
 
-  const broker =
-    cluster.origin.kind === 'variable'
-      ? await findOwnBroker(cluster, 'cluster', request)
-      : undefined;
+  const broker = await findOwnBroker(usesCluster ? cluster : undefined, registry, request);
+  if (!usesCluster) return buildTarget(names, {}, environment);
+  if (cluster === undefined) return findTargetOfFolder(names, request, environment);
+
   const access = await selectAccess(cluster.value, broker, environment);
   return { ...buildTarget(names, access, environment), dataDir: broker?.dataDir };
 }
@@ -208,30 +205,62 @@ async function selectAccess(
   return takesVariableLogin ? { ...access, mechanism, user, password } : access;
 }
 
+/** Lists the servers that only a variable names, each with the flag that would confirm it. */
+export function listVariableServers(
+  cluster: Given<string> | undefined,
+  registry: NamedRegistry | undefined,
+): VariableServer[] {
+  const registryAddress = registry && fromOrigin(registry.origin, registry.client.address);
+  const servers = [
+    { kind: 'cluster', flag: '--bootstrap-server', given: cluster },
+    { kind: 'registry', flag: '--schema-registry', given: registryAddress },
+  ] as const;
+  return servers.flatMap(({ kind, flag, given }) =>
+    given?.origin.kind === 'variable'
+      ? { kind, flag, variable: given.origin.name, addresses: given.value }
+      : [],
+  );
+}
+
+export const formatConfirmingFlags = (servers: readonly VariableServer[]): string =>
+  formatLocalCommand(servers.flatMap(({ flag, addresses }) => [flag, addresses]));
+
 /**
- * Returns this folder's broker if a variable names it. If the variable names that of another folder,
- * refuses a change: the shell has probably got it from `status --env` over there.
+ * Returns this folder's broker if a variable names it. If variables name the broker or the registry
+ * of another folder, refuses a change: the shell has probably got them from `status --env` over there.
  */
 async function findOwnBroker(
-  { value: addresses, origin }: Given<string>,
-  server: 'cluster' | 'registry',
+  cluster: Given<string> | undefined,
+  registry: NamedRegistry | undefined,
   { project, makesChanges }: TargetRequest,
 ): Promise<FolderBroker | undefined> {
-  const { findBrokerAt } = await import('../project/folder-broker.ts');
-  const broker = findBrokerAt(addresses, server, project);
-  if (broker?.otherFolder === undefined) return broker;
+  const servers = listVariableServers(cluster, registry);
+  if (servers.length === 0) return undefined;
 
-  const problem = `${origin.name} names ${addresses}, which belongs to ${broker.otherFolder}, and not to this folder`;
-  if (!makesChanges) {
-    warn(problem);
-    return undefined;
+  const { findBrokerAt } = await import('../project/folder-broker.ts');
+  const { own = [], foreign = [] } = Object.groupBy(
+    servers.map((server) => ({
+      ...server,
+      broker: findBrokerAt(server.addresses, server.kind, project),
+    })),
+    ({ broker }) => (broker?.otherFolder === undefined ? 'own' : 'foreign'),
+  );
+  const problems = foreign.map(
+    ({ variable, addresses, broker }) =>
+      `${variable} names ${addresses}, which belongs to ${broker?.otherFolder}, and not to this folder`,
+  );
+
+  if (makesChanges && foreign.length > 0) {
+    const variables = [...new Set(foreign.map(({ variable }) => variable))].join(' and ');
+    const pronoun = foreign.length === 1 ? 'it' : 'both';
+    throw new Failure(
+      `${problems.join('; ')}; unset ${variables}, or confirm ${pronoun} with ${formatConfirmingFlags(foreign)}`,
+      EXIT_CODE.usageError,
+    );
   }
 
-  const flag = server === 'cluster' ? '--bootstrap-server' : '--schema-registry';
-  throw new Failure(
-    `${problem}; unset the variable, or confirm it with ${flag} ${addresses}`,
-    EXIT_CODE.usageError,
-  );
+  for (const problem of problems) warn(problem);
+  return own.find(({ kind }) => kind === 'cluster')?.broker;
 }
 
 /** Names what a failed connection has taken from variables, which the command line does not show. */

@@ -4,25 +4,21 @@
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { namesOtherMachine } from '../../basics/other-machine.ts';
-import { formatShellCommand } from '../../basics/shell-command.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
-import type { Target } from '../client/target.ts';
+import { formatConfirmingFlags, listVariableServers, type Target } from '../client/target.ts';
 
 export function requireNamedTarget({ config, clusterOrigin, registry }: Target): void {
-  if (clusterOrigin.kind === 'variable') {
-    const servers = config.brokers.map(formatHostAndPort).join();
-    refuseOtherMachine(clusterOrigin.name, '--bootstrap-server', servers);
-  }
-  if (registry?.origin.kind === 'variable') {
-    refuseOtherMachine(registry.origin.name, '--schema-registry', registry.client.address);
-  }
-}
+  const cluster = { value: config.brokers.map(formatHostAndPort).join(), origin: clusterOrigin };
+  const remoteServers = listVariableServers(cluster, registry).filter(({ addresses }) =>
+    namesOtherMachine(addresses),
+  );
+  if (remoteServers.length === 0) return;
 
-function refuseOtherMachine(variable: string, flag: string, address: string): void {
-  if (!namesOtherMachine(address)) return;
-
+  const problems = remoteServers.map(
+    ({ variable, addresses }) => `${variable} names ${addresses}, which is not this machine`,
+  );
   throw new Failure(
-    `${variable} names ${address}, which is not this machine; name the target of the copy with ${flag}, as in ${formatShellCommand(flag, address)}`,
+    `${problems.join('; ')}; name the target of the copy with ${formatConfirmingFlags(remoteServers)}`,
     EXIT_CODE.usageError,
   );
 }
