@@ -3,7 +3,8 @@ import { isAscii, isUtf8 } from 'node:buffer';
 import { decodeProperties, InvalidText } from '../../basics/file-text.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { existsAsSinglePath } from '../storage/data-dir-option.ts';
-import { parseProperties } from './properties.ts';
+import { findMovedDirectories } from './moved-file.ts';
+import { formatProperties, parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -17,6 +18,16 @@ export function readSettingsFile(files: Files, file: string): SettingsSource {
   for (const name of DIRECTORY_SETTINGS) {
     const text = values.get(name);
     if (text === undefined) continue;
+
+    const movedText = findMovedDirectories(files, file, content, text);
+    if (movedText !== undefined) {
+      values.set(name, movedText);
+      const line = formatProperties(new Map([[name, movedText]])).trim();
+      warnings.push(
+        `${name} (${file}): the data has moved with the file, and stays in use; for Apache Kafka, write ${line}`,
+      );
+      continue;
+    }
 
     const paths = text.split(',').map((path) => path.trim());
     const resolvedPaths = paths.map((path) => resolvePathEncoding(files, path));

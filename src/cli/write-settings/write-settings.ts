@@ -3,6 +3,7 @@ import { basename, dirname } from 'node:path';
 import { escapeGitPattern, excludeFromGit } from '../../broker/storage/git-exclude.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { findEmptyVariableWarnings } from '../../broker/settings/empty-variables.ts';
+import { formatPlaceComment } from '../../broker/settings/moved-file.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import {
@@ -69,7 +70,8 @@ export async function writeSettings(
   const hasSecrets = values
     .keys()
     .some((name) => BROKER_CONFIGS_BY_NAME.get(withoutListenerPrefix(name))?.type === 'PASSWORD');
-  replaceOutputFile(files, file, markAsGenerated(formatProperties(values)), 'owner');
+  const text = formatPlaceComment(file) + formatProperties(values);
+  replaceOutputFile(files, file, markAsGenerated(text), 'owner');
   if (hasSecrets && excludeFromGit(files, dirname(file), [escapeGitPattern(basename(file))])) {
     warn(`${file} contains keys or passwords, so Git now ignores it in this clone`);
   }
