@@ -17,3 +17,20 @@ export class PortInUseError extends SettingsError {
     this.alternative = alternative;
   }
 }
+
+/** A port of the schema registry or the control interface that cannot be opened. */
+export class HttpPortError extends SettingsError {
+  readonly port: number;
+  readonly server: 'schema registry' | 'control interface';
+  /** The message without its advice. */
+  readonly problem: string;
+
+  /** `reason` is the rest of a sentence that begins with the port. */
+  constructor(port: number, server: HttpPortError['server'], reason: string) {
+    const problem = `Port ${port} of the ${server} ${reason}`;
+    super(`${problem}; choose another one, or 0`);
+    this.port = port;
+    this.server = server;
+    this.problem = problem;
+  }
+}

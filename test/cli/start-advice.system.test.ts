@@ -3,7 +3,7 @@
  * commands run in a network namespace, since some advice opens all addresses.
  */
 import { execFile } from 'node:child_process';
-import { readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { expect } from 'chai';
 import { splitShellWords } from '../../src/basics/shell-words.ts';
 import { MAIN } from '../support/child-broker.ts';
@@ -82,6 +82,31 @@ describe('the advice about starting', function () {
     await expectProject();
   });
 
+  for (const [content, flags] of [
+    [{ schemas: { 'orders-value': 'o.avsc' } }, '--port and --schema-registry'],
+    [{ control: 9070 }, '--port and --control'],
+    [{ schemaRegistry: 8081, brokers: 2 }, '--port and --schema-registry'],
+  ] as const) {
+    it(`names the broker that has the ports of ${JSON.stringify(content)}, and all flags for other ones`, async () => {
+      write('shop/o.avsc', '"string"');
+      describeProject(content);
+      await run('start -d --data-dir other');
+
+      const output = await run('start -d', 1);
+      expect(quote(output, /a Blumfeld \w+; choose other ports with (.*), or stop it/)).to.equal(flags);
+      await run(`start -d ${flags.replace(' and', ' 0')} 0`);
+      await run('stop');
+
+      await run(
+        quote(
+          await run('start -d --port 0', 1),
+          /a Blumfeld \w+; choose another port with --(?!port).*, or stop it: \S+ (stop .*)/,
+        ),
+      );
+      expect(await run('stop')).to.include('Nothing runs');
+    });
+  }
+
   it("gives one broker to a flag that the file's cluster does not take", async () => {
     describeProject({ ...PROJECT, brokers: 3, topics: { orders: { partitions: 2, replicas: 3 } } });
     await expectProject(`--in-container ${quote(await run('start -d --in-container', 2), /or write (.*)/)}`);
@@ -129,6 +154,19 @@ describe('the advice about starting', function () {
     });
   }
 
+  it('stops the broker behind a link before the link is removed', async () => {
+    write('elsewhere/.gitignore', '*');
+    symlinkSync(at('elsewhere'), at('shop/data'));
+    await run('start -d --project none');
+
+    const output = await run('stop', 1);
+    expect(await run('status', 1)).to.equal(output);
+    expect(await run(quote(output, /first stop its broker with `\S+ (stop .*)`, then remove/))).to.include('Stopped the broker');
+    expect(await run('start -d', 1)).to.not.include('first stop');
+    rmSync(at('shop/data'));
+    await expectProject();
+  });
+
   it('reaches the schemas of a monorepo without .git', async function () {
     needsGit(this);
     write('mono/schemas/o.avsc', '"string"');
@@ -147,6 +185,35 @@ describe('the advice about starting', function () {
 
     describeProject({ users: PROJECT.users });
     await expectProject();
+  });
+
+  it('is not needed for a file of --write-settings whose folder was renamed', async () => {
+    describeProject({});
+    write('shop/config/.keep');
+    await run('start --write-settings config/s.properties');
+    await run('start -d config/s.properties');
+    await run('produce orders kept');
+    await run('stop');
+
+    for (const name of ['renamed', 'again, and ü']) {
+      renameSync(at(folder), at(name));
+      folder = `${name}/config`;
+      expect(await run('start -d s.properties')).to.include('has moved');
+      expect(await run('consume orders')).to.equal('kept\n');
+      expect(await run('stop s.properties')).to.include('Stopped the broker');
+      folder = name;
+    }
+    expect(existsSync(at('shop'))).to.equal(false);
+  });
+
+  it("gives a copy of such a file no other broker's data", async () => {
+    await run('start --write-settings s.properties');
+    describeProject(PROJECT, 'other');
+    await expectProject();
+
+    write('other/s.properties', read('shop/s.properties'));
+    await run('start -d s.properties');
+    expect(await run('stop s.properties')).to.include(at('shop/data'));
   });
 
   it('is not needed for a file that only check reads', async () => {

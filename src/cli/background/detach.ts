@@ -39,6 +39,7 @@ import {
   type NodeStatus,
 } from './cluster-nodes.ts';
 import { hasBrokerData } from './deletion.ts';
+import { formatStopCommand } from './local-command.ts';
 import {
   describeOtherOccupant,
   findFirstOccupant,
@@ -51,7 +52,7 @@ import {
 } from './occupant.ts';
 import type { OptionSummary } from './option-summary.ts';
 import { areProgramFilesReplaced } from './program-files.ts';
-import { formatStopCommand, listDefaultDataDirs } from './selection.ts';
+import { listDefaultDataDirs } from './selection.ts';
 import type { ProcessState, ReadyState } from './state-file.ts';
 
 /**

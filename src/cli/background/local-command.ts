@@ -9,3 +9,6 @@ export function formatLocalCommand(args: readonly string[], platform = process.p
   if (platform !== 'win32') return formatShellCommand(...args);
   return args.map((text) => (/^[\w./:-]+$/.test(text) ? text : `"${text}"`)).join(' ');
 }
+
+export const formatStopCommand = (dataDir: string): string =>
+  formatLocalCommand(['blumfeld', 'stop', '--data-dir', dataDir]);

@@ -141,6 +141,3 @@ export async function formatNothingRuns(
 
 export const createAmbiguityError = ({ candidates }: Selection, predicate: string): Error =>
   new Error(`both ${candidates.flat().join(' and ')} ${predicate}; choose one with --data-dir`);
-
-export const formatStopCommand = (dataDir: string): string =>
-  formatLocalCommand(['blumfeld', 'stop', '--data-dir', dataDir]);

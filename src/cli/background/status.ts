@@ -12,6 +12,7 @@ import {
   listDownNodes,
   type NodeStatus,
 } from './cluster-nodes.ts';
+import { formatStopCommand } from './local-command.ts';
 import {
   describeOtherOccupant,
   findFirstOccupant,
@@ -23,7 +24,6 @@ import { areProgramFilesReplaced } from './program-files.ts';
 import {
   createAmbiguityError,
   formatNothingRuns,
-  formatStopCommand,
   type Selection,
   SELECTION_FLAGS,
   selectDataDirs,

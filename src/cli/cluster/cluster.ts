@@ -153,7 +153,7 @@ async function runCluster(
     return outcome === 'stopped' ? 0 : 1;
   } catch (error) {
     const { explainUsedPort } = await import('../background/used-port.ts');
-    throw await explainUsedPort(error);
+    throw await explainUsedPort(error, options);
   } finally {
     recorder.recordStopping();
     if (recorder.isDataDiscarded) processes?.kill();

@@ -66,6 +66,6 @@ export const resolveWritableDataDir = (file: string, defaultName: string): strin
   readProjectFile(file, (json) => {
     const [dataDir = ''] = resolveDataDirs(file, json, [defaultName]);
     const link = findLinkInData(dataDir);
-    if (link !== undefined) throw createLinkError(file, link, []);
+    if (link !== undefined) throw createLinkError(file, link, [], dataDir);
     return dataDir;
   }).value;

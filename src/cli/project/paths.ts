@@ -5,8 +5,12 @@
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { type JsonPath, WrongValue } from '../../profile/shape.ts';
+import { isProcessRunning } from '../../world/node/node-claimant.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { isLink } from '../../world/node/node-links.ts';
+import { isLocalProcess } from '../../world/node/node-lock-probe.ts';
+import { formatStopCommand } from '../background/local-command.ts';
+import { readState } from '../background/occupant.ts';
 import { climbFolders, formatDataDirAdvice, isRepositoryRoot } from './location.ts';
 
 /** Returns the names that lead from `folder` down to `target`; undefined if it is not below. */
@@ -73,14 +77,30 @@ export function resolveOutputPath(file: string, text: string, path: JsonPath): s
   }
 
   const link = steps.map((_, index) => join(folder, ...steps.slice(0, index + 1))).find(isLink);
-  if (link !== undefined) throw createLinkError(file, link, path);
+  if (link !== undefined) throw createLinkError(file, link, path, target);
   return target;
 }
 
-export function createLinkError(file: string, link: string, path: JsonPath): WrongValue {
+/** `target` is the path that leads through the link, or the data directory that contains it. */
+export function createLinkError(
+  file: string,
+  link: string,
+  path: JsonPath,
+  target: string,
+): WrongValue {
   const advice = path.at(-1) === 'report' ? 'name the path with a flag' : formatDataDirAdvice(file);
+  // After either remedy, no command would find a broker that runs there.
+  const firstStep = mayBeRunning(target)
+    ? `first stop its broker with \`${formatStopCommand(target)}\`, then `
+    : '';
   return new WrongValue(
     path,
-    `${link} is a symbolic link, which may lead out of the project; remove it, or ${advice}`,
+    `${link} is a symbolic link, which may lead out of the project; ${firstStep}remove the link, or ${advice}`,
   );
+}
+
+function mayBeRunning(dataDir: string): boolean {
+  const owner = readState(dataDir)?.owner;
+  if (owner === undefined) return false;
+  return !isLocalProcess(owner) || isProcessRunning(owner.pid, owner.startedAt);
 }

@@ -157,7 +157,8 @@ export const START_COMMAND = defineCommand({
       .recordStartup(() => Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true }))
       .catch(async (error: unknown) => {
         const { explainUsedPort } = await import('../background/used-port.ts');
-        throw await explainUsedPort(error, isMakeRun() ? 'make run PORT=N' : '--port');
+        const ports = { ...options, port: getFirstPort(options) };
+        throw await explainUsedPort(error, ports, isMakeRun() ? 'make run PORT=N' : '--port');
       });
     isStarted = true;
     graceTimer?.cancel();

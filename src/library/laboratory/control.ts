@@ -11,7 +11,7 @@ import type { ControlConfig, ControlServer } from './control-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { readRegistryCa } from './registry-config.ts';
 import type { Settings } from '../../broker/settings/settings.ts';
-import { SettingsError } from '../../config/settings-error.ts';
+import { HttpPortError } from '../../config/port-in-use-error.ts';
 import type {
   AccessSettings,
   BrokerControlTarget,
@@ -59,11 +59,7 @@ async function listen(
       if (isTaken && port === undefined) continue;
 
       const reason = describePortFailure(error);
-      if (port !== undefined) {
-        throw new SettingsError(
-          `Port ${port} of the control interface ${reason}; choose another one, or 0`,
-        );
-      }
+      if (port !== undefined) throw new HttpPortError(port, 'control interface', reason);
       log.warn(`the control interface is disabled: port ${candidatePort} ${reason}`);
       break;
     }

@@ -1,4 +1,5 @@
 /** Opens the port of the schema registry. Its code is loaded with the first connection. */
+import { HttpPortError } from '../../config/port-in-use-error.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import type { HttpHandler } from '../../world/http.ts';
@@ -66,8 +67,6 @@ export async function openRegistryServer(
       );
     }
 
-    throw new SettingsError(
-      `Port ${port} of the schema registry ${describePortFailure(error)}; choose another one, or 0`,
-    );
+    throw new HttpPortError(port, 'schema registry', describePortFailure(error));
   }
 }
