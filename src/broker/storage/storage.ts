@@ -29,6 +29,7 @@ import {
 } from './data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { findReplicasOnEmptiedDisks, describeMissingDirectories } from './known-directories.ts';
+import { refuseLostMetadata } from './lost-metadata.ts';
 import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
@@ -442,7 +443,10 @@ function openMetadata(
     initialFeatures: options.olderRelease?.initialFeatures,
     previousBrokerEpoch: directories.previousBrokerEpoch,
     fileSystemNameRules: directories.namingRules,
-    onLoaded: (image) => warnOfMissingDirectories(options, directories, image),
+    onLoaded: (image) => {
+      refuseLostMetadata(files, directories, image);
+      warnOfMissingDirectories(options, directories, image);
+    },
     controllerEndpoint: {
       name: controllerName,
       host: isWildcardHost(host) ? 'localhost' : host,

@@ -190,6 +190,32 @@ describe('A start that misses a segment', () => {
   });
 
   for (const name of ['emptied', 'removed'])
+    for (const hasTopic of [true, false])
+      it(`refuses to start if the only metadata segment is ${name}, ${hasTopic ? 'with' : 'without'} topics`, async () => {
+        const firstWorld = await start(new FakeFiles());
+        if (hasTopic) await createTopic(firstWorld, 'orders');
+        // Without a partition, only the first checkpoint shows that the broker has run.
+        await (hasTopic ? produce(firstWorld) : firstWorld.clock.advance(5000));
+        const killedFiles = firstWorld.files.copy();
+        await firstWorld.stop();
+
+        for (const files of [firstWorld.files, killedFiles]) {
+          const backup = files.copy();
+          DAMAGES[name]?.(files, segmentPath(0, METADATA_FOLDER));
+          for (const attempt of ['first', 'second'])
+            expect(await start(files).then(() => 'started', String), attempt).to.include(
+              `${METADATA_FOLDER} has lost its records`,
+            );
+
+          for (const path of filesBelow(files, METADATA_FOLDER)) files.remove(path);
+          for (const path of filesBelow(backup, METADATA_FOLDER)) files.writeFile(path, backup.readFile(path));
+          const world = await start(files);
+          if (hasTopic) expect(await produce(world)).to.equal(1);
+          await world.stop();
+        }
+      });
+
+  for (const name of ['emptied', 'removed'])
     it(`takes the metadata from the snapshot if the segment of the metadata log is ${name}`, async () => {
       const firstWorld = await start(new FakeFiles(), { 'metadata.log.max.snapshot.interval.ms': '1000' });
       await createTopic(firstWorld, 'orders');
