@@ -169,11 +169,40 @@ describe("the user's files", function () {
     fs.symlinkSync(at('target'), at('data'), 'junction');
     await run('start -d --topic orders');
 
-    expect((await run('stop --delete', 1)).stderr).to.include('is a link, so nothing was deleted');
+    const { stderr } = await run('stop --delete', 1);
+    expect(stderr).to.include('is a link, so nothing was deleted');
+    expect(stderr).to.match(/run blumfeld stop --delete --data-dir \S*target\S*, and then create the folder \S*target again/);
     await run('status');
     await run('stop --delete --data-dir target');
     expect(fs.existsSync(at('target/orders-0'))).to.equal(false);
+
+    for (const command of ['start -d', 'start', 'cluster --data-dir data', 'start --data-dir data/below'])
+      expect((await run(command, 1)).stderr).to.match(/it is a link to .*target.*, which does not exist; create that folder/);
+    fs.mkdirSync(at('target'));
+    await run('start -d');
   });
+
+  for (const [command, paths] of [
+    ['start --tls auto --topic orders', ['data/tls-ca.key.bak']],
+    ['start --topic orders', ['data/orders-0/00000000000000000000.log.bak']],
+    ['start --topic orders --data-dir existing', ['existing/orders-backup-1/00000000000000000000.log']],
+    ['cluster --brokers 1', ['cluster/broker-1.properties.bak', 'cluster/broker-1/notes.txt']],
+  ] as const)
+    it(`stay ignored by Git after stop --delete: ${paths.join(', ')}`, async function () {
+      needsGit(this);
+      const git = gitIn(at(''));
+      git('init');
+      fs.mkdirSync(at('existing'));
+      await run(command);
+      for (const path of paths) write(path);
+      const folder = paths[0].split('/')[0] ?? '';
+      const listUntracked = (): string => git('status', '--porcelain', '--', folder).toString();
+      expect(listUntracked()).to.equal('');
+
+      await run(`stop --delete --data-dir ${folder}`);
+      expect(paths.map(read)).to.deep.equal(paths.map(() => 'of the user\n'));
+      expect(listUntracked()).to.equal('');
+    });
 
   it('are not the partitions of a broker whose metadata log is lost', async () => {
     await run('start --topic orders');

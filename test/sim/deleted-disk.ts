@@ -29,7 +29,11 @@ export async function checkDeletion(node: SimulatedNode, files: FakeFiles, momen
             .map((entry) => entry.name)
             .join()}`
         : name;
-    const leftEntries = files.list(path).filter(({ name }) => !isUnknownStray(name) && !isTornGitignore(name));
+    // Git has to go on ignoring such a stray.
+    const keepsGitignore = files.list(path).some(({ name }) => isUnknownStray(name));
+    const mayStay = (name: string): boolean =>
+      isUnknownStray(name) || isTornGitignore(name) || (name === '.gitignore' && keepsGitignore);
+    const leftEntries = files.list(path).filter(({ name }) => !mayStay(name));
     demand(
       leftEntries.length === 0,
       () => `stop --delete leaves this in ${path} of node ${node.id} ${moment}: ${leftEntries.map(describe).join('; ')}`,

@@ -26,7 +26,7 @@ export interface DirectoryCheckContext {
 }
 
 /** The files with which a project keeps an empty directory in Git. */
-const PLACEHOLDER_FILES = ['.gitkeep', '.keep'];
+export const PLACEHOLDER_FILES = ['.gitkeep', '.keep'];
 const MAX_NAMED_ENTRIES = 3;
 
 export function findDataDirOptionName(

@@ -5,6 +5,7 @@ import {
   NODE_FOLDER_PATTERN,
   STATE_FILE,
 } from '../../broker/storage/directory-entries.ts';
+import { PLACEHOLDER_FILES } from '../../broker/storage/foreign-entries.ts';
 import { classifyPartitionFile } from '../../broker/storage/partition-files.ts';
 import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
 import { LOCK_FILE } from '../../log/directories/log-directory.ts';
@@ -44,8 +45,6 @@ export async function deleteBrokerFiles(context: BrokerFilesContext, path: strin
   const isBroker = files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined;
   const certificateFilesOfUser = listCertificateFilesOfUser(files, path);
   const isUnknownPartition = createUnknownPartitionCheck(files, path, knownTopics);
-  // Git has to go on ignoring a key of the user.
-  const keepsKey = certificateFilesOfUser.some((name) => files.stat(`${path}/${name}`));
 
   const { own, foreign } = classifyDirectoryEntries(files, path);
 
@@ -58,11 +57,22 @@ export async function deleteBrokerFiles(context: BrokerFilesContext, path: strin
 
   const names = own
     .filter((name) => !name.includes('/') && !certificateFilesOfUser.includes(name))
-    .filter((name) => name !== GITIGNORE_FILE || !keepsKey)
     .filter((name) => !NODE_FOLDER_PATTERN.test(name) || isBroker)
     .filter((name) => !isUnknownPartition(name))
     .toSorted((a, b) => LAST_NAMES.indexOf(a) - LAST_NAMES.indexOf(b));
-  for (const name of names) await deleteEntry(context, `${path}/${name}`, name);
+  for (const name of names) {
+    // Git has to go on ignoring what stays, which may be a key or a copy of records.
+    if (name === GITIGNORE_FILE && hasKeptEntries(files, path, [...own, ...foreign])) continue;
+    await deleteEntry(context, `${path}/${name}`, name);
+  }
+}
+
+/** Whether one of `formerEntries` has stayed, apart from placeholders, which are meant for Git. */
+function hasKeptEntries(files: Files, path: string, formerEntries: readonly string[]): boolean {
+  const formerNames = new Set(formerEntries.map((entry) => entry.split('/')[0]));
+  const pendingNames = LAST_NAMES.slice(LAST_NAMES.indexOf(GITIGNORE_FILE));
+  const skippedNames = [...pendingNames, ...PLACEHOLDER_FILES];
+  return files.list(path).some(({ name }) => formerNames.has(name) && !skippedNames.includes(name));
 }
 
 async function deleteEntry(

@@ -16,6 +16,7 @@ import { StorageFailure } from '../../world/files.ts';
 import { removeDirectoryIfEmpty } from '../../world/node/node-detached.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { isLink } from '../../world/node/node-links.ts';
+import { formatLocalCommand } from './local-command.ts';
 import { findOccupant, listNodeFolders } from './occupant.ts';
 import type { KnownTopics } from './own-partitions.ts';
 import { StateRecorder } from './state-file.ts';
@@ -40,11 +41,22 @@ export const mayBeOfApacheKafka = (path: string): boolean =>
 
 /** Throws if a directory is a symbolic link, whose target may be shared or lie in another project. */
 export function refuseLinkedDirectories(dataDirs: readonly string[]): void {
-  const link = dataDirs.find((path) => isLink(resolve(path)) && files.stat(path) !== undefined);
-  if (link === undefined) return;
+  const isLiveLink = (path: string): boolean =>
+    isLink(resolve(path)) && files.stat(path) !== undefined;
+  const links = dataDirs.filter(isLiveLink);
+  if (links.length === 0) return;
 
+  const targets = dataDirs.map((path) => (isLiveLink(path) ? files.realPath(path) : path));
+  const command = formatLocalCommand([
+    'blumfeld',
+    'stop',
+    '--delete',
+    '--data-dir',
+    targets.join(','),
+  ]);
+  const removedTargets = links.map((path) => files.realPath(path)).join(' and ');
   throw new Error(
-    `${link} is a link, so nothing was deleted; to delete the data in its target, name that: --data-dir ${files.realPath(link)}`,
+    `${links[0]} is a link, so nothing was deleted; to delete the data in its target, run ${command}, and then create the folder ${removedTargets} again if it is gone, since a start needs the link's target`,
   );
 }
 

@@ -9,7 +9,7 @@
  * at once. Those of the metadata log do not wait for their turn.
  */
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { withoutFileManagerFiles } from '../../basics/file-manager-files.ts';
 import { DiskReadTracker } from '../disk-read-tracker.ts';
 import {
@@ -408,8 +408,14 @@ function makeDirectoryRecursive(path: string, mode = 0o777): boolean {
   } catch (error) {
     // Another process may have created the directory meanwhile.
     if (getSystemErrorCode(error) !== 'EEXIST') throw error;
-    if (!fs.statSync(path, { throwIfNoEntry: false })?.isDirectory()) throw error;
-    return false;
+    const stats = fs.statSync(path, { throwIfNoEntry: false });
+    if (stats?.isDirectory() === true) return false;
+    if (stats !== undefined || !fs.lstatSync(path).isSymbolicLink()) throw error;
+
+    // The target is not created, because it may be on a disk that is not mounted.
+    const target = resolve(fs.realpathSync(parent), fs.readlinkSync(path));
+    const reason = `it is a link to ${target}, which does not exist; create that folder, or remove the link`;
+    throw new StorageFailure('make directory', path, reason);
   }
 }
 

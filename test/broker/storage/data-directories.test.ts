@@ -208,7 +208,7 @@ describe('Data directories', () => {
         .and.to.contain('name another one');
       expect(await refusal(join(one, 'below'))).to.contain('a parent in its path is not a directory');
       symlinkSync(join(folder, 'nowhere'), two);
-      expect(await refusal(two)).to.contain('it is not a directory; name another one');
+      expect(await refusal(two)).to.contain('nowhere, which does not exist; create that folder, or remove the link');
     });
 
     it('are refused and left unchanged if they have partitions but no metadata log', async () => {

@@ -120,7 +120,8 @@ describe('NodeFiles', () => {
     const codes = [`${directory}/f`, `${directory}/f/a`, `${directory}/link`].map(
       (path) => failureOf(() => files.makeDirectory(path)).code,
     );
-    expect(codes).to.deep.equal(['EEXIST', 'ENOTDIR', 'EEXIST']);
+    expect(codes.slice(0, 2)).to.deep.equal(['EEXIST', 'ENOTDIR']);
+    expect(codes[2]).to.match(/^it is a link to .*nowhere, which does not exist; create that folder, or remove the link$/);
     // This runs in a child process, because an endless loop in this process would never end the test.
     const module = urlOfModule('src/world/node/node-files.ts');
     const script = `import(${JSON.stringify(module)}).then(({ NodeFiles }) => new NodeFiles().makeDirectory('/proc/x/y'))`;
