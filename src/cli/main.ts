@@ -85,9 +85,10 @@ function takeArguments(): readonly string[] {
 
 /**
  * A script takes the exit code 0 of these commands for complete output, as in `status --env >
- * .env`. The commands for any Kafka cluster check their output themselves.
+ * .env`. The commands that use `CommandOutput` check their output themselves.
  */
-const PRINTING_COMMAND_PATTERN = /^(?:status|dump|verify|init|completion|kafka-storage|help|-.*)$/;
+const PRINTING_COMMAND_PATTERN =
+  /^(?:status|explain|dump|verify|init|completion|kafka-storage|help|-.*)$/;
 
 const commandLine = takeArguments();
 let hasLostOutput = false;

@@ -56,9 +56,11 @@ describe('on a full disk', function () {
 
   it('a command whose result is its output fails', async () => {
     await run('start');
-    const commands = ['--version', 'verify ../data', 'dump ../data/__cluster_metadata-0/00000000000000000000.log'];
+    const { stdout } = await run('start -d --data-dir running --topic a');
+    const explain = `explain topic a --bootstrap-server ${/ready on (\S+?:\d+)/.exec(stdout)?.[1]}`;
+    const commands = [explain, '--version', 'verify ../data', 'dump ../data/__cluster_metadata-0/00000000000000000000.log'];
     expect(runScript(`fill 0; ${commands.map((command) => `blumfeld ${command} > output`).join('; ')}`)).to.match(
-      /^(?:blumfeld: Standard output cannot be written: ENOSPC.*\nexit code 1\n){3}$/,
+      /^(?:blumfeld: Standard output cannot be written: ENOSPC.*\nexit code 1\n){4}$/,
     );
   });
 });

@@ -3,7 +3,7 @@
  * reports errors.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
+import { getErrorMessage, isError } from '../../basics/thrown.ts';
 import { type ParsedArguments, parseArguments, type CommandSyntax } from './arguments.ts';
 import type { Flags } from './flags.ts';
 import { findFlagMistakes } from './flag-mistakes.ts';
@@ -39,6 +39,14 @@ export const describeErrorAsMessageOnly = (error: unknown) => ({
   exitCode: 1,
 });
 
+/** Each relative path needs the working folder, and Node.js names only its own failed call. */
+const explainDeletedWorkingFolder = (error: unknown): unknown =>
+  isError(error) && /^ENOENT\b.*\buv_cwd$/.test(error.message)
+    ? new Error(
+        'the working folder was deleted; use cd to enter one that exists, even if that has the same path',
+      )
+    : error;
+
 export function defineCommand<F extends Flags>(declaration: CommandDeclaration<F>): Command<F> {
   const main = async (name: string, args: readonly string[]): Promise<number> => {
     try {
@@ -57,7 +65,7 @@ export function defineCommand<F extends Flags>(declaration: CommandDeclaration<F
       return 0;
     } catch (error) {
       const describeError = declaration.describeError ?? describeErrorWithPrefix;
-      const { line, exitCode } = describeError(error);
+      const { line, exitCode } = describeError(explainDeletedWorkingFolder(error));
       process.stderr.write(`${escapeMultilineText(line)}\n`);
       return error instanceof IneffectiveFlag ? 2 : exitCode;
     }
