@@ -65,7 +65,7 @@ export function runCompiled(
   return compiled;
 }
 
-export const cacheOf = (filename: string): string => filename.replace(/\.cjs$/, '.cache');
+export const cacheOf = (filename: string): string => `${filename.slice(0, -'.cjs'.length)}.cache`;
 
 export const getMark = (source: string): string => (source.slice(-HASH_LENGTH) + NODE_BUILD).padEnd(MARK_LENGTH);
 

@@ -8,4 +8,12 @@ export interface AcceptedCost {
   readonly reason: string;
 }
 
-export const ACCEPTED_COSTS: readonly AcceptedCost[] = [];
+export const ACCEPTED_COSTS: readonly AcceptedCost[] = [
+  {
+    releaseCommit: '7d34922f9',
+    figureNames: ['a start and a stop: system calls on files'],
+    maxGrowth: 0.04,
+    reason:
+      'the record of the last start and .gitignore survive a full disk and a crash, and a stop looks for overwritten segments',
+  },
+];

@@ -46,7 +46,7 @@ export function parseIpv6(text: string): {
 } {
   if (!text.includes(':')) return NO_ADDRESS;
 
-  const [, address = '', zone = ''] = /^\[?([\da-f:.]+)(%[^\]]+)?\]?$/i.exec(text) ?? [];
+  const [, address = '', zone = ''] = /^\[?([\dA-Fa-f:.]+)(%[^\]]+)?\]?$/.exec(text) ?? [];
   const [head = '', tail, ...extraParts] = address.split('::');
   const headGroups = parseIpv6Groups(head);
   const tailGroups = parseIpv6Groups(tail ?? '');

@@ -24,3 +24,11 @@ export function parseSecurityProtocolMap(
   );
   return new Map(pairs.map(([name = '', protocol = '']) => [name.trim(), protocol.trim()]));
 }
+
+export const isSaslProtocol = (protocol: string): boolean => protocol.startsWith('SASL_');
+
+export const isTlsProtocol = (protocol: string): boolean => protocol.endsWith('SSL');
+
+/** Whether a setting is `ssl.client.auth`, for all listeners or for one. */
+export const isClientAuthSetting = (name: string): boolean =>
+  `.${name}`.endsWith('.ssl.client.auth');

@@ -7,7 +7,7 @@ import type { BrokerOptions } from './broker-options.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
 
-const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/i;
+const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/;
 
 /**
  * `blumfeld check` gives its brokers a copy of the profile in a folder with this name. The brokers
@@ -16,7 +16,7 @@ const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/i;
 export const CHECKED_PROFILE_FOLDER = 'blumfeld-checked-profile';
 
 export const isProfilePath = (like: string | undefined): like is string =>
-  like !== undefined && !RELEASE_PATTERN.test(like);
+  like !== undefined && !RELEASE_PATTERN.test(like.toLowerCase());
 
 /**
  * If `like` is the path of a profile, reads it into `imitation`, and replaces `like` by the

@@ -41,7 +41,7 @@ export interface ListenerConfigs {
 export const CONTAINER_LISTENER_NAME = 'FOR_CONTAINERS';
 
 const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
-const WILDCARD_HOSTS = new Set(['', '0.0.0.0', toNormalizedAddressKey('::')]);
+const WILDCARD_HOSTS = new Set(['', '0.0.0.0', '0:0:0:0:0:0:0:0']);
 const LOOPBACK_PATTERN = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 

@@ -1,7 +1,11 @@
 /** Warns where this broker may admit clients that Apache Kafka refuses with the same settings. */
 import { pluralize } from '../../basics/plural.ts';
 import { splitCommaList } from '../../config/list.ts';
-import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
+import {
+  isSaslProtocol,
+  isTlsProtocol,
+  resolveListenerProtocols,
+} from '../../config/listener-protocols.ts';
 
 /**
  * Warns if `sasl.oauthbearer.allow.unverified.audience` is on and no audience is expected. Call it
@@ -99,7 +103,9 @@ export function findUnadvertisedListenerWarnings(
   explicitSettings: ReadonlyMap<string, string>,
 ): string[] {
   const protocols = resolveListenerProtocols(explicitSettings);
-  const isSecured = [...protocols.values()].some((protocol) => /^SASL|SSL$/.test(protocol));
+  const isSecured = [...protocols.values()].some(
+    (protocol) => isSaslProtocol(protocol) || isTlsProtocol(protocol),
+  );
   const advertisedListeners = explicitSettings.get('advertised.listeners');
   if (!isSecured || advertisedListeners === undefined) return [];
 

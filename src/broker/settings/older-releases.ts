@@ -73,7 +73,9 @@ export function isReleaseBefore(
   major: number,
   minor: number,
 ): boolean {
-  const [, releaseMajor, releaseMinor] = /(\d+)\.(\d+)/.exec(imitatedRelease ?? '') ?? [];
+  if (imitatedRelease === undefined) return false;
+
+  const [, releaseMajor, releaseMinor] = /(\d+)\.(\d+)/.exec(imitatedRelease) ?? [];
   return (
     Number(releaseMajor) < major || (Number(releaseMajor) === major && Number(releaseMinor) < minor)
   );

@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { pluralize } from '../../basics/plural.ts';
-import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
+import { isClientAuthSetting, resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 
@@ -46,7 +46,7 @@ export function findIneffectiveSecuritySettings(
   );
   const tlsSettings = listIneffective(
     hasTls,
-    (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text),
+    (name, text) => isClientAuthSetting(name) && /^\s*requ/i.test(text),
   );
   const aclSettings = listIneffective(
     hasAuthorizer,

@@ -87,7 +87,7 @@ const SILENTLY_IGNORED_PATTERN =
   /^(?:security\.providers|ssl\.(?:endpoint\.identification\.algorithm|keymanager\.algorithm|protocol|provider|secure\.random\.implementation|trustmanager\.algorithm)|sasl\.(?:client|login|mechanism)\..*)$/;
 
 /** System properties of Apache Kafka's JVM. A properties file may contain them as well. */
-const JVM_PROPERTY_PATTERN = /^org\.apache\.kafka\./;
+const JVM_PROPERTY_PREFIX = 'org.apache.kafka.';
 
 /** A source of settings, such as a file or the environment. */
 export interface SettingsSource {
@@ -369,7 +369,7 @@ function applySource(
       continue;
     }
 
-    if (JVM_PROPERTY_PATTERN.test(name)) {
+    if (name.startsWith(JVM_PROPERTY_PREFIX)) {
       systemProperties.set(name, text);
       continue;
     }

@@ -83,7 +83,7 @@ export function describeStart(
     .filter(({ origin }) => origin !== '--host' && origin !== 'default')
     .flatMap(({ origin, values: settings, written }) =>
       [...settings]
-        .filter(([name]) => PROTECTIONS.some(({ inputPattern }) => inputPattern.test(name)))
+        .filter(([name]) => PROTECTIONS.some(({ isInput }) => isInput(name)))
         .map(([name, value]) =>
           findFile(origin) === undefined
             ? { name, value, variable: written?.get(name) }
@@ -114,7 +114,9 @@ const exists = (path: string): boolean =>
 /** Undefined if the record is missing or damaged. */
 function readRecord(dataDir: string): StartRecord | undefined {
   const text = tryOrUndefined(() => readTextFile(new NodeFiles(), getRecordPath(dataDir)));
-  const record = tryParseJsonObjectOrArray(text ?? '') as StartRecord | undefined;
+  if (text === undefined) return undefined;
+
+  const record = tryParseJsonObjectOrArray(text) as StartRecord | undefined;
 
   const isValid = tryOrUndefined(
     () =>
@@ -197,14 +199,14 @@ export function refuseLostProtections(
 }
 
 function isLostByOmission(
-  { key, inputPattern, waiver }: Protection,
+  { key, isInput, waiver }: Protection,
   last: StartRecord,
   start: StartRecord,
 ): boolean {
   if (!((start.levels[key] ?? 0) < (last.levels[key] ?? 0))) return false;
 
-  const lastInputs = last.inputs.filter(({ name }) => inputPattern.test(name));
-  const inputs = start.inputs.filter(({ name }) => inputPattern.test(name));
+  const lastInputs = last.inputs.filter(({ name }) => isInput(name));
+  const inputs = start.inputs.filter(({ name }) => isInput(name));
   const isInSamePlace = (a: ProtectionInput, b: ProtectionInput): boolean =>
     a.name === b.name && a.file === b.file && a.variable === b.variable;
 

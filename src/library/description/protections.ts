@@ -5,7 +5,12 @@
  */
 import { formatListWithConjunction } from '../../basics/shortened.ts';
 import { splitCommaList } from '../../config/list.ts';
-import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
+import {
+  isClientAuthSetting,
+  isSaslProtocol,
+  isTlsProtocol,
+  resolveListenerProtocols,
+} from '../../config/listener-protocols.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 
 export interface ProtectedSetUp {
@@ -19,8 +24,8 @@ export interface Protection {
   readonly key: string;
   /** Completes "this start would lose". */
   readonly description: string;
-  /** Matches the settings and flags on which the level depends. */
-  readonly inputPattern: RegExp;
+  /** Whether the level depends on this setting or flag. */
+  readonly isInput: (name: string) => boolean;
   /**
    * A setting with which users give the protection up. Logins and TLS have none, because whoever
    * sets `listeners` may only want another address.
@@ -40,44 +45,48 @@ export const describeProtections = (protections: readonly Protection[]): string 
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const CLIENT_AUTH_PATTERN = /(?:^|\.)ssl\.client\.auth$/;
+
+const isOneOf =
+  (...names: readonly string[]): Protection['isInput'] =>
+  (name) =>
+    names.includes(name);
 
 export const PROTECTIONS: readonly Protection[] = [
   {
     key: 'login',
     description: 'the login',
-    inputPattern: /^(?:--user|listeners|listener\.security\.protocol\.map)$/,
-    measure: (setUp) => measureListeners(setUp, setUp.hasUsers, /^SASL_/),
+    isInput: isOneOf('--user', 'listeners', 'listener.security.protocol.map'),
+    measure: (setUp) => measureListeners(setUp, setUp.hasUsers, isSaslProtocol),
   },
   {
     key: 'tls',
     description: 'TLS',
-    inputPattern: /^(?:--tls|listeners|listener\.security\.protocol\.map)$/,
-    measure: (setUp) => measureListeners(setUp, setUp.hasAutoTls, /SSL$/),
+    isInput: isOneOf('--tls', 'listeners', 'listener.security.protocol.map'),
+    measure: (setUp) => measureListeners(setUp, setUp.hasAutoTls, isTlsProtocol),
   },
   {
     key: 'clientCertificates',
     description: 'the login with certificates',
-    inputPattern: CLIENT_AUTH_PATTERN,
+    isInput: isClientAuthSetting,
     waiver: 'ssl.client.auth=none',
     measure: (setUp) =>
-      measureListeners(setUp, setUp.hasAutoTls, /SSL$/) === 0
+      measureListeners(setUp, setUp.hasAutoTls, isTlsProtocol) === 0
         ? 0
         : [...setUp.values].filter(
-            ([name, text]) => CLIENT_AUTH_PATTERN.test(name) && /^\s*required\s*$/i.test(text),
+            ([name, text]) => isClientAuthSetting(name) && /^\s*required\s*$/i.test(text),
           ).length,
   },
   {
     key: 'acls',
     description: 'the authorizer',
-    inputPattern: /^(?:--user|authorizer\.class\.name)$/,
+    isInput: isOneOf('--user', 'authorizer.class.name'),
     waiver: 'authorizer.class.name=',
     measure: (setUp) => Number(hasAuthorizer(setUp)),
   },
   {
     key: 'denialWithoutAcl',
     description: 'the refusal of what no ACL allows',
-    inputPattern: /^(?:authorizer\.class\.name|allow\.everyone\.if\.no\.acl\.found)$/,
+    isInput: isOneOf('authorizer.class.name', 'allow.everyone.if.no.acl.found'),
     waiver: 'allow.everyone.if.no.acl.found=true',
     measure: (setUp) => {
       // The authorizer that `--user` adds allows such requests by default, and any other does not.
@@ -90,7 +99,7 @@ export const PROTECTIONS: readonly Protection[] = [
   {
     key: 'retentionMs',
     description: 'the longer retention',
-    inputPattern: /^log\.retention\.(?:ms|minutes|hours)$/,
+    isInput: isOneOf('log.retention.ms', 'log.retention.minutes', 'log.retention.hours'),
     waiver: 'log.retention.ms=604800000',
     measure: ({ values }) => {
       if (values.has('log.retention.ms')) return readLimit(values, 'log.retention.ms');
@@ -102,21 +111,21 @@ export const PROTECTIONS: readonly Protection[] = [
   {
     key: 'retentionBytes',
     description: 'the larger retention',
-    inputPattern: /^log\.retention\.bytes$/,
+    isInput: isOneOf('log.retention.bytes'),
     waiver: 'log.retention.bytes=BYTES',
     measure: ({ values }) => readLimit(values, 'log.retention.bytes'),
   },
   {
     key: 'noDeletion',
     description: 'the cleanup policy that keeps old records',
-    inputPattern: /^log\.cleanup\.policy$/,
+    isInput: isOneOf('log.cleanup.policy'),
     waiver: 'log.cleanup.policy=delete',
     measure: ({ values }) => Number(!readSetting(values, 'log.cleanup.policy').includes('delete')),
   },
   {
     key: 'offsetsRetentionMinutes',
     description: 'the longer retention of committed offsets',
-    inputPattern: /^offsets\.retention\.minutes$/,
+    isInput: isOneOf('offsets.retention.minutes'),
     waiver: 'offsets.retention.minutes=10080',
     measure: ({ values }) => readLimit(values, 'offsets.retention.minutes'),
   },
@@ -126,7 +135,7 @@ export const PROTECTIONS: readonly Protection[] = [
 function measureListeners(
   { values }: ProtectedSetUp,
   isAddedByFlag: boolean,
-  protocolPattern: RegExp,
+  isProtected: (protocol: string) => boolean,
 ): number {
   if (isAddedByFlag) return 2;
 
@@ -135,7 +144,7 @@ function measureListeners(
   );
   const results = [...resolveListenerProtocols(values)]
     .filter(([name]) => !controllerNames.includes(name))
-    .map(([, protocol]) => protocolPattern.test(protocol));
+    .map(([, protocol]) => isProtected(protocol));
   if (!results.includes(true)) return 0;
   return results.includes(false) ? 1 : 2;
 }
