@@ -6,8 +6,7 @@ import type { ConfigFact } from '../wire/generated/configs.ts';
 
 /** Splits a list at its commas and trims the items. An empty string gives an empty list. */
 export function splitCommaList(text: string): readonly string[] {
-  const trimmedText = text.trim();
-  return trimmedText === '' ? [] : trimmedText.split(/\s*,\s*/);
+  return text.trim() === '' ? [] : text.split(',').map((item) => item.trim());
 }
 
 /** Lists that must not be empty although their configs are not required. */

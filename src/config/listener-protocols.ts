@@ -10,7 +10,7 @@ export function resolveListenerProtocols(
 ): ReadonlyMap<string, string> {
   const protocolsByListener = parseSecurityProtocolMap(properties);
   const names = splitCommaList(properties.get('listeners') ?? '').map((listener) =>
-    listener.replace(/:.*/, '').toUpperCase(),
+    (listener.split(':', 1)[0] as string).toUpperCase(),
   );
   return new Map(names.map((name) => [name, protocolsByListener.get(name) ?? name]));
 }

@@ -46,7 +46,7 @@ export function findIneffectiveSecuritySettings(
   );
   const tlsSettings = listIneffective(
     hasTls,
-    (name, text) => isClientAuthSetting(name) && /^\s*requ/i.test(text),
+    (name, text) => isClientAuthSetting(name) && asksForCertificates(text),
   );
   const aclSettings = listIneffective(
     hasAuthorizer,
@@ -74,12 +74,15 @@ export function findIneffectiveSecuritySettings(
   return [...warnings, ...findUnusedClientAuth(explicitSettings)];
 }
 
+/** Whether a value of `ssl.client.auth` is `required` or `requested`. */
+const asksForCertificates = (text: string): boolean => text.trim().toLowerCase().startsWith('requ');
+
 /**
  * Warns that `ssl.client.auth` does not apply to SASL_SSL listeners. They ask for certificates only
  * if the setting has the listener's prefix (KIP-684).
  */
 function findUnusedClientAuth(explicitSettings: ReadonlyMap<string, string>): string[] {
-  if (!/^\s*requ/i.test(explicitSettings.get('ssl.client.auth') ?? '')) return [];
+  if (!asksForCertificates(explicitSettings.get('ssl.client.auth') ?? '')) return [];
 
   const missingNames = [...resolveListenerProtocols(explicitSettings)]
     .filter(([, protocol]) => protocol === 'SASL_SSL')

@@ -114,7 +114,8 @@ export function resolveDirectoryPaths(settings: BrokerConfigs): {
 function toAbsolutePath(path: string): string {
   if (path === '') return path;
   const fullPath = isAbsolute(path) ? path : join(process.cwd(), path);
-  return fullPath.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1');
+  const names = fullPath.split('/').filter((name) => name !== '');
+  return (fullPath.startsWith('/') ? '/' : '') + names.join('/');
 }
 
 export async function openDirectories(
