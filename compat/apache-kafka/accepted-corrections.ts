@@ -14,7 +14,7 @@ import { errorsIn } from './failures.ts';
 type Struct = { readonly [name: string]: Plain };
 
 const upgradesGroup: GroupRequestCondition = (body, group) =>
-  body.memberEpoch === JOIN_GROUP_MEMBER_EPOCH && group.type === 'classic' && group.members.length > 0;
+  body.memberEpoch === JOIN_GROUP_MEMBER_EPOCH && group.type === 'classic';
 
 const rejoinsAsStaticMember: GroupRequestCondition = (body, group) =>
   body.memberEpoch === JOIN_GROUP_MEMBER_EPOCH &&

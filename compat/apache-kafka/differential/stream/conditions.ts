@@ -9,7 +9,9 @@ import type { StreamRequest } from './request.ts';
 export type AnswersDiffer = (request: StreamRequest, kafka: Plain, blumfeld: Plain) => boolean;
 
 export interface GroupView {
-  readonly type: 'classic' | 'consumer';
+  /** A classic group without members counts as `none`. */
+  readonly type: 'none' | 'classic' | 'consumer';
+  /** Those of a consumer group. */
   readonly members: readonly {
     readonly memberId: string;
     readonly instanceId?: string | null;

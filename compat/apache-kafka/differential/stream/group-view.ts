@@ -6,6 +6,9 @@ import type { Body, GroupView } from './conditions.ts';
 import type { StreamRequest } from './request.ts';
 import type { Side } from './side.ts';
 
+const NO_CONSUMER_GROUP_ERRORS = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.INVALID_GROUP_ID];
+const STATES_WITH_MEMBERS = ['PreparingRebalance', 'CompletingRebalance', 'Stable'];
+
 /** `refreshedGroup` is the group in which the previous request was a successful ConsumerGroupHeartbeat, as a symbol. */
 export async function isUnsent(side: Side, request: StreamRequest, refreshedGroup: unknown): Promise<boolean> {
   const conditions = ACCEPTED.flatMap(({ what, how }) =>
@@ -19,15 +22,14 @@ export async function isUnsent(side: Side, request: StreamRequest, refreshedGrou
 }
 
 async function viewGroup(side: Side, groupId: string, isRefreshed: boolean): Promise<GroupView> {
-  // The stream's own requests compare the errors for invalid group ids and missing permissions.
-  const failureCount = side.failures.length;
-  const [consumers] = (await side.quiet('consumerGroupDescribe', 1, { groupIds: [groupId], includeAuthorizedOperations: false }))
-    .groups;
-  const [classic] = (await side.quiet('describeGroups', 5, { groups: [groupId] })).groups;
-  side.failures.length = failureCount;
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+  const [consumers] = (await side.quiet('consumerGroupDescribe', 1, request, NO_CONSUMER_GROUP_ERRORS)).groups;
 
-  if (consumers?.errorCode !== ErrorCode.NONE)
-    return { type: 'classic', members: classic?.members ?? [], isAssignmentCurrent: false };
+  if (consumers?.errorCode !== ErrorCode.NONE) {
+    const { groups } = await side.quiet('listGroups', 5, { statesFilter: STATES_WITH_MEMBERS, typesFilter: ['classic'] });
+    const isClassic = groups.some((group) => group.groupId === groupId);
+    return { type: isClassic ? 'classic' : 'none', members: [], isAssignmentCurrent: false };
+  }
 
   const isAssignmentCurrent = isRefreshed && consumers.groupEpoch === consumers.assignmentEpoch;
   return { type: 'consumer', members: consumers.members, isAssignmentCurrent };

@@ -153,7 +153,12 @@ export class Side {
    * Sends a request in the newest version, whose response is not compared. Notes an unexpected error or a missing response in
    * `failures`. Without a response, it reconnects once, so that the stream can continue.
    */
-  async quiet<N extends ApiName>(api: N, version: number, draft: ApiTypes[N]['requestDraft']): Promise<ApiTypes[N]['response']> {
+  async quiet<N extends ApiName>(
+    api: N,
+    version: number,
+    draft: ApiTypes[N]['requestDraft'],
+    expectedErrors: readonly number[] = QUIET_ERRORS,
+  ): Promise<ApiTypes[N]['response']> {
     const client = this.admin ?? this.client;
     const { body, version: newest } = atMost({ api, version, body: draft });
     const response = await client.call(api, body, newest, 'stream').catch((error: unknown) => {
@@ -161,7 +166,7 @@ export class Side {
       return this.replace(client).call(api, body, newest, 'stream');
     });
 
-    for (const error of unexpectedErrorsIn(response, QUIET_ERRORS)) this.failures.push(`${api}: ${error}`);
+    for (const error of unexpectedErrorsIn(response, expectedErrors)) this.failures.push(`${api}: ${error}`);
     return response;
   }
 
