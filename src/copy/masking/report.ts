@@ -115,8 +115,9 @@ export class MaskReport {
     const missingFields = [...this.#countByField.keys()].filter((f) => !this.#foundFields.has(f));
     const warnings = missingFields.map(({ part, pathText }) => {
       const absence = `No record of topic ${this.#topic} has ${pathText}`;
-      if (!this.#envelopeParts.has(part) || /^\w+\.(?:payload|schema)\b/i.test(pathText))
+      if (!this.#envelopeParts.has(part) || /^\w+\.(?:payload|schema)\b/i.test(pathText)) {
         return absence;
+      }
 
       const path = formatShellCommand(pathText.replace('.', '.payload.'));
       return `${absence}; for Kafka Connect's JSON, write ${path}`;
