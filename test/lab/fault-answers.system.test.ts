@@ -37,7 +37,10 @@ const image = {
   topicsById: { get: (id: string) => (id === '' ? undefined : { name: id }) },
   topicsByName: { get: () => undefined },
 } as unknown as BrokerServices['image'];
-const services = { image, fetchSessions: { partitionsOf: () => [] } } as unknown as BrokerServices;
+const services = {
+  image,
+  fetchSessions: { partitionsOf: () => [], closeIfEndedBy: () => undefined },
+} as unknown as BrokerServices;
 
 /** A broker that accepts every request. */
 const succeed = (head: ParsedRequestHeader): ResponseChunks => {
