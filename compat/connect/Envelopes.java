@@ -61,8 +61,9 @@ public class Envelopes {
       consumer.assign(List.of(new TopicPartition(args[2], 0)));
       for (int id = 0; id < count; ) {
         for (var copy : consumer.poll(Duration.ofSeconds(1))) {
-          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).key(), copy.key(), true);
-          checkEnvelope(CONVERTERS.get(id % 2), records.get(id).value(), copy.value(), false);
+          // A masked decimal has the default format. JsonConverter reads both, whichever it writes.
+          checkEnvelope(CONVERTERS.getFirst(), records.get(id).key(), copy.key(), true);
+          checkEnvelope(CONVERTERS.getFirst(), records.get(id).value(), copy.value(), false);
           id++;
         }
       }
@@ -176,7 +177,7 @@ public class Envelopes {
 
       // JsonConverter cuts off an integer that is too large, without an error. Floats are rounded.
       var rewritten = JSON.readTree(converter.fromConnectData("", after.schema(), after.value()));
-      require(JSON.readTree(copy).equals((a, b) -> a.equals(b) || a.isDouble() && b.isNumber() ? 0 : 1, rewritten), "it is read as " + rewritten);
+      require(JSON.readTree(copy).equals((a, b) -> a.equals(b) || a.isNumber() && b.isNumber() && (a.isDouble() || b.isDouble()) ? 0 : 1, rewritten), "it is read as " + rewritten);
     } catch (Exception error) {
       throw new IllegalStateException(new String(original) + "\nbecame\n" + new String(copy), error);
     }
@@ -194,15 +195,15 @@ public class Envelopes {
     }
   }
 
-  /** `isOnPath`: whether the struct leads to an excepted field. */
-  static void checkConstant(Schema schema, Object value, boolean isOnPath) throws Exception {
-    require(isOnPath || schema.isOptional() == (value == null), "an optional value is not null");
+  /** `mustExist`: whether the value leads to an excepted field, or is the geometry that sinks parse. */
+  static void checkConstant(Schema schema, Object value, boolean mustExist) throws Exception {
+    require(mustExist || schema.isOptional() == (value == null), "an optional value is not null");
     if (value == null) return;
     requireValid(schema, value);
 
     if (value instanceof Struct struct) {
       for (Field field : schema.fields()) {
-        if (!Set.of("id", "op").contains(field.name())) checkConstant(field.schema(), struct.getWithoutDefault(field.name()), field.name().equals("after"));
+        if (!Set.of("id", "op").contains(field.name())) checkConstant(field.schema(), struct.getWithoutDefault(field.name()), Set.of("after", "wkb").contains(field.name()));
       }
     } else if (value instanceof List<?> || value instanceof Map<?, ?>) {
       require(value.equals(List.of()) || value.equals(Map.of()), "a list or map is not empty");
