@@ -25,7 +25,14 @@ describe('an unfit Node.js', () => {
   function run(command: string, PATH = process.env['PATH']) {
     const { MAKEFLAGS: _flags, MAKELEVEL: _level, ...environment } = process.env;
     const env = { ...environment, PATH, NODE_OPTIONS: `--require ${JSON.stringify(pretence)}` };
-    const { status, stdout, stderr } = spawnSync(command, { cwd: checkout, env, encoding: 'utf8', shell: true });
+    // Bash takes a socket on its input for a remote login, and then runs the user's .bashrc.
+    const { status, stdout, stderr } = spawnSync(command, {
+      cwd: checkout,
+      env,
+      encoding: 'utf8',
+      shell: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
 
     expect(readdirSync(checkout)).to.have.members(['Makefile', 'clients', 'package.json']);
     return { status, lines: (stdout + stderr).trim().split('\n') };
