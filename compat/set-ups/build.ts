@@ -1,5 +1,4 @@
 /** The code that starts a set-up, from today's build or from that of the last release. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Arguments from '../../src/cli/framework/arguments.ts';
@@ -20,6 +19,7 @@ export type Build = typeof Arguments &
 
 /** A build recognizes only its own classes of errors, so the files and the network come from it, too. */
 const MODULES = [
+  'cli/framework/arguments',
   'cli/start/options',
   'containers/image-presets',
   'containers/images',
@@ -29,9 +29,7 @@ const MODULES = [
 ];
 
 export async function loadBuild(checkout = '.'): Promise<Build> {
-  // Release 1.6.0 has this module in another folder.
-  const argumentsModule = existsSync(join(checkout, 'src/cli/framework')) ? 'cli/framework/arguments' : 'cli/arguments';
-  const urls = [argumentsModule, ...MODULES].map((name) => pathToFileURL(join(checkout, 'build/src', `${name}.js`)).href);
+  const urls = MODULES.map((name) => pathToFileURL(join(checkout, 'build/src', `${name}.js`)).href);
   const modules = await Promise.all(urls.map((url) => import(url) as Promise<object>));
   return Object.assign({}, ...modules) as Build;
 }
