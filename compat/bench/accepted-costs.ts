@@ -12,8 +12,8 @@ export const ACCEPTED_COSTS: readonly AcceptedCost[] = [
   {
     releaseCommit: '7d34922f9',
     figureNames: ['a start and a stop: system calls on files'],
-    maxGrowth: 0.04,
+    maxGrowth: 0.06,
     reason:
-      'the record of the last start and .gitignore survive a full disk and a crash, and a stop looks for overwritten segments',
+      'the record of the last start and .gitignore survive a full disk and a crash, a start looks for lost metadata, and a stop for overwritten segments',
   },
 ];
