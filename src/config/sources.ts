@@ -144,7 +144,9 @@ const LISTENER_PREFIXED_NAME_PATTERN = /^listener\.name\.[^.]*\.(.*)$/;
  * overrides; undefined for other names.
  */
 export function getListenerConfigBaseName(name: string): string | undefined {
-  return LISTENER_PREFIXED_NAME_PATTERN.exec(name)?.[1];
+  return name.startsWith('listener.name.')
+    ? LISTENER_PREFIXED_NAME_PATTERN.exec(name)?.[1]
+    : undefined;
 }
 
 /** The configs that can be set per SASL mechanism, as `listener.name.LISTENER.MECHANISM.CONFIG`. */

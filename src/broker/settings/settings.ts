@@ -66,7 +66,7 @@ const LISTENER_PREFIX_PATTERN =
   /^listener\.name\.[^.]+\.(?:(?:gssapi|plain|scram-sha-\d+|oauthbearer|aws_msk_iam)\.)?(.+)$/;
 
 export const withoutListenerPrefix = (name: string): string =>
-  LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name;
+  name.startsWith('listener.name.') ? (LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name) : name;
 
 /** Only these configs can differ between listeners in this broker. */
 const PER_LISTENER_SETTING_PATTERN =
