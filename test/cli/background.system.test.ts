@@ -169,7 +169,7 @@ describe('a broker in the background', function () {
 
     const { stderr } = await run(`start -d --host 127.0.0.1 --port ${port} --no-control`, 1);
     expect(stderr).to.equal(
-      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, a Blumfeld broker; choose another port with --port, or stop it: blumfeld stop --data-dir ${at('one')}\n`,
+      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, the Blumfeld broker of ${at('')}; take free ports with --port 0, or stop it: blumfeld stop --data-dir ${at('one')}\n`,
     );
 
     // Without the pause, the broker ends at its next checkpoint, and frees the port.

@@ -144,7 +144,7 @@ describe('a restart', function () {
   ] as const)
     it(`after "${first}" with "${second}" ${loss === undefined ? 'is allowed' : `would lose ${loss}`}`, async () => {
       await recordStart(at(''), describeLine(first), () => undefined);
-      const check = (): void => refuseLostProtections(at(''), describeLine(second));
+      const check = () => refuseLostProtections(at(''), describeLine(second));
       if (loss === undefined) expect(check).to.not.throw();
       else expect(check).to.throw(`would lose ${loss} of the data`);
     });
@@ -152,7 +152,7 @@ describe('a restart', function () {
   it('reads the record as it was first stored, and refuses a damaged one', () => {
     mkdirSync(at('data'));
     copyFileSync(join(CHECKOUT, 'test/fixtures/last-start.json'), at('data/blumfeld.last-start'));
-    const check = (): void => refuseLostProtections(at('data'), describeLine(''));
+    const check = () => refuseLostProtections(at('data'), describeLine(''));
     expect(check).to.throw(/the login, TLS, the authorizer and the longer retention of .*\n.*KAFKA_LOG_RETENTION_MS=-1 /);
 
     const text = read('data/blumfeld.last-start');

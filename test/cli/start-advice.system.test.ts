@@ -74,7 +74,7 @@ describe('the advice about starting', function () {
 
     describeProject(PROJECT, 'other');
     const output = await run('start -d', 1);
-    await expectProject(`${quote(output, /choose .* with (--\w+)/)} 9094`);
+    await expectProject(quote(output, /take free ports with (.*), or stop/));
     await run(quote(output, /or stop it: \S+ (stop .*)/));
 
     await run('start -d --requests');
@@ -82,28 +82,28 @@ describe('the advice about starting', function () {
     await expectProject();
   });
 
-  for (const [content, flags] of [
-    [{ schemas: { 'orders-value': 'o.avsc' } }, '--port and --schema-registry'],
-    [{ control: 9070 }, '--port and --control'],
-    [{ schemaRegistry: 8081, brokers: 2 }, '--port and --schema-registry'],
+  for (const [content, givenFlags, advisedFlags] of [
+    [{ schemas: { 'orders-value': 'o.avsc' } }, '', '--port 0'],
+    [{ control: 9070, schemaRegistry: 8081, forContainers: 'kafka:29092' }, '', '--port 0'],
+    [{ schemaRegistry: 8081, brokers: 2 }, '', '--port 0'],
+    [{}, '--schema-registry 8081 --control 9070', '--port 0 --schema-registry 0 --control 0'],
   ] as const) {
-    it(`names the broker that has the ports of ${JSON.stringify(content)}, and all flags for other ones`, async () => {
-      write('shop/o.avsc', '"string"');
-      describeProject(content);
-      await run('start -d --data-dir other');
+    it(`names the checkout that has the ports of ${JSON.stringify(content)} ${givenFlags}, and the flags for free ones`, async () => {
+      for (const checkout of ['first', 'second']) {
+        write(`${checkout}/o.avsc`, '"string"');
+        describeProject(content, checkout);
+      }
+      await run(`start -d --project ../first/blumfeld.json ${givenFlags}`);
 
-      const output = await run('start -d', 1);
-      expect(quote(output, /a Blumfeld \w+; choose other ports with (.*), or stop it/)).to.equal(flags);
-      await run(`start -d ${flags.replace(' and', ' 0')} 0`);
+      const output = await run(`start -d ${givenFlags}`, 1);
+      expect(quote(output, /the Blumfeld \w+ of (.*); take/)).to.equal(at('first'));
+      expect(quote(output, /take free ports with (.*), or stop it/)).to.equal(advisedFlags);
+      await run(`start -d ${advisedFlags}`);
       await run('stop');
 
-      await run(
-        quote(
-          await run('start -d --port 0', 1),
-          /a Blumfeld \w+; choose another port with --(?!port).*, or stop it: \S+ (stop .*)/,
-        ),
-      );
-      expect(await run('stop')).to.include('Nothing runs');
+      await run(quote(output, /or stop it: \S+ (stop .*)/));
+      await run(`start -d ${givenFlags}`);
+      await run('stop');
     });
   }
 

@@ -3,61 +3,50 @@
  * ones.
  */
 import { HttpPortError, PortInUseError } from '../../config/port-in-use-error.ts';
+import {
+  type Description,
+  findOrigin,
+  getFlagName,
+} from '../../library/description/description.ts';
 import { formatStopCommand } from './local-command.ts';
 import { listNotedBrokers } from './noted-brokers.ts';
 import { readState } from './occupant.ts';
 import { findOwnerWithoutData, findPortOwner } from './port-owner.ts';
-import type { PortNote, ReadyState } from './state-file.ts';
+import type { ReadyState } from './state-file.ts';
 
 /** The ports that a start asks for. */
 interface WantedPorts {
-  readonly port: number;
   readonly schemaRegistry?: { readonly port: number } | undefined;
   readonly control?: { readonly port?: number | undefined } | undefined;
 }
 
-const HTTP_PORT_OPTIONS = {
-  'schema registry': '--schema-registry',
-  'control interface': '--control',
-};
-
-/**
- * Adds the port's owner and advice to an error about a port in use; returns other errors unchanged.
- * `portOption` is the flag or setting with which the user chooses the broker's port.
- */
+/** Adds the port's owner and advice to an error about a port in use; returns other errors unchanged. */
 export async function explainUsedPort(
   failure: unknown,
   wanted: WantedPorts,
-  portOption = '--port',
+  description: Description,
+  isMakeRun = false,
 ): Promise<unknown> {
   if (!(failure instanceof PortInUseError || failure instanceof HttpPortError)) return failure;
 
   const { port, problem } = failure;
-  const isHttp = failure instanceof HttpPortError;
-  const failedOption = isHttp ? HTTP_PORT_OPTIONS[failure.server] : portOption;
-  const advice = `choose ${isHttp ? 'another port' : failure.alternative} with ${failedOption}`;
   const explain = (text: string): Error => new Error(problem + text, { cause: failure });
 
-  const owner = (await findPortOwner(port)) ?? (isHttp ? findNotedOwner(port) : undefined);
+  const noted = listNotedBrokers().find(({ ready }) => listPorts(ready).has(port));
+  const owner = noted?.state ?? (await findPortOwner(port));
   if (owner !== undefined) {
     const [dataDir = ''] = owner.dataDirs;
-    // The owner often has several of the ports, and the next start would fail at the next one.
-    const usedPorts = listPorts(readState(dataDir)?.ready);
-    const options = Object.entries({
-      [portOption]: wanted.port,
-      [HTTP_PORT_OPTIONS['schema registry']]: wanted.schemaRegistry?.port,
-      [HTTP_PORT_OPTIONS['control interface']]: wanted.control?.port,
-    })
-      .filter(([option, wantedPort = 0]) => option === failedOption || usedPorts.has(wantedPort))
-      .map(([option]) => option);
-
-    const choice = options.length > 1 ? `choose other ports with ${options.join(' and ')}` : advice;
+    const usedPorts = listPorts(readState(dataDir)?.ready).add(port);
+    const flags = isMakeRun
+      ? 'make run PORT=0'
+      : listMovingFlags(wanted, usedPorts, description).join(' ');
     return explain(
-      `, a Blumfeld ${owner.kind}; ${choice}, or stop it: ${formatStopCommand(dataDir)}`,
+      `, the Blumfeld ${owner.kind} of ${noted?.folder ?? dataDir}; take free ports with ${flags}, or stop it: ${formatStopCommand(dataDir)}`,
     );
   }
-  if (isHttp) return failure;
+  if (failure instanceof HttpPortError) return failure;
 
+  const advice = `choose ${failure.alternative} with ${isMakeRun ? 'make run PORT=N' : '--port'}`;
   const abandoned = findOwnerWithoutData(port);
   return explain(
     abandoned === undefined
@@ -66,12 +55,26 @@ export async function explainUsedPort(
   );
 }
 
-/** Only Kafka's ports have a note of their own. */
-const findNotedOwner = (port: number): PortNote | undefined =>
-  listNotedBrokers().find(({ ready }) => listPorts(ready).has(port))?.state;
+/**
+ * The owner often has several of the ports, and the next start would fail at the next one. Port 0
+ * moves all of them, except those that a flag or a variable names.
+ */
+function listMovingFlags(
+  wanted: WantedPorts,
+  usedPorts: ReadonlySet<number>,
+  description: Description,
+): string[] {
+  const namedOptions = (['schemaRegistry', 'control'] as const).filter((option) => {
+    const origin = findOrigin(description, option);
+    return (
+      origin !== undefined && origin.kind !== 'file' && usedPorts.has(wanted[option]?.port ?? 0)
+    );
+  });
+  return ['port' as const, ...namedOptions].map((option) => `--${getFlagName(option)} 0`);
+}
 
 function listPorts(ready: ReadyState | undefined): Set<number> {
-  const { bootstrapServers, schemaRegistryUrl, controlUrl } = ready?.addresses ?? {};
-  const addresses = [bootstrapServers, schemaRegistryUrl, controlUrl].join();
+  const nodeAddresses = ready?.nodes?.map(({ address }) => address) ?? [];
+  const addresses = [...Object.values(ready?.addresses ?? {}), ...nodeAddresses].join();
   return new Set(addresses.match(/(?<=:)\d+(?=[,/]|$)/g)?.map(Number));
 }

@@ -1,5 +1,12 @@
 /** Finds free ports for the nodes of a cluster. */
 import { reserveFreePort } from '../../library/cluster/cluster-ports.ts';
+import {
+  getNodeFolderName,
+  isController,
+  listBrokerIds,
+  listControllerIds,
+} from '../../library/cluster/cluster-settings.ts';
+import type { ChosenPorts } from '../../library/description/last-start.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import { PortInUseError } from '../../config/port-in-use-error.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -11,6 +18,7 @@ import {
   describePortFailure,
   isPortInUse,
 } from '../../world/port-failures.ts';
+import { selectFreePorts } from '../start/last-ports.ts';
 import type { ClusterCommandOptions } from './options.ts';
 
 const CONTROLLER_HOST = 'localhost';
@@ -32,31 +40,73 @@ interface ClusterAddresses {
    * when its broker restarts.
    */
   readonly registryPort: number | undefined;
+  /** Undefined for the default. */
+  readonly controlPort: number | undefined;
+  readonly chosenPorts: ChosenPorts;
 }
 
-/** Throws SettingsError if a port is in use. */
-export async function findFreeAddresses({
-  brokers,
-  controllers,
-  host,
-  port: firstPort,
-  schemaRegistry,
-  forContainers,
-}: ClusterCommandOptions): Promise<ClusterAddresses> {
+/**
+ * Replaces each 0 with its port in `lastPorts` if that is free, and else with another one. Throws
+ * SettingsError if a fixed port is in use.
+ */
+export async function findFreeAddresses(
+  options: ClusterCommandOptions,
+  lastPorts: ChosenPorts = {},
+): Promise<ClusterAddresses> {
+  const {
+    brokers,
+    controllers,
+    host,
+    port: firstPort,
+    schemaRegistry,
+    control,
+    forContainers,
+  } = options;
   const network = new NodeNetwork();
   const sockets: ListeningSocket[] = [];
-  const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
+  const nodeIds = [...listBrokerIds(options), ...listControllerIds(options)];
+
+  const httpPorts = [schemaRegistry?.port, control?.port];
+  const fixedNodePorts = firstPort === 0 ? [] : nodeIds.map((_id, index) => firstPort + index);
+  const freePorts = await selectFreePorts(lastPorts, host, [...fixedNodePorts, ...httpPorts]);
+  const chosenPorts: Record<string, number> = {};
+
+  const takePort = async (
+    portHost: string,
+    port: number,
+    purpose: string,
+    ownerLabel = `of the ${purpose}`,
+  ): Promise<number> => {
+    // The sockets of fixed and former ports are closed, so the system may hand out one of them.
+    const takenPorts = [
+      ...sockets.map((socket) => socket.port),
+      ...Object.values(freePorts),
+      ...httpPorts,
+    ];
+    const wantedPort = port === 0 ? (freePorts[purpose] ?? 0) : port;
+    for (;;) {
+      const socket = await probePort(network, portHost, wantedPort, ownerLabel);
+      sockets.push(socket);
+      if (wantedPort === 0 && takenPorts.includes(socket.port)) continue;
+
+      if (port === 0) chosenPorts[purpose] = socket.port;
+      return socket.port;
+    }
+  };
 
   try {
-    for (let i = 0; i < brokers; i++) {
-      sockets.push(await probePort(network, host, getNextPort(), 'of a broker'));
-    }
-    for (let i = 0; i < controllers; i++) {
-      sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
+    const nodePorts: number[] = [];
+    for (const [index, id] of nodeIds.entries()) {
+      const [nodeHost, label] = isController(id)
+        ? [CONTROLLER_HOST, controllerLabel]
+        : [host, 'of a broker'];
+      nodePorts.push(
+        await takePort(nodeHost, fixedNodePorts[index] ?? 0, getNodeFolderName(id), label),
+      );
     }
 
-    const nodePorts = sockets.map(({ port }) => port);
+    const containerPorts: number[] = [];
     if (forContainers) {
       const { deriveContainerPort, resolveContainerAddress } = await import(
         '../../library/container-listener.ts'
@@ -68,14 +118,15 @@ export async function findFreeAddresses({
       const distance = deriveContainerPort(lastPort) - lastPort;
       const firstContainerPort =
         resolveContainerAddress(forContainers).port ?? (firstPort === 0 ? 0 : firstPort + distance);
-      for (let i = 0; i < brokers; i++) {
+      for (const [i, id] of listBrokerIds(options).entries()) {
         const port = firstContainerPort === 0 ? 0 : firstContainerPort + i;
         if (port > 65535 || nodePorts.includes(port)) {
           throw new SettingsError(
             `--for-containers needs port ${port}, which a node has or which does not exist; choose another --port, or another port for containers`,
           );
         }
-        sockets.push(await probePort(network, 'localhost', port, 'for containers'));
+        const purpose = `${getNodeFolderName(id)} for containers`;
+        containerPorts.push(await takePort('localhost', port, purpose, 'for containers'));
       }
     }
 
@@ -86,19 +137,16 @@ export async function findFreeAddresses({
       return {
         listener: formatHostAndPort({ host, port }),
         address: formatHostAndPort({ host: isWildcardHost(host) ? '127.0.0.1' : host, port }),
-        containerPort: sockets[nodePorts.length + i]?.port,
+        containerPort: containerPorts[i],
       };
     });
-    if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
-
-    // Retry until the registry's port differs from those of the nodes. Their probe sockets are
-    // already closed if their ports are fixed, so the system may hand out one of them.
-    for (;;) {
-      const registrySocket = await probePort(network, host, 0, 'of the schema registry');
-      const isNodePort = sockets.some(({ port }) => port === registrySocket.port);
-      sockets.push(registrySocket);
-      if (!isNodePort) return { addresses, registryPort: registrySocket.port };
-    }
+    const registryPort =
+      schemaRegistry?.port === 0
+        ? await takePort(host, 0, 'schema registry')
+        : schemaRegistry?.port;
+    const controlPort =
+      control?.port === 0 ? await takePort('localhost', 0, 'control interface') : control?.port;
+    return { addresses, registryPort, controlPort, chosenPorts };
   } finally {
     for (const socket of sockets) await socket.close();
   }

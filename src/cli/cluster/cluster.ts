@@ -120,7 +120,7 @@ async function runCluster(
   const { description } = options.compared;
   const { project } = description;
   const startRecord = describeStart(options.compared);
-  refuseLostProtections(options.dataDir, startRecord);
+  const lastStart = refuseLostProtections(options.dataDir, startRecord);
 
   const recorder = new StateRecorder('cluster', logFile);
   let processes: ClusterProcesses | undefined;
@@ -138,12 +138,12 @@ async function runCluster(
 
   try {
     processes = await recorder.recordStartup(
-      () => ClusterProcesses.start(options),
+      () => ClusterProcesses.start(options, lastStart?.ports),
       options.dataDir,
     );
     const startupOutcome = await Promise.race([processes.ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      await recordStart(options.dataDir, startRecord, warn);
+      await recordStart(options.dataDir, { ...startRecord, ports: processes.chosenPorts }, warn);
       const ready = { ...(await reportReady(options, processes, project?.file)), ...summary };
       recorder.recordReady(ready, options.port !== 0);
       if (logFile === undefined) await compareTopics(description, options.dataDir, ready);
@@ -153,7 +153,7 @@ async function runCluster(
     return outcome === 'stopped' ? 0 : 1;
   } catch (error) {
     const { explainUsedPort } = await import('../background/used-port.ts');
-    throw await explainUsedPort(error, options);
+    throw await explainUsedPort(error, options, description);
   } finally {
     recorder.recordStopping();
     if (recorder.isDataDiscarded) processes?.kill();

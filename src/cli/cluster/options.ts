@@ -26,7 +26,11 @@ import {
 } from '../../library/description/broker-sources.ts';
 import { type Description, findOrigin } from '../../library/description/description.ts';
 import type { DescribedSources } from '../../library/options.ts';
-import { DEFAULT_REGISTRY_PORT, listHostNames, toControlConfig } from '../start/control-options.ts';
+import {
+  getDefaultRegistryPort,
+  listHostNames,
+  toControlConfig,
+} from '../start/control-options.ts';
 import { shouldUseTemporaryDir } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
@@ -95,7 +99,7 @@ export async function toClusterOptions(description: Description): Promise<Descri
   const ownSources = [...ofProject, dropPerNodeSettings(properties), overrides];
 
   const nodeOptions = toNodeOptions(values);
-  const ownRegistry = toOwnRegistry(values, DEFAULT_REGISTRY_PORT);
+  const ownRegistry = toOwnRegistry(values, getDefaultRegistryPort(values));
   const {
     like: imitatedSystem,
     imitation,
@@ -105,7 +109,7 @@ export async function toClusterOptions(description: Description): Promise<Descri
     'like' | 'imitation' | 'schemaRegistry'
   > = await withLoadedClusterProfile(
     { ...nodeOptions, ...(ownRegistry && { schemaRegistry: ownRegistry }) },
-    values.schemaRegistry === false ? undefined : { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
+    values.schemaRegistry === false ? undefined : { port: getDefaultRegistryPort(values) },
   );
 
   const sources = [imitation?.getSettingsNotOverridden(ownSources) ?? [], ownSources].flat();

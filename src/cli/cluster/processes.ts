@@ -18,6 +18,7 @@ import {
   buildNodeSettings,
   describeNodeIds,
 } from '../../library/cluster/cluster-settings.ts';
+import type { ChosenPorts } from '../../library/description/last-start.ts';
 import type * as ContainerListener from '../../library/container-listener.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import type { ContainerAddresses } from '../start/container-recipe.ts';
@@ -105,6 +106,7 @@ export class ClusterProcesses {
   readonly nodes: readonly NodeProcess[];
   readonly control: ClusterControl;
   readonly security: ClusterSecurity | undefined;
+  readonly chosenPorts: ChosenPorts;
   /** Resolves when the cluster is ready for clients. Rejects if a process ends before that. */
   readonly ready: Promise<void>;
   readonly #options: ClusterCommandOptions;
@@ -116,7 +118,11 @@ export class ClusterProcesses {
   private constructor(
     options: ClusterCommandOptions,
     nodes: readonly NodeProcess[],
-    { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
+    {
+      control,
+      security,
+      chosenPorts,
+    }: Pick<ClusterProcesses, 'control' | 'security' | 'chosenPorts'>,
     unlock: () => void,
   ) {
     this.#options = options;
@@ -124,6 +130,7 @@ export class ClusterProcesses {
     this.nodes = nodes;
     this.control = control;
     this.security = security;
+    this.chosenPorts = chosenPorts;
 
     for (const node of nodes) void this.#watchNodeExit(node);
     this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
@@ -261,7 +268,10 @@ export class ClusterProcesses {
     return node.pendingRestart;
   }
 
-  static async start(options: ClusterCommandOptions): Promise<ClusterProcesses> {
+  static async start(
+    options: ClusterCommandOptions,
+    lastPorts: ChosenPorts = {},
+  ): Promise<ClusterProcesses> {
     const { dataDir } = options;
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
@@ -277,7 +287,10 @@ export class ClusterProcesses {
       )) ??
       options.clusterId ??
       randomUuid(new NodeRandom());
-    const { addresses, registryPort } = await findFreeAddresses(options);
+    const { addresses, registryPort, controlPort, chosenPorts } = await findFreeAddresses(
+      options,
+      lastPorts,
+    );
     const unlock = await lockClusterDirectory(files, dataDir);
 
     let processes: ClusterProcesses | undefined;
@@ -290,12 +303,15 @@ export class ClusterProcesses {
 
     // The HTTP control API, through which tests restart and stop nodes, and copy (fork) the
     // cluster.
-    const control = new ClusterControl(options, {
-      fork: (store, token) => forkCluster(options, store, token),
-      restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
-      getNode: (nodeId) => requireStarted().#getNode(nodeId),
-      stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
-    });
+    const control = new ClusterControl(
+      { ...options, control: options.control && { ...options.control, port: controlPort } },
+      {
+        fork: (store, token) => forkCluster(options, store, token),
+        restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
+        getNode: (nodeId) => requireStarted().#getNode(nodeId),
+        stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
+      },
+    );
 
     // Also check the parent directory, because a fork of a temporary cluster lies inside a
     // temporary `.forks` folder.
@@ -384,7 +400,7 @@ export class ClusterProcesses {
         });
       }
 
-      processes = new ClusterProcesses(options, nodes, { control, security }, unlock);
+      processes = new ClusterProcesses(options, nodes, { control, security, chosenPorts }, unlock);
       return processes;
     } catch (error) {
       await control.close();

@@ -1,4 +1,5 @@
 /** Decides what a command takes from `blumfeld.json`, and merges that with its flags and variables. */
+import { splitAddress } from '../../basics/host-and-port.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import type { CommandName, Machine, NamedText } from '../../library/description/declaration.ts';
 import {
@@ -48,8 +49,12 @@ export function describeProject(
   const fileSources = [top.filter(isTaken), ...sections];
 
   const selected = selectEntries([...fileSources, ...givenSources]);
-  const { like, brokers = 1 } = mergeSources(command, [
-    [...select(selected, 'like'), ...select(selected, 'brokers')],
+  const {
+    like,
+    port,
+    brokers = 1,
+  } = mergeSources(command, [
+    [...select(selected, 'like'), ...select(selected, 'port'), ...select(selected, 'brokers')],
   ]).values;
   const production =
     command === 'check' && isProfilePath(like)
@@ -72,17 +77,18 @@ export function describeProject(
     return brokerCount === 1 && command !== 'cluster' ? [] : [withValue(entry, brokerCount)];
   };
 
-  const settings = select(top, 'settings').map(({ value }) => value as NamedText);
-  return mergeSources(
-    command,
-    [...fileSources.map((source) => source.flatMap(adapt)), ...givenSources],
-    {
-      file,
-      describedSettings: { origin: file, values: new Map(settings) },
-      describedBrokerCount,
-      resolveDataDir: (defaultName) => resolveWritableDataDir(file, defaultName),
-    },
+  const movesPorts = port === 0 && (command === 'start' || command === 'cluster');
+  const adaptedSources = fileSources.map((source) =>
+    source.flatMap(adapt).map((entry) => (movesPorts ? withFreePort(entry) : entry)),
   );
+
+  const settings = select(top, 'settings').map(({ value }) => value as NamedText);
+  return mergeSources(command, [...adaptedSources, ...givenSources], {
+    file,
+    describedSettings: { origin: file, values: new Map(settings) },
+    describedBrokerCount,
+    resolveDataDir: (defaultName) => resolveWritableDataDir(file, defaultName),
+  });
 }
 
 /**
@@ -99,6 +105,18 @@ function yieldToProduction(entry: Entry, production: Profile): Entry[] {
     return PROFILE_SETTINGS.has(name) || name === 'authorizer.class.name' ? [] : [entry];
   }
   return entry.option === 'schemas' && production.schemas !== undefined ? [] : [entry];
+}
+
+/** Every checkout of the project has the same file, so none of its ports may stay beside port 0. */
+function withFreePort(entry: Entry): Entry {
+  const { option, value } = entry;
+  if (!isOn(entry)) return entry;
+
+  if (option === 'schemaRegistry') return withValue(entry, 0);
+  if (option === 'control') return withValue(entry, { port: 0 });
+  return option === 'forContainers' && typeof value === 'string'
+    ? withValue(entry, splitAddress(value).host)
+    : entry;
 }
 
 function limitReplicas(entry: Entry, maxReplicas: number): Entry {

@@ -2,6 +2,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import type { OptionValues } from '../../library/description/description.ts';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
+import type { BrokerSources } from '../../library/options.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { valueFlag } from '../framework/flags.ts';
@@ -16,6 +17,10 @@ export const REGISTRY_CA_FLAG = valueFlag(
 
 /** The port that clients of Confluent's registry expect. */
 export const DEFAULT_REGISTRY_PORT = 8081;
+
+/** Port 0 moves every port, so that several checkouts of a project can run at once. */
+export const getDefaultRegistryPort = ({ port }: OptionValues): number =>
+  port === 0 ? 0 : DEFAULT_REGISTRY_PORT;
 
 /** Further host names that requests may have in their Host header. */
 export const listHostNames = ({ controlHosts }: OptionValues): string[] =>
@@ -36,7 +41,7 @@ export function toControlConfig(values: OptionValues): ControlConfig | undefined
   if (values.noControl || control === false) return undefined;
 
   return {
-    port: control?.port,
+    port: control?.port ?? (values.port === 0 ? 0 : undefined),
     names: listHostNames(values),
     token: requireValidToken(controlToken),
     schemaRegistry: typeof schemaRegistry === 'string' ? schemaRegistry : undefined,
@@ -63,6 +68,24 @@ export function readRegistryLogin(
       : name.endsWith('_METHOD'),
   );
   return { ignoredVariables, demandsLogin };
+}
+
+/** Returns the port of `HOST:PORT`, or of a URL without a path. */
+export const readPort = (address: string): number =>
+  Number(address.slice(address.lastIndexOf(':') + 1));
+
+/** Returns the ports of the HTTP servers whose options have 0. */
+export function listChosenHttpPorts(
+  options: Pick<BrokerSources, 'schemaRegistry'> & { readonly control?: ControlConfig | undefined },
+  registryUrl: string | undefined,
+  controlUrl: string | undefined,
+): Record<string, number> {
+  const ports: Record<string, number> = {};
+  if (options.schemaRegistry?.port === 0 && registryUrl) {
+    ports['schema registry'] = readPort(registryUrl);
+  }
+  if (options.control?.port === 0 && controlUrl) ports['control interface'] = readPort(controlUrl);
+  return ports;
 }
 
 /**

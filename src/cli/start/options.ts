@@ -47,7 +47,7 @@ import {
 import type { DescribedSources } from '../../library/options.ts';
 import type { Flags } from '../framework/flags.ts';
 import {
-  DEFAULT_REGISTRY_PORT,
+  getDefaultRegistryPort,
   listHostNames,
   readRegistryLogin,
   toControlConfig,
@@ -57,7 +57,10 @@ import { createOptionFlags, describeArguments } from './described-command.ts';
 const DEFAULT_DATA_DIR = './data';
 
 /** The registry that a container or a profile with schemas brings. It gives way if its port is in use. */
-export const OPTIONAL_REGISTRY = { port: DEFAULT_REGISTRY_PORT, isOptional: true };
+export const toOptionalRegistry = (values: OptionValues) => ({
+  port: getDefaultRegistryPort(values),
+  isOptional: true,
+});
 
 export const START_FLAGS = createOptionFlags('start');
 
@@ -156,8 +159,8 @@ export function toStartOptions(
   };
   const control = toControlConfig(values);
   const schemaRegistry =
-    toOwnRegistry(values, DEFAULT_REGISTRY_PORT) ??
-    (isInContainer && values.schemaRegistry === undefined ? OPTIONAL_REGISTRY : undefined);
+    toOwnRegistry(values, getDefaultRegistryPort(values)) ??
+    (isInContainer && values.schemaRegistry === undefined ? toOptionalRegistry(values) : undefined);
   const [propertiesFile] = positionals;
   const nodeControl =
     propertiesFile === undefined ? undefined : readNodeControlFile(files, propertiesFile);

@@ -14,7 +14,12 @@ import { isClusterNode } from '../../broker/roles.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { returnFreedMemory } from '../../world/node/node-system-calls.ts';
 import { formatKafkaReadyLines } from '../../server/kafka-ready-lines.ts';
-import { formatControlUrl, readRegistryLogin } from './control-options.ts';
+import {
+  formatControlUrl,
+  listChosenHttpPorts,
+  readPort,
+  readRegistryLogin,
+} from './control-options.ts';
 import { READY_EVENT } from '../client-commands.ts';
 import { defineCommand } from '../framework/command.ts';
 import {
@@ -24,6 +29,7 @@ import {
 } from '../cluster/node-control.ts';
 import { isHiddenInContainer } from './container.ts';
 import {
+  type ChosenPorts,
   describeStart,
   recordStart,
   refuseLostProtections,
@@ -31,7 +37,7 @@ import {
 import { findOpenAccess } from './open-access.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onStdinEnd, onShutdownSignals } from '../framework/signals.ts';
-import { OPTIONAL_REGISTRY, START_FLAGS, type StartOptions, toStartOptions } from './options.ts';
+import { START_FLAGS, type StartOptions, toOptionalRegistry, toStartOptions } from './options.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { checkReadyFile, removeReadyFile, writeReadyFile } from '../framework/ready-file.ts';
 import { warn } from '../framework/warn.ts';
@@ -105,7 +111,7 @@ export const START_COMMAND = defineCommand({
           parsedOptions,
           values.schemaRegistry === false
             ? undefined
-            : { ...OPTIONAL_REGISTRY, ...readRegistryLogin(process.env) },
+            : { ...toOptionalRegistry(values), ...readRegistryLogin(process.env) },
         )
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
@@ -119,7 +125,15 @@ export const START_COMMAND = defineCommand({
     // The process of a cluster keeps one record for all its nodes.
     const [dataDir] = brokerCountText === undefined ? listDataDirs(options.sources) : [];
     const startRecord = describeStart(options, args.positionals[0]);
-    if (dataDir !== undefined) refuseLostProtections(dataDir, startRecord);
+    const lastStart =
+      dataDir === undefined ? undefined : refuseLostProtections(dataDir, startRecord);
+    const hasFreePort = [options, options.schemaRegistry, options.control].some(
+      (one) => one?.port === 0,
+    );
+    const optionsWithPorts =
+      hasFreePort && lastStart?.ports
+        ? await (await import('./last-ports.ts')).withLastPorts(options, lastStart.ports)
+        : options;
 
     const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
     const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
@@ -154,17 +168,19 @@ export const START_COMMAND = defineCommand({
     };
 
     const broker = await recorder
-      .recordStartup(() => Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true }))
+      .recordStartup(() =>
+        Broker.startFrom({ ...optionsWithPorts, sources, onFatal, ownsProcess: true }),
+      )
       .catch(async (error: unknown) => {
         const { explainUsedPort } = await import('../background/used-port.ts');
-        const ports = { ...options, port: getFirstPort(options) };
-        throw await explainUsedPort(error, ports, isMakeRun() ? 'make run PORT=N' : '--port');
+        throw await explainUsedPort(error, options, description, isMakeRun());
       });
     isStarted = true;
     graceTimer?.cancel();
 
     try {
-      if (dataDir !== undefined) await recordStart(dataDir, startRecord, warn);
+      const ports = listChosenPorts(broker, options);
+      if (dataDir !== undefined) await recordStart(dataDir, { ...startRecord, ports }, warn);
 
       // If `graceTimer` is set, the broker was told to stop or has failed during startup, so
       // clients must not be told to connect.
@@ -239,6 +255,21 @@ function checkFilesOfUser({ description, sources }: StartOptions): void {
     );
   }
 }
+
+function listChosenPorts(broker: Broker, options: StartOptions): ChosenPorts {
+  const ports = listChosenHttpPorts(options, broker.schemaRegistryUrl, broker.controlUrl);
+  if (options.port !== 0) return ports;
+
+  const [address = ''] = broker.bootstrapServers.split(',');
+  ports['broker'] = readPort(address);
+  if (broker.containerBootstrapServers !== undefined && !hasContainerPort(options)) {
+    ports['broker for containers'] = readPort(broker.containerBootstrapServers);
+  }
+  return ports;
+}
+
+const hasContainerPort = ({ forContainers }: StartOptions): boolean =>
+  typeof forContainers === 'string' && forContainers.includes(':');
 
 function createDeferred<T>(): {
   readonly promise: Promise<T>;

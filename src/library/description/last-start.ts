@@ -24,6 +24,9 @@ interface ProtectionInput {
   readonly variable?: string | undefined;
 }
 
+/** The ports that were chosen for 0, by their purpose, such as `schema registry`. */
+export type ChosenPorts = Readonly<Record<string, number | undefined>>;
+
 /** The content of the file. Other releases of Blumfeld read it, too, so change no field. */
 export interface StartRecord {
   /** The flags, without secrets. */
@@ -37,6 +40,8 @@ export interface StartRecord {
   /** The level of each protection, by its key. */
   readonly levels: Readonly<Record<string, number>>;
   readonly inputs: readonly ProtectionInput[];
+  /** Also those of earlier starts, which the file of another branch may need again. */
+  readonly ports?: ChosenPorts | undefined;
 }
 
 type Warn = (message: string) => void;
@@ -153,14 +158,14 @@ function followMove(last: StartRecord, dataDir: string, start: StartRecord): Sta
 
 /**
  * Throws SettingsError if the start loses a protection because it leaves something out.
- * `formatWaiver` says how the user sets `KEY=VALUE`.
+ * `formatWaiver` says how the user sets `KEY=VALUE`. Returns the record of the last start, if any.
  */
 export function refuseLostProtections(
   dataDir: string,
   start: StartRecord,
   formatWaiver = (setting: string): string => `--override ${setting}`,
-): void {
-  if (!exists(getRecordPath(dataDir))) return;
+): StartRecord | undefined {
+  if (!exists(getRecordPath(dataDir))) return undefined;
 
   const storedRecord = readRecord(dataDir);
   if (storedRecord === undefined) {
@@ -173,10 +178,10 @@ export function refuseLostProtections(
   // Without a project, a container's variables and flags stand in a file, so their changes are on purpose.
   const isOfContainer = ({ flags, projectFile }: StartRecord): boolean =>
     flags.includes('--in-container') && projectFile === undefined;
-  if ([last, start].every(isOfContainer)) return;
+  if ([last, start].every(isOfContainer)) return last;
 
   const losses = PROTECTIONS.filter((protection) => isLostByOmission(protection, last, start));
-  if (losses.length === 0) return;
+  if (losses.length === 0) return last;
 
   const variables = last.inputs.flatMap(({ variable, value }) =>
     variable === undefined ? [] : [`${variable}=${formatShellCommand(value)}`],
@@ -232,9 +237,11 @@ function isLostByOmission(
  */
 export async function recordStart(dataDir: string, start: StartRecord, warn: Warn): Promise<void> {
   const last = readRecord(dataDir);
-  const text = `${JSON.stringify({ ...start, dataDir })}\n`;
+  const ports = { ...last?.ports, ...start.ports };
+  const text = `${JSON.stringify({ ...start, dataDir, ports })}\n`;
   if (last !== undefined && `${JSON.stringify(last)}\n` === text) return;
   if (last !== undefined) reportChangedFlags(last.flags, start.flags, warn);
+  if (last?.ports !== undefined) reportMovedPorts(last.ports, ports, warn);
 
   try {
     // Even a record without protections is synced, since a torn one would refuse the next start.
@@ -258,6 +265,13 @@ function reportChangedFlags(
     .map(([word, changedFlags]) => `${word} ${changedFlags.join(' ')}`);
 
   if (changes.length > 0) warn(`unlike the last start, this one is ${changes.join(', and ')}`);
+}
+
+function reportMovedPorts(lastPorts: ChosenPorts, ports: ChosenPorts, warn: Warn): void {
+  for (const [purpose, lastPort] of Object.entries(lastPorts)) {
+    if (ports[purpose] === lastPort) continue;
+    warn(`port ${lastPort} (${purpose}) is no longer free, so this start has ${ports[purpose]}`);
+  }
 }
 
 /**
