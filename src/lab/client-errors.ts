@@ -67,7 +67,7 @@ interface ErrorLocation {
   readonly partition?: number | undefined;
 }
 
-interface ErrorDetails extends ErrorLocation {
+export interface ErrorDetails extends ErrorLocation {
   readonly api?: ApiName | undefined;
   readonly errorCode?: number;
   readonly closeReason?: ConnectionCloseReason;
@@ -78,6 +78,8 @@ interface ErrorDetails extends ErrorLocation {
   readonly reason?: string | undefined;
   /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
   readonly isResponseSuppressed?: boolean;
+  /** Whether a fault has caused the error. */
+  readonly isInjected?: boolean | undefined;
   /** Counts the requests of the same API that the connection has sent since. */
   readonly getLaterRequestCount?: () => number;
   /** The values of the request that may have caused the error. */
@@ -202,6 +204,7 @@ export class ClientErrors {
     });
 
     const client = describeClient(peer, header.clientId);
+    const isInjected = getConnectionActivity(peer).injectedErrors?.take(header.correlationId);
     for (const details of errorsByKey.values()) {
       if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
       this.#add(
@@ -209,6 +212,7 @@ export class ClientErrors {
           ...details,
           api,
           isResponseSuppressed,
+          isInjected: isInjected?.(details),
           getLaterRequestCount: countLaterRequests(peer, api),
           requestValues: extractRequestValues(request, details),
         },
@@ -238,8 +242,9 @@ export class ClientErrors {
     closeReason: ConnectionCloseReason,
     reason: string,
   ): void {
+    const isInjected = getConnectionActivity(peer).injectedErrors?.hasClosedConnection;
     this.#add(
-      { closeReason, reason: truncateToLimitMemory(reason) },
+      { closeReason, reason: truncateToLimitMemory(reason), isInjected },
       describeClient(peer, clientId),
     );
   }
@@ -286,6 +291,7 @@ export class ClientErrors {
     ];
     const key = JSON.stringify([
       buildErrorKey(details),
+      details.isInjected === true,
       details.api,
       details.closeReason,
       ...clientKeyParts,
@@ -307,9 +313,9 @@ export class ClientErrors {
   }
 }
 
-export function setAndEvictOldest<T>(
-  entries: Map<string, T>,
-  key: string,
+export function setAndEvictOldest<K, T>(
+  entries: Map<K, T>,
+  key: K,
   entry: T,
   maxEntries = MAX_ENTRIES,
 ): void {

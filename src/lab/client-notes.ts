@@ -8,6 +8,7 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
+import type { InjectedErrors } from './faults/injected-errors.ts';
 
 interface ConnectionActivity {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
@@ -35,6 +36,8 @@ interface ConnectionActivity {
   lastRequestedTopic?: string | undefined;
   /** Counts the requests of each API from its first error on. */
   counterByFailedApi?: Map<ApiName, RequestCounter> | undefined;
+  /** Set by the first fault that answers a request of the connection with an error. */
+  injectedErrors?: InjectedErrors | undefined;
 }
 
 interface RequestCounter {

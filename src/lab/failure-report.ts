@@ -5,6 +5,7 @@
 import { mapStepwise, type StepwiseTask } from '../basics/stepwise.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Cause } from '../inspect/explain/cause.ts';
+import { isFailure } from '../inspect/explain/error-origins.ts';
 import { ERROR_NAMES } from '../wire/generated/errors.ts';
 import { ClockTimeSlicer, runInTimeSlices } from '../world/slices.ts';
 import { explainDenialsSince } from './explain/denials.ts';
@@ -48,13 +49,6 @@ export interface ReportOptions {
  * The rest of the name is their version.
  */
 const NODE_SOFTWARE_PREFIX = 'blumfeld ';
-
-/** Clients receive these errors also if everything works. */
-const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
-  undefined,
-  'NONE',
-  'MEMBER_ID_REQUIRED',
-]);
 
 /**
  * Builds the report on a failed test for one broker or a cluster. `laboratories` has one entry for
@@ -263,8 +257,8 @@ async function summarizeRecordedRequests(
     laboratory,
   );
   const failedRequests = requests.filter(
-    ({ annotations }, index) =>
-      !ROUTINE_ERROR_NAMES.has(errors[index]) && annotations.errorSource !== 'race',
+    ({ api, annotations: { errorSource } }, index) =>
+      errorSource !== 'race' && isFailure(api, errors[index], errorSource === 'fault'),
   );
   try {
     const { text, causes, recoveries } = await explainReset(runningBroker, recordedRequests);

@@ -38,7 +38,7 @@ export interface Cause {
 }
 
 /**
- * A cause with an extra field that only the diagnosis uses. `buildExplanation` removes the field.
+ * A cause with extra fields that only the diagnosis uses. `buildExplanation` removes them.
  */
 export interface CandidateCause extends Cause {
   /**
@@ -47,6 +47,8 @@ export interface CandidateCause extends Cause {
    * instead.
    */
   readonly isConsumerPositionLost?: boolean;
+  /** Whether a fault has injected the `error`, which then has no other reason. */
+  readonly isInjected?: boolean;
 }
 
 /** The progress of a group, or the state of something healthy. A sentence without a full stop. */
@@ -158,7 +160,9 @@ export function buildExplanation(
   caveats: ExplanationCaveats = {},
   summary?: Summary,
 ): Explanation {
-  const causes = candidates.map(({ isConsumerPositionLost: _dropped, ...cause }) => cause);
+  const causes = candidates.map(
+    ({ isConsumerPositionLost: _isLost, isInjected: _isInjected, ...cause }) => cause,
+  );
   const distinctCauses = causes.filter(
     (candidate, index) =>
       candidate.cause !== summary?.text &&

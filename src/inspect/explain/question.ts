@@ -3,7 +3,13 @@
  * received, from what Kafka's protocol shows, and with at most one guess.
  */
 import { Refusal } from '../../wire/refusal.ts';
-import { type Cause, buildExplanation, buildSummary, type Explanation } from './cause.ts';
+import {
+  type CandidateCause,
+  type Cause,
+  buildExplanation,
+  buildSummary,
+  type Explanation,
+} from './cause.ts';
 import { diagnoseGroup } from './group.ts';
 import type { DiagnosisFindings, DiagnosisContext } from './diagnosis-context.ts';
 import { diagnoseTopic } from './topic.ts';
@@ -25,7 +31,7 @@ interface ClientErrorHistory {
    * The errors that clients received, the most important first. An error has the basis `guess` if
    * its client may be unrelated to the question, or if it may no longer occur.
    */
-  listClientErrors(): Promise<readonly Cause[]>;
+  listClientErrors(): Promise<readonly CandidateCause[]>;
   /**
    * Replaces causes for which the broker knows a better one, such as a test's reset of the broker.
    * It is called before the most likely causes are selected.
@@ -75,7 +81,9 @@ const FENCING_ERRORS: ReadonlySet<string | undefined> = new Set([
  * If one of `causes` says why clients get `reportedError`, returns that cause with the evidence of
  * both, instead of the error's general advice.
  */
-function withReason(reportedError: Cause, causes: readonly Cause[]): Cause {
+function withReason(reportedError: CandidateCause, causes: readonly Cause[]): Cause {
+  if (reportedError.isInjected === true) return reportedError;
+
   const isSameError = ({ error }: Cause): boolean =>
     error === reportedError.error ||
     (FENCING_ERRORS.has(error) && FENCING_ERRORS.has(reportedError.error));

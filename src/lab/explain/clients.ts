@@ -24,8 +24,14 @@ import {
 } from '../../wire/topic-name.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { type Action, type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import {
+  type Action,
+  type CandidateCause,
+  type Cause,
+  formatNameList,
+} from '../../inspect/explain/cause.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
+import { INJECTED_ERROR_REMEDY } from '../../inspect/explain/error-origins.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
@@ -643,13 +649,17 @@ function buildErrorCause(
   relevance: Relevance,
   subject: QuestionSubject,
   runningBroker: RunningBroker,
-): Cause | undefined {
+): CandidateCause | undefined {
   const errorName = ERROR_NAMES.get(error.errorCode ?? ErrorCode.NONE) ?? '';
   const advice =
     error.closeReason === undefined
       ? getErrorAdvice(errorName)
       : getRefusedConnectionAdvice(error.closeReason, error);
-  const diagnosis = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
+  // The broker's state says nothing about an error that a fault has injected.
+  const diagnosis: ErrorDiagnosis =
+    error.isInjected === true
+      ? describeInjectedError(error, errorName)
+      : diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
 
   // An error for a subscribed topic counts as present at any age while its reason remains, because
   // a member that has given up gets no more errors.
@@ -681,12 +691,21 @@ function buildErrorCause(
     evidence: evidence.filter((sentence) => sentence !== undefined).join('. '),
     remedy,
     ...(action && { action }),
+    ...(error.isInjected === true && { isInjected: true }),
     // With the error's name in `error`, this cause can be replaced by one that explains the error,
     // such as an evicted member. The name is omitted for the commits of a client that never was a
     // member, which no eviction explains.
     ...(error.closeReason === undefined && !isNonMemberCommitError(error) && { error: errorName }),
   };
 }
+
+const describeInjectedError = ({ api }: ClientError, errorName: string): ErrorDiagnosis => ({
+  cause:
+    api === undefined
+      ? 'An injected fault fails a Produce request with acks=0, which closes its connection'
+      : `An injected fault answers ${SERVER_APIS[api].name} with ${errorName}`,
+  remedy: INJECTED_ERROR_REMEDY,
+});
 
 const formatDuration = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;

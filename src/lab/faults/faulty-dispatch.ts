@@ -18,6 +18,7 @@ import { getPendingTopicReplacement } from '../snapshots/replacing.ts';
 import { respondWithError, respondWithFakeSuccess } from './error-answers.ts';
 import type { ActiveFault } from './fault.ts';
 import { withSessionPartitions } from './fetches.ts';
+import { noteInjectedError } from './injected-errors.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { matchesClientScope } from './pattern.ts';
 import { canRequestFailWith } from './error-preconditions.ts';
@@ -178,6 +179,7 @@ export class FaultyDispatch {
 
     if (effect.kind === 'error') {
       annotateErrorSource(connection, header, 'fault');
+      noteInjectedError(connection, call, effect.code);
       return this.#respondWithError(call, fault, effect.code);
     }
     if (effect.kind === 'pretend') return respondWithFakeSuccess(call, this.#services);

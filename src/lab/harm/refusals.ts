@@ -72,6 +72,8 @@ function listAclRefusals({ clientErrors, services }: RunningBroker): readonly Ha
 function listLimitRefusals({ clientErrors, services: { clock } }: RunningBroker): readonly Harm[] {
   return clientErrors.recentErrors.flatMap((clientError) => {
     const { closeReason, errorCode = NaN, clientId, reason, count, firstMs } = clientError;
+    if (clientError.isInjected === true) return [];
+
     const error = ERROR_NAMES.get(errorCode);
     const limitAdvice =
       error !== undefined && LIMIT_ERRORS.has(error) ? getErrorAdvice(error) : undefined;
