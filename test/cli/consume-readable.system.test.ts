@@ -11,8 +11,8 @@ describe('blumfeld consume --readable', function () {
     await runQuietly('produce prices {"price":12.50} {"price":0.49}');
   });
 
-  it('prints the digits of decimals, which a pipe gets only on request', async () => {
-    expect(await runQuietly('consume prices')).to.equal('{"price":"\\u0004â"}\n{"price":0.49}\n');
+  it('prints decimals as text, which a pipe gets as numbers', async () => {
+    expect(await runQuietly('consume prices')).to.equal('{"price":12.50}\n{"price":0.49}\n');
     expect(await runQuietly('consume prices --readable')).to.equal('{"price":"12.50"}\n{"price":"0.49"}\n');
   });
 

@@ -150,7 +150,7 @@ describe('the text form of a record', () => {
     expect(JSON.parse(decodeToTextForm(codec, bytes).json)).to.include({
       blob: '\0È\x03',
       at: '1970-01-01T00:00:00.000Z',
-      total: 0.01,
+      total: '0.01',
       either: 7,
     });
   });

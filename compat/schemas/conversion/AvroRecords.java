@@ -9,6 +9,7 @@ import org.apache.avro.*;
 import org.apache.avro.data.TimeConversions;
 import org.apache.avro.generic.*;
 import org.apache.avro.io.*;
+import org.apache.avro.util.TimePeriod;
 
 /**
  * Prints random records of random schemas, one in each line: the schema, the bytes, Avro's JSON, and JSON with dates, times and
@@ -105,8 +106,20 @@ public class AvroRecords {
       Object datum = schema.getType() == Schema.Type.FIXED ? conversion.toFixed(number, schema, logical) : conversion.toBytes(number, schema, logical);
       return new Value(datum, any(number, number.stripTrailingZeros()).toString());
     }
-    if (logical != null && logical.getName().equals("big-decimal"))
-      return bytes(schema, new Conversions.BigDecimalConversion().toBytes(BigDecimal.valueOf(random.nextLong(), random.nextInt(9)), schema, logical).array());
+    if (logical != null && logical.getName().equals("big-decimal")) {
+      var number = BigDecimal.valueOf(random.nextLong(), random.nextInt(-3, 30));
+      return new Value(new Conversions.BigDecimalConversion().toBytes(number, schema, logical), number.toString());
+    }
+    if (logical != null && logical.getName().equals("uuid")) {
+      var uuid = new UUID(random.nextLong(), random.nextLong());
+      var conversion = new Conversions.UUIDConversion();
+      return new Value(schema.getType() == Schema.Type.FIXED ? conversion.toFixed(uuid, schema, logical) : uuid.toString(), "\"" + uuid + '"');
+    }
+    if (logical != null && logical.getName().equals("duration")) {
+      var period = TimePeriod.of(random.nextLong(1L << 32), random.nextLong(1L << 32), random.nextLong(1L << 32));
+      String written = "\"P%dM%dDT%sS\"".formatted(period.getMonths(), period.getDays(), BigDecimal.valueOf(period.getMillis(), 3));
+      return new Value(new Conversions.DurationConversion().toFixed(period, schema, logical), written);
+    }
     if (logical != null && TIMES.containsKey(logical.getName())) return time(schema, logical);
     var parts = new ArrayList<String>();
     switch (schema.getType()) {
@@ -123,8 +136,6 @@ public class AvroRecords {
       case BYTES, FIXED:
         var bytes = new byte[schema.getType() == Schema.Type.FIXED ? schema.getFixedSize() : random.nextInt(6)];
         random.nextBytes(bytes);
-        // A UUID has a variant, and a duration has less than a million years.
-        if (logical != null) bytes[logical.getName().equals("uuid") ? 8 : 3] = (byte) (logical.getName().equals("uuid") ? 0x80 : 0);
         return bytes(schema, bytes);
       case ARRAY:
         var items = new ArrayList<Object>();

@@ -1,6 +1,5 @@
 /** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `suites`. */
 import { execFileSync } from 'node:child_process';
-import { looksLikeText } from '../../../src/registry/records/avro-reader.ts';
 import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/basics/json-text.ts';
 import { loadSchemaCodec } from '../../../src/registry/records/codecs.ts';
 import { SEED } from '../../../test/support/property.ts';
@@ -23,14 +22,14 @@ const PEERS = [
   ['PROTOBUF', python, ['-B', `${FOLDER}/protobuf_records.py`]],
 ] as const;
 
-/** `known` counts the decimals that we print as numbers, because their bytes look like text. */
-function isSame(ours: Json | undefined, theirs: Json, known: { decimals: number }): boolean {
+const SPECIFIED_FORM = { ignoresLogicalTypes: true };
+
+function isSame(ours: Json | undefined, theirs: Json): boolean {
   if (isArray(ours) && isArray(theirs))
-    return ours.length === theirs.length && theirs.every((item, index) => isSame(ours[index], item, known));
+    return ours.length === theirs.length && theirs.every((item, index) => isSame(ours[index], item));
   if (isObject(ours) && isObject(theirs))
-    return ours.size === theirs.size && [...theirs].every(([name, value]) => isSame(ours.get(name), value, known));
+    return ours.size === theirs.size && [...theirs].every(([name, value]) => isSame(ours.get(name), value));
   if (!(ours instanceof JsonNumber)) return ours === theirs;
-  if (typeof theirs === 'string') return looksLikeText(theirs) && ++known.decimals > 0;
   if (!(theirs instanceof JsonNumber)) return false;
   if (ours.isInteger && theirs.isInteger) return ours.text === theirs.text;
   // Libraries choose different digits for the same float. The comparison of the bytes covers doubles.
@@ -46,24 +45,23 @@ for (const [schemaType, command, options] of PEERS) {
   const output = execFileSync(command, [...options, ...numbers], { encoding: 'utf8', maxBuffer: 2 ** 29, stdio: 'pipe' });
   const lines = output.trimEnd().split('\n');
   let failed = 0;
-  let withDecimals = 0;
   for (const line of lines) {
     const { schema, hex, json, written } = JSON.parse(line) as Printed;
-    const known = { decimals: 0 };
     try {
       const codec = await loadSchemaCodec({ schemaType, schema, references: [] });
-      const ours = codec.decode(Buffer.from(hex, 'hex'));
-      if (!isSame(parseJson(ours), parseJson(json), known)) throw new Error(`the JSON is ${ours}`);
-      for (const text of known.decimals > 0 ? [ours, written] : [ours, written, json]) {
-        const bytes = Buffer.from(codec.encode(text)).toString('hex');
+      const data = Buffer.from(hex, 'hex');
+      const ours = codec.decode(data, SPECIFIED_FORM);
+      if (!isSame(parseJson(ours), parseJson(json))) throw new Error(`the JSON is ${ours}`);
+      const readable = codec.decode(data, { isReadable: true, hasUnionNames: true });
+      const inputs = [[ours, SPECIFIED_FORM], [json, SPECIFIED_FORM], [codec.decode(data)], [readable], [written]] as const;
+      for (const [text, form] of inputs) {
+        const bytes = Buffer.from(codec.encode(text, undefined, form)).toString('hex');
         if (bytes !== hex) throw new Error(`${text} becomes ${bytes}`);
       }
-      if (known.decimals > 0) withDecimals++;
     } catch (error) {
       if (++failed <= MOST_SHOWN) console.log(`${String(error)}\n  schema ${schema}\n  bytes  ${hex}\n  JSON   ${json}\n`);
       process.exitCode = 1;
     }
   }
-  const note = withDecimals === 0 ? '' : ` (${withDecimals} have a decimal that is printed as a number)`;
-  console.log(`${schemaType}${note}:\n${lines.length - failed} passed, ${failed} failed`);
+  console.log(`${schemaType}:\n${lines.length - failed} passed, ${failed} failed`);
 }

@@ -194,8 +194,8 @@ export function parseJsonRecord(
       return bytes;
     }
 
-    // Refuse the output of `consume --readable`: bytes that it shows in hex, for example, would be
-    // stored as that text.
+    // Refuse the output of `consume --readable`: it does not name the types of unions, so a value
+    // could be stored as another one.
     if (usesDecoded && members['readable'] === true) {
       throw new Error(
         'has the readable form, which cannot be encoded exactly; run consume without --readable',

@@ -2,7 +2,6 @@
  * Decodes records with the registry schemas whose ids they carry, and encodes records with the
  * schemas of their topic.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { continueWith, type MaybePromise } from '../../basics/maybe-promise.ts';
@@ -19,6 +18,7 @@ import type {
   RecordCodec,
   SchemaWithReferences,
 } from '../../registry/records/codec.ts';
+import { isJsonOfData } from '../../registry/records/json-of-data.ts';
 import {
   type RecordPart,
   findRecordSchemaId,
@@ -205,10 +205,7 @@ export class RecordSchemas {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
       if (resolvedSchema !== undefined) {
-        const matchesForm = (options: DecodeOptions): boolean =>
-          isDeepStrictEqual(JSON.parse(resolvedSchema.codec.decode(data, options)), expectedJson);
-        const forms = [{}, { isReadable: true }, { isReadable: true, keepsLogicalBytes: true }];
-        return forms.some(matchesForm)
+        return isJsonOfData(expectedJson, resolvedSchema.codec, data)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
       }

@@ -3,7 +3,7 @@
  * of the registry from which it was exported, but each run starts its own registry, with other ids.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
+import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import type { Broker } from '../../library/broker.ts';
 import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
@@ -11,6 +11,7 @@ import { type Json, parseJson, printJson } from '../../basics/json-text.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { RecordCodec } from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
+import { isJsonOfData } from '../../registry/records/json-of-data.ts';
 import {
   type RecordPart,
   getSchemaIdHeaderName,
@@ -230,10 +231,12 @@ export class SchemaMapping implements InputSchemas {
     );
 
     const candidateVersions = [...subjectVersions, ...otherSubjectVersions.flat()];
-    const matchingVersions = candidateVersions.filter((version) => {
-      const decodedJson = isJsonOnly ? undefined : tryDecode(version.codec, schemaReference.data);
-      if (decodedJson === undefined) return false;
-      return json === undefined || printJson(parseJson(decodedJson)) === json;
+    const matchingVersions = candidateVersions.filter(({ codec }) => {
+      const { data } = schemaReference;
+      if (isJsonOnly || tryDecode(codec, data) === undefined) return false;
+      return (
+        json === undefined || tryOrUndefined(() => isJsonOfData(JSON.parse(json), codec, data))
+      );
     });
 
     const bestMatch =

@@ -138,8 +138,8 @@ function runOperation(
     };
   }
   if ('show' in operation) {
-    const { json, isReadable } = decodeToTextForm(codec, operation.show);
-    return { json, jsonNames: undefined, hasTypeNames: !isReadable };
+    const { json, hasUnionNames } = decodeToTextForm(codec, operation.show);
+    return { json, jsonNames: undefined, hasTypeNames: hasUnionNames };
   }
   if ('encode' in operation) return codec.encode(operation.encode, operation.message);
 

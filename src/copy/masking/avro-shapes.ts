@@ -4,7 +4,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { once } from '../../basics/once.ts';
 import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
 import { parseAvroType } from '../../registry/records/avro.ts';
-import { getLogicalType, precisionOf, scaleOf } from '../../registry/records/avro-reader.ts';
+import { getLogicalType, precisionOf, scaleOf } from '../../registry/records/avro-logical-types.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { findConnectFieldShape, findConnectTypeShape } from './connect-types.ts';
 import type { IntegerRange } from './pseudonyms.ts';

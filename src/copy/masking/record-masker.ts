@@ -157,7 +157,11 @@ export class RecordMasker {
     }
 
     try {
-      const { buffer, byteOffset, length } = codec.encode(printJson(masked), messageName);
+      const { buffer, byteOffset, length } = codec.encode(
+        printJson(masked),
+        messageName,
+        EXACT_FORM,
+      );
       const bytes = Buffer.from(buffer, byteOffset, length);
       return masker.changeCount === 0 && bytes.equals(data) ? data : bytes;
     } catch (error) {
@@ -179,6 +183,9 @@ function areAllExcepted(texts: readonly PlacedText[], excepted: readonly PlacedT
   return remainingTexts.size === 0;
 }
 
+/** A field without a mask keeps its bytes, even if its logical type forbids them. */
+const EXACT_FORM = { ignoresLogicalTypes: true };
+
 /** Drops the error, because it could contain values that have to be hidden. */
 export const tryDecode = (codec: RecordCodec, data: Uint8Array): string | undefined =>
-  tryOrUndefined(() => codec.decode(data));
+  tryOrUndefined(() => codec.decode(data, EXACT_FORM));

@@ -1,13 +1,28 @@
 /**
  * An example of a record for an Avro schema: each field with its default, or with an empty value.
  */
-import { type AvroType, toFullName, type RecordType } from '../formats/avro/types.ts';
-import { type Json, JsonNumber } from '../../basics/json-text.ts';
-import { getLogicalType } from './avro-reader.ts';
+import {
+  type AvroField,
+  type AvroType,
+  toFullName,
+  type RecordType,
+} from '../formats/avro/types.ts';
+import { type Json, JsonNumber, parseJson } from '../../basics/json-text.ts';
+import { tryOrUndefined } from '../../basics/thrown.ts';
+import { getBytesMeaning, getLogicalType, NIL_UUID } from './avro-logical-types.ts';
+import { AvroReader } from './avro-reader.ts';
 import { formatAvroDateOrTime } from './avro-times.ts';
+import { AvroWriter } from './avro-writer.ts';
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 
 const ZERO = new JsonNumber('0');
+const EXAMPLE_BY_BYTES_MEANING = {
+  bytes: undefined,
+  decimal: ZERO,
+  'big-decimal': '0',
+  uuid: NIL_UUID,
+  duration: 'P0M0DT0S',
+};
 
 /**
  * Builds an example value of `type`. `enclosingRecords` are the records that contain this value.
@@ -30,11 +45,13 @@ export function buildAvroExample(
     case 'double':
       return ZERO;
     case 'string':
-      return '';
+      return getLogicalType(type.props) === 'uuid' ? NIL_UUID : '';
     case 'bytes':
-      return getLogicalType(type.props) === 'decimal' ? ZERO : '';
     case 'fixed':
-      return getLogicalType(type.props) === 'decimal' ? ZERO : '\0'.repeat(type.size);
+      return (
+        EXAMPLE_BY_BYTES_MEANING[getBytesMeaning(type)] ??
+        '\0'.repeat('size' in type ? type.size : 0)
+      );
     case 'enum':
       return type.default ?? type.symbols[0] ?? '';
     case 'array':
@@ -56,10 +73,25 @@ export function buildAvroExample(
       return new Map(
         type.fields.map((field) => [
           field.name,
-          field.default ?? buildAvroExample(field.type, [...enclosingRecords, type], budget),
+          readDefault(field) ?? buildAvroExample(field.type, [...enclosingRecords, type], budget),
         ]),
       );
   }
+}
+
+/**
+ * The default in the readable form, because a schema has a decimal as its bytes. Returns undefined
+ * if there is none that can be written.
+ */
+function readDefault(field: AvroField): Json | undefined {
+  const json = field.default;
+  if (json === undefined) return undefined;
+
+  return tryOrUndefined(() => {
+    const writer = new AvroWriter();
+    writer.writeDefault(field, json, '');
+    return parseJson(new AvroReader(writer.toBytes(), { isReadable: true }).readRoot(field.type));
+  });
 }
 
 const isRecursive = (type: AvroType, enclosingRecords: readonly RecordType[]): boolean =>

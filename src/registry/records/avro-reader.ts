@@ -1,4 +1,7 @@
-/** Reads Avro's binary encoding, and writes its JSON encoding. */
+/**
+ * Reads Avro's binary encoding, and writes its JSON encoding, but with decimals as numbers and
+ * durations as text. The form of a field depends only on its type and on the options.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
@@ -13,21 +16,27 @@ import {
   type RecordType,
   type UnionType,
 } from '../formats/avro/types.ts';
-import { type Json, JsonNumber, type JsonObject } from '../../basics/json-text.ts';
-import { formatAvroDateOrTime, formatAvroDuration } from './avro-times.ts';
+import {
+  type BytesType,
+  formatDecimal,
+  formatUuidBytes,
+  getBytesMeaning,
+  getLogicalType,
+  scaleOf,
+  toHexPairs,
+} from './avro-logical-types.ts';
+import { formatAvroDateOrTime, formatAvroDuration, isAvroDateOrTime } from './avro-times.ts';
 import { ByteOutput } from './byte-output.ts';
 import type { DecodeOptions } from './codec.ts';
 import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
-import { decodeUtf8Strictly, tryDecodePrintableText } from './utf8.ts';
+import { decodeUtf8Strictly } from './utf8.ts';
 
 /**
  * Limits the items that take no bytes, such as null. Otherwise a few bytes could describe an
  * endless array.
  */
 const MAX_EMPTY_ITEMS = 10_000;
-/** Decimals with more digits are treated as bytes. */
-const MAX_DECIMAL_DIGITS = 1000;
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -52,9 +61,7 @@ const branchPrefixByType = new WeakMap<AvroType, Uint8Array>();
 
 export class AvroReader {
   readonly #bytes: Uint8Array;
-  readonly #isHumanReadable: boolean;
-  readonly #keepsLogicalBytes: boolean;
-  readonly #hasExactBytes: boolean;
+  readonly #options: DecodeOptions;
   /**
    * The field names and indexes that lead to the value that is being read. Only the second reading
    * of data that has failed needs them.
@@ -63,14 +70,9 @@ export class AvroReader {
   #position = 0;
   #emptyItemCount = 0;
 
-  constructor(
-    bytes: Uint8Array,
-    { isReadable = false, keepsLogicalBytes = false, hasExactBytes = false }: DecodeOptions = {},
-  ) {
+  constructor(bytes: Uint8Array, options: DecodeOptions = {}) {
     this.#bytes = bytes;
-    this.#isHumanReadable = isReadable;
-    this.#keepsLogicalBytes = keepsLogicalBytes;
-    this.#hasExactBytes = hasExactBytes;
+    this.#options = options;
   }
 
   /** Reads the top-level value. An error names the path of the field that could not be read. */
@@ -171,10 +173,11 @@ export class AvroReader {
           throw new Error('the data contains an int of more than 32 bits');
         }
 
-        const text = this.#isHumanReadable
-          ? formatAvroDateOrTime(BigInt(value), getLogicalType(type.props))
-          : undefined;
-        return text === undefined ? String(value) : JSON.stringify(text);
+        const { isReadable, hasNumericTimes } = this.#options;
+        const logicalType = isReadable && !hasNumericTimes ? getLogicalType(type.props) : '';
+        return isAvroDateOrTime(logicalType)
+          ? `"${formatAvroDateOrTime(BigInt(value), logicalType) ?? value}"`
+          : String(value);
       }
       case 'float':
         return formatFloat(this.#viewNextBytes(4).getFloat32(0, true));
@@ -194,61 +197,30 @@ export class AvroReader {
     }
   }
 
-  readBytesValue(type: PrimitiveType | FixedType, length: number): string {
-    const { props } = type;
+  readBytesValue(type: BytesType, length: number): string {
     const bytes = this.#readBytes(length);
-    const isDecimal = getLogicalType(props) === 'decimal';
-    if (this.#isHumanReadable && !this.#hasExactBytes) {
-      return JSON.stringify(this.#formatLogicalBytes(type, bytes) ?? formatReadableBytes(bytes));
+    const { isReadable, keepsLogicalBytes, ignoresLogicalTypes } = this.#options;
+    const meaning = ignoresLogicalTypes ? 'bytes' : getBytesMeaning(type);
+    if (meaning === 'bytes' || (meaning === 'uuid' && !isReadable)) {
+      return JSON.stringify(decodeLatin1(bytes));
     }
+    if (keepsLogicalBytes && meaning !== 'decimal') return `"${toHexPairs(bytes).join(' ')}"`;
+    if (meaning === 'uuid') return `"${formatUuidBytes(bytes)}"`;
+    if (meaning === 'duration') return `"${formatAvroDuration(bytes)}"`;
 
-    const text = decodeLatin1(bytes);
-    // Prints a decimal as a number if its bytes look like text. `AvroWriter` would refuse that
-    // text, or take it for the number that it looks like.
-    return isDecimal && (this.#hasExactBytes || looksLikeText(text))
-      ? formatDecimal(bytes, scaleOf(props))
-      : JSON.stringify(text);
-  }
-
-  /**
-   * Formats the bytes of a decimal, big-decimal, uuid or duration as readable text. Returns
-   * undefined if they are to be printed as plain bytes.
-   */
-  #formatLogicalBytes(
-    { kind, props }: PrimitiveType | FixedType,
-    bytes: Uint8Array,
-  ): string | undefined {
-    const logicalType = getLogicalType(props);
-    if (logicalType === 'decimal') return formatDecimal(bytes, scaleOf(props));
-    if (this.#keepsLogicalBytes) return undefined;
-
-    switch (logicalType) {
-      case 'big-decimal':
-        return kind === 'bytes' ? new AvroReader(bytes).#tryReadBigDecimal() : undefined;
-      case 'uuid':
-        return kind === 'fixed' && bytes.length === 16 ? formatUuidBytes(bytes) : undefined;
-      case 'duration':
-        return kind === 'fixed' && bytes.length === 12 ? formatAvroDuration(bytes) : undefined;
-      default:
-        return undefined;
-    }
+    const number =
+      meaning === 'decimal'
+        ? formatDecimal(bytes, scaleOf(type.props))
+        : new AvroReader(bytes).#readBigDecimal();
+    return isReadable ? `"${number}"` : number;
   }
 
   /** Reads Avro's `big-decimal`: the unscaled value as bytes, followed by the scale. */
-  #tryReadBigDecimal(): string | undefined {
-    try {
-      const unscaledBytes = this.#readBytes(this.#readSize());
-      const scale = Number(this.#readVarint());
-      this.expectEnd();
-
-      return scale >= 0 && scale <= MAX_DECIMAL_DIGITS
-        ? formatDecimal(unscaledBytes, scale)
-        : `${formatDecimal(unscaledBytes, 0)}E${-scale}`;
-    } catch {
-      // The caller shows a malformed value as plain bytes, so that the rest of the record stays
-      // readable.
-      return undefined;
-    }
+  #readBigDecimal(): string {
+    const unscaledBytes = this.#readBytes(this.#readSize());
+    const scale = Number(this.#readVarint());
+    this.expectEnd();
+    return formatDecimal(unscaledBytes, scale);
   }
 
   expectEnd(): void {
@@ -261,7 +233,9 @@ export class AvroReader {
   #printUnion({ branches }: UnionType): void {
     const branch = branches[this.#readSize()];
     if (branch === undefined) throw new Error('the data contains an unknown type of a union');
-    if (this.#isHumanReadable || branch.kind === 'null') return this.#printValue(branch);
+
+    const { isReadable = false, hasUnionNames = !isReadable } = this.#options;
+    if (!hasUnionNames || branch.kind === 'null') return this.#printValue(branch);
 
     OUTPUT.writeBytes(
       getOrAdd(branchPrefixByType, branch, () => encodePrefix('{', getUnionBranchName(branch))),
@@ -368,62 +342,8 @@ export class AvroReader {
 const encodePrefix = (punctuation: string, name: string): Uint8Array =>
   new TextEncoder().encode(`${punctuation}${JSON.stringify(name)}:`);
 
-/**
- * Whether a string for a decimal looks like text that a person typed, such as `1,50`, `£5` or
- * `n/a`. Avro's JSON encoding would take its characters as the bytes of quite another number.
- */
-export const looksLikeText = (text: string): boolean =>
-  /^[\t\n\r -~]*$/.test(text) ||
-  (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
-
-/**
- * The `logicalType`, or '' if there is none. Like Avro, ignores a decimal with an invalid precision
- * or scale.
- */
-export const getLogicalType = (props: JsonObject): string => {
-  const name = props.get('logicalType');
-  if (typeof name !== 'string') return '';
-
-  const precision = precisionOf(props);
-  const scale = scaleOf(props);
-  const isValid =
-    precision > 0 && precision <= MAX_DECIMAL_DIGITS && scale >= 0 && scale <= precision;
-  return name === 'decimal' && !isValid ? '' : name;
-};
-
-export const precisionOf = (props: JsonObject): number => toInteger(props.get('precision'));
-
-export const scaleOf = (props: JsonObject): number =>
-  toInteger(props.get('scale') ?? new JsonNumber('0'));
-
-const toInteger = (json: Json | undefined): number =>
-  json instanceof JsonNumber && json.isInteger ? Number(json.text) : -1;
-
 function decodeLatin1(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;
 }
-
-function formatDecimal(bytes: Uint8Array, scale: number): string {
-  const hexDigits = toHexPairs(bytes).join('');
-  const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${hexDigits}`));
-  const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0');
-
-  const pointIndex = digits.length - scale;
-  const sign = value < 0n ? '-' : '';
-  const fraction = scale === 0 ? '' : `.${digits.slice(pointIndex)}`;
-  return `${sign}${digits.slice(0, pointIndex)}${fraction}`;
-}
-
-const formatUuidBytes = (bytes: Uint8Array): string =>
-  toHexPairs(bytes)
-    .join('')
-    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
-
-/** Text as text, and other bytes in hex. */
-const formatReadableBytes = (bytes: Uint8Array): string =>
-  tryDecodePrintableText(bytes) ?? toHexPairs(bytes).join(' ');
-
-const toHexPairs = (bytes: Uint8Array): string[] =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));

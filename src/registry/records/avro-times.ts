@@ -29,6 +29,15 @@ const FORMAT_BY_LOGICAL_TYPE = new Map<string, TimeFormat>(
   ]),
 );
 
+export const isAvroDateOrTime = (logicalType: string): boolean =>
+  logicalType === 'date' || FORMAT_BY_LOGICAL_TYPE.has(logicalType);
+
+/** Whether the number is no time of day, although its logical type needs one. */
+export function isOutsideDay(value: number | bigint, logicalType: string): boolean {
+  const format = FORMAT_BY_LOGICAL_TYPE.get(logicalType);
+  return format !== undefined && isTimeOfDay(format) && !isWithinDay(BigInt(value), format);
+}
+
 /**
  * Formats the number of a date, time or timestamp in ISO 8601. Returns undefined for other logical
  * types, for times outside the range of `Date`, and for times of day outside a day.
@@ -77,6 +86,20 @@ export function formatAvroDuration(bytes: Uint8Array): string {
   const days = view.getUint32(4, true);
   const seconds = view.getUint32(8, true) / 1000;
   return `P${months}M${days}DT${seconds}S`;
+}
+
+/** The inverse of `formatAvroDuration`. Parts that are zero may be left out. */
+export function parseAvroDuration(text: string): Uint8Array | undefined {
+  const match = /^P(?=.)(?:(\d+)M)?(?:(\d+)D)?(?:T(\d+)(?:\.(\d{1,3}))?S)?$/.exec(text);
+  if (match === null) return undefined;
+
+  const [, months = '0', days = '0', seconds = '0', fraction = ''] = match;
+  const numbers = [months, days, seconds + fraction.padEnd(3, '0')].map(Number);
+  if (numbers.some((number) => number >= 2 ** 32)) return undefined;
+
+  const view = new DataView(new ArrayBuffer(12));
+  numbers.forEach((number, index) => view.setUint32(4 * index, number, true));
+  return new Uint8Array(view.buffer);
 }
 
 const isTimeOfDay = ({ sliceStart }: TimeFormat): boolean => sliceStart === TIME_START_INDEX;

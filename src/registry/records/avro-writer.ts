@@ -1,7 +1,6 @@
 /**
- * Reads Avro's JSON encoding, and writes its binary encoding. Also accepts what people would write:
- * values of unions without the name of their type, dates and times as text, decimals as numbers,
- * and records without the fields that have defaults.
+ * Reads each form that `AvroReader` prints, and writes Avro's binary encoding. Also accepts records
+ * without the fields that have defaults.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
@@ -13,11 +12,28 @@ import {
   type RecordType,
   type UnionType,
 } from '../formats/avro/types.ts';
-import { toUnscaledInteger } from '../formats/json/decimal.ts';
+import { parseDecimal, toUnscaledInteger } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber } from '../../basics/json-text.ts';
-import { looksLikeText, getLogicalType, precisionOf, scaleOf } from './avro-reader.ts';
-import { parseAvroDateOrTime, formatAvroDateOrTime } from './avro-times.ts';
+import {
+  type BytesType,
+  getBytesMeaning,
+  getLogicalType,
+  NIL_UUID,
+  parseUuidBytes,
+  precisionOf,
+  scaleOf,
+  toTwosComplement,
+  UUID_PATTERN,
+} from './avro-logical-types.ts';
+import {
+  formatAvroDateOrTime,
+  isAvroDateOrTime,
+  isOutsideDay,
+  parseAvroDateOrTime,
+  parseAvroDuration,
+} from './avro-times.ts';
 import { ByteOutput, copyToPool } from './byte-output.ts';
+import type { EncodeOptions } from './codec.ts';
 import {
   formatAlternatives,
   appendToJsonPath,
@@ -27,8 +43,6 @@ import {
   createErrorAtJsonPath,
 } from './mismatch.ts';
 import { fitsInDouble, roundToFloat, NON_FINITE_NUMBER_NAMES, toShortInteger } from './numbers.ts';
-
-type BytesType = PrimitiveType | FixedType;
 
 /** A type of a union, and the value for it. */
 interface Branch {
@@ -45,16 +59,7 @@ interface Branch {
  */
 const LOSS_RANK = { none: 0, double: 1, float: 2, textAsBytes: 3 };
 
-/**
- * Matches a number in a JSON string, such as "1.50". For a decimal, such a string is ambiguous,
- * because Avro's JSON encoding takes each character as one byte.
- */
-const DECIMAL_PATTERN = /^-?\d+(?:\.\d+(?:[eE][+-]?\d+)?)?$/;
-/**
- * Logical types whose bytes are binary. Printable ASCII is refused for them, because it is probably
- * the readable form, such as a UUID with hyphens.
- */
-const BINARY_LOGICAL_TYPES = ['big-decimal', 'duration', 'uuid'];
+const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 const MAX_ZERO_PADDED_BYTES = 1024;
 const FLOAT_BYTES = new Uint8Array(8);
 const FLOAT_VIEW = new DataView(FLOAT_BYTES.buffer);
@@ -62,6 +67,7 @@ const OUTPUT = new ByteOutput();
 
 /** Writes one record. All writers share their output, so a new one ends the one before. */
 export class AvroWriter {
+  readonly #ignoresLogicalTypes: boolean;
   #lossRank = LOSS_RANK.none;
   /** Only while the types of a union are tried does anything read `#lossRank`. */
   #isTryingBranches = false;
@@ -73,7 +79,8 @@ export class AvroWriter {
    */
   #branchCache: Map<Json, Map<UnionType, Branch | Error>> | undefined;
 
-  constructor() {
+  constructor({ ignoresLogicalTypes = false }: EncodeOptions = {}) {
+    this.#ignoresLogicalTypes = ignoresLogicalTypes;
     OUTPUT.clear();
   }
 
@@ -91,12 +98,12 @@ export class AvroWriter {
         return OUTPUT.writeByte(Number(json));
       case 'int':
       case 'long':
-        return writeVarint(parseInteger(type, json, path));
+        return this.#writeInteger(type, json, path);
       case 'float':
       case 'double':
         return this.#writeFloatingPoint(type.kind, json, path);
       case 'string':
-        return writeString(requireString(json, path));
+        return this.#writeString(type, json, path);
       case 'bytes': {
         const bytes = this.#toBytesTrackingLoss(type, json, path);
         writeVarint(bytes.length);
@@ -133,6 +140,26 @@ export class AvroWriter {
   /** Writes the bytes without a length prefix. */
   writeRawBytes(type: BytesType, json: Json, path: string): void {
     OUTPUT.writeBytes(this.#toBytesTrackingLoss(type, json, path));
+  }
+
+  #writeInteger(type: PrimitiveType, json: Json, path: string): void {
+    const value = parseInteger(type, json, path);
+    if (isOutsideDay(value, this.#getLogicalType(type))) {
+      throw createMismatchError(path, 'a time within a day', json);
+    }
+    writeVarint(value);
+  }
+
+  #writeString(type: PrimitiveType, json: Json, path: string): void {
+    const text = requireString(json, path);
+    if (this.#getLogicalType(type) === 'uuid' && !UUID_PATTERN.test(text)) {
+      throw createMismatchError(path, describeExpectedValue(type), json);
+    }
+    writeString(text);
+  }
+
+  #getLogicalType({ props }: PrimitiveType): string {
+    return this.#ignoresLogicalTypes ? '' : getLogicalType(props);
   }
 
   #writeFixed(type: FixedType, json: Json, path: string): void {
@@ -177,7 +204,7 @@ export class AvroWriter {
           `the field is missing, and has no default; expected ${describeExpectedValue(field.type)}`,
         );
       } else {
-        this.#writeDefault(field, field.default, fieldPath);
+        this.writeDefault(field, field.default, fieldPath);
       }
     }
   }
@@ -194,7 +221,7 @@ export class AvroWriter {
    * Writes the default of a field that the JSON omits. Throws if the default contains itself, which
    * is possible because registered schemas are not validated here.
    */
-  #writeDefault(field: AvroField, json: Json, path: string): void {
+  writeDefault(field: AvroField, json: Json, path: string): void {
     if (this.#defaultsInProgress.includes(field)) {
       throw createErrorAtJsonPath(
         path,
@@ -275,7 +302,9 @@ export class AvroWriter {
   }
 
   #toBytesTrackingLoss(type: BytesType, json: Json, path: string): Uint8Array {
-    const bytes = parseBytes(type, json, path, this.#isWritingDefault);
+    const isPlainBytes =
+      typeof json === 'string' && (this.#isWritingDefault || this.#ignoresLogicalTypes);
+    const bytes = isPlainBytes ? parseLatin1(json, path) : parseBytes(type, json, path);
     if (typeof json === 'string' && /[^\0-\x7f]/.test(json)) this.#lossRank = LOSS_RANK.textAsBytes;
     return bytes;
   }
@@ -371,10 +400,10 @@ function canHoldValue(type: AvroType, json: Json): boolean {
       return typeof json === 'boolean';
     case 'int':
     case 'long':
-      if (typeof json === 'string') {
-        return parseAvroDateOrTime(json, getLogicalType(type.props)) !== undefined;
-      }
-      return isInRange(type.kind, toInteger(json));
+      return isInRange(
+        type.kind,
+        typeof json === 'string' ? parseTime(type, json) : toInteger(json),
+      );
     case 'float':
     case 'double':
       return json instanceof JsonNumber || NON_FINITE_NUMBER_NAMES.includes(json);
@@ -384,7 +413,7 @@ function canHoldValue(type: AvroType, json: Json): boolean {
     case 'fixed':
       return (
         typeof json === 'string' ||
-        (json instanceof JsonNumber && getLogicalType(type.props) === 'decimal')
+        (json instanceof JsonNumber && getBytesMeaning(type).endsWith('decimal'))
       );
     case 'enum':
       return type.symbols.includes(json as string);
@@ -412,11 +441,17 @@ function isInRange(kind: AvroType['kind'], value: number | bigint | undefined): 
   return value !== undefined && value >= -limit && value < limit;
 }
 
+/** A time that has no text in ISO 8601 is printed as its number in quotes. */
+function parseTime({ props }: PrimitiveType, text: string): bigint | undefined {
+  const logicalType = getLogicalType(props);
+  if (!isAvroDateOrTime(logicalType)) return undefined;
+  if (!/^-?\d{1,19}$/.test(text)) return parseAvroDateOrTime(text, logicalType);
+
+  return formatAvroDateOrTime(BigInt(text), logicalType) === undefined ? BigInt(text) : undefined;
+}
+
 function parseInteger(type: PrimitiveType, json: Json, path: string): number | bigint {
-  const value =
-    typeof json === 'string'
-      ? parseAvroDateOrTime(json, getLogicalType(type.props))
-      : toInteger(json);
+  const value = typeof json === 'string' ? parseTime(type, json) : toInteger(json);
 
   const isTooPreciseTime =
     value === undefined &&
@@ -453,37 +488,42 @@ function parseFloatingPoint(kind: 'float' | 'double', json: Json, path: string):
   throw createMismatchError(path, 'a number', json);
 }
 
-/**
- * Converts a JSON string to bytes, one for each character. For a decimal, also accepts a number.
- */
-function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolean): Uint8Array {
-  const logicalType = getLogicalType(type.props);
-  if (logicalType === 'decimal') {
-    if (json instanceof JsonNumber) return encodeDecimal(type, json, path);
-    if (typeof json === 'string' && DECIMAL_PATTERN.test(json)) {
-      if (json.includes('.')) return encodeDecimal(type, new JsonNumber(json), path);
-      if (!isDefault) {
-        throw createErrorAtJsonPath(
-          path,
-          `"${json}" can be a number or bytes; write the number without quotes`,
-        );
-      }
-    }
-    if (typeof json === 'string' && !isDefault && looksLikeText(json)) {
-      throw createMismatchError(path, describeExpectedValue(type), json);
-    }
-  }
+function parseBytes(type: BytesType, json: Json, path: string): Uint8Array {
+  const bytes = tryParseBytes(type, json, path);
+  if (bytes === undefined) throw createMismatchError(path, describeExpectedValue(type), json);
+  return bytes;
+}
 
-  if (typeof json !== 'string') throw createMismatchError(path, describeExpectedValue(type), json);
-  if (BINARY_LOGICAL_TYPES.includes(logicalType) && !isDefault && /^[ -~]+$/.test(json)) {
-    throw createMismatchError(
-      path,
-      `the bytes of a ${logicalType}, with one character for each`,
-      json,
+function tryParseBytes(type: BytesType, json: Json, path: string): Uint8Array | undefined {
+  const meaning = getBytesMeaning(type);
+  if (meaning === 'decimal' || meaning === 'big-decimal') {
+    const number = toDecimalNumber(type, json);
+    return (
+      number &&
+      (meaning === 'decimal' ? encodeDecimal(type, number, path) : encodeBigDecimal(number, path))
     );
   }
 
-  const nonLatin1Character = /[^\0-\xff]/u.exec(json)?.[0];
+  if (typeof json !== 'string') return undefined;
+  if (meaning === 'duration') return parseAvroDuration(json);
+  // The 16 bytes of Avro's JSON encoding cannot be mistaken for the 36 characters of the text.
+  if (meaning === 'uuid' && json.length !== 16) {
+    return UUID_PATTERN.test(json) ? parseUuidBytes(json) : undefined;
+  }
+  return parseLatin1(json, path);
+}
+
+function toDecimalNumber({ props }: BytesType, json: Json): JsonNumber | undefined {
+  if (json instanceof JsonNumber) return json;
+  if (typeof json !== 'string' || !NUMBER_PATTERN.test(json)) return undefined;
+
+  // Other tools print a decimal as its bytes, and their "5" is 0.53.
+  return json.includes('.') || scaleOf(props) === 0 ? new JsonNumber(json) : undefined;
+}
+
+/** Converts a string to bytes, one for each character. */
+function parseLatin1(text: string, path: string): Uint8Array {
+  const nonLatin1Character = /[^\0-\xff]/u.exec(text)?.[0];
   if (nonLatin1Character !== undefined) {
     throw createErrorAtJsonPath(
       path,
@@ -491,7 +531,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
     );
   }
 
-  return Uint8Array.from(json, (character) => character.charCodeAt(0));
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }
 
 /**
@@ -511,17 +551,38 @@ function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8
     throw createMismatchError(path, `a number with at most ${precision} digits`, number);
   }
 
-  let length = fixedSize ?? 1;
-  while (fixedSize === undefined && BigInt.asIntN(length * 8, value) !== value) length++;
-  if (BigInt.asIntN(length * 8, value) !== value) {
-    throw createMismatchError(path, `a number that fits into ${length} bytes`, number);
+  const bytes = toTwosComplement(value, fixedSize);
+  if (bytes.length !== (fixedSize ?? bytes.length)) {
+    throw createMismatchError(path, `a number that fits into ${fixedSize} bytes`, number);
+  }
+  return bytes;
+}
+
+/** The unscaled value as bytes, followed by the scale, which is that of the text. */
+function encodeBigDecimal(number: JsonNumber, path: string): Uint8Array {
+  const { digits, exponent } = parseDecimal(number);
+  if (!isInRange('int', -exponent)) {
+    throw createMismatchError(path, 'a number whose exponent fits into 32 bits', number);
   }
 
-  return Uint8Array.from({ length }, (_unused, index) => {
-    const shiftBits = BigInt(8 * (length - 1 - index));
-    return Number((value >> shiftBits) & 0xffn);
-  });
+  const start = OUTPUT.length;
+  const unscaledBytes = toTwosComplement(digits);
+  writeVarint(unscaledBytes.length);
+  OUTPUT.writeBytes(unscaledBytes);
+  writeVarint(-exponent);
+
+  const bytes = Uint8Array.from(OUTPUT.content.subarray(start));
+  OUTPUT.length = start;
+  return bytes;
 }
+
+const EXPECTED_BYTES_BY_MEANING = {
+  bytes: 'text with one character for each byte',
+  decimal: 'a number (decimal)',
+  'big-decimal': 'a number (big-decimal)',
+  uuid: `a UUID such as "${NIL_UUID}"`,
+  duration: 'months, days and seconds, as in "P1M2DT3.5S"',
+};
 
 /** What a value of this type looks like, for error messages. */
 function describeExpectedValue(type: AvroType): string {
@@ -538,14 +599,12 @@ function describeExpectedValue(type: AvroType): string {
     case 'double':
       return 'a number';
     case 'string':
-      return 'text';
+      return logicalType === 'uuid' ? EXPECTED_BYTES_BY_MEANING.uuid : 'text';
     case 'boolean':
       return 'true or false';
     case 'bytes':
     case 'fixed':
-      return logicalType === 'decimal'
-        ? 'a number (decimal)'
-        : 'text with one character for each byte';
+      return EXPECTED_BYTES_BY_MEANING[getBytesMeaning(type)];
     case 'array':
       return 'an array';
     case 'map':

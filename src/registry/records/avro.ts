@@ -37,8 +37,8 @@ export function createAvroCodec(
       return text;
     },
 
-    encode(json) {
-      const writer = new AvroWriter();
+    encode(json, _messageName, options) {
+      const writer = new AvroWriter(options);
       // The empty string is the path of the root value, for error messages.
       if (isRawBytes) writer.writeRawBytes(type, parseRecordJson(json), '');
       else writer.writeValue(type, parseRecordJson(json), '');

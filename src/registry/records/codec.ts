@@ -1,7 +1,7 @@
 /**
  * Converts the data of records to and from JSON, in the form that Confluent's console tools use:
- * Avro's JSON encoding and Protobuf's JSON format. `encode` returns the same data for the text that
- * `decode` returned.
+ * Avro's JSON encoding, but with decimals as numbers, and Protobuf's JSON format. `encode` returns
+ * the same data for the text that `decode` returned.
  */
 import type { SchemaType } from '../formats/format.ts';
 
@@ -16,19 +16,29 @@ export interface SchemaWithReferences {
   readonly references: readonly { readonly name: string; readonly schema: string }[];
 }
 
-export interface DecodeOptions {
+export interface EncodeOptions {
   /**
-   * Decodes into a form for people: dates, times and decimals instead of numbers and bytes, and
-   * values of unions without the names of their types. `encode` accepts most of this form, too.
+   * Uses Avro's JSON encoding as it is specified, in which all bytes have one character for each.
+   * Values then keep their bytes, even those that their logical type forbids.
+   */
+  readonly ignoresLogicalTypes?: boolean;
+}
+
+export interface DecodeOptions extends EncodeOptions {
+  /**
+   * Decodes into a form for people: dates, times and decimals as text, and values of unions without
+   * the names of their types. `encode` reads this form, too, but may choose another type of a union.
    */
   readonly isReadable?: boolean;
   /**
-   * With `isReadable`, leaves Avro's big-decimal, duration and uuid as bytes, which is
-   * their form in the `decoded` of a test's messages.
+   * With `isReadable`, prints Avro's big-decimal, duration and fixed uuid in hex, which is their
+   * form in the `decoded` of a test's messages.
    */
   readonly keepsLogicalBytes?: boolean;
-  /** With `isReadable`, prints Avro's bytes and decimals in the form that `encode` reads back. */
-  readonly hasExactBytes?: boolean;
+  /** With `isReadable`, names the types of unions all the same. */
+  readonly hasUnionNames?: boolean;
+  /** With `isReadable`, leaves dates and times as the numbers that are stored. */
+  readonly hasNumericTimes?: boolean;
 }
 
 /** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */
@@ -52,7 +62,7 @@ export interface RecordCodec {
    * is expected there. `messageName` is the full name of a Protobuf message; the default is the
    * first one of the schema. The result may share its `buffer` with other records.
    */
-  encode(json: string, messageName?: string): Uint8Array<ArrayBuffer>;
+  encode(json: string, messageName?: string, options?: EncodeOptions): Uint8Array<ArrayBuffer>;
   /**
    * JSON with a value for each field, which people replace by their own. `encode` accepts most
    * examples.

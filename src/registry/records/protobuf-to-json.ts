@@ -3,7 +3,13 @@
  * console tools. Fields with explicit presence are left out if they are not set, so that the JSON
  * can be converted back.
  */
-import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
+import protobuf, {
+  type Enum,
+  type Field,
+  type Long,
+  type MapField,
+  type Type,
+} from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
 import { quoteJsonString } from '../../basics/json-text.ts';
 import { getOwnValue } from '../../basics/own-value.ts';
@@ -32,6 +38,23 @@ const MAX_ANY_DEPTH = 100;
 class LosslessReader extends protobuf.Reader {
   override discardUnknown = false;
 
+  // A map entry without a key gets the number 0. An explicit 0 has to be the same key.
+  override int64(): Long {
+    return simplifyZero(super.int64());
+  }
+  override uint64(): Long {
+    return simplifyZero(super.uint64());
+  }
+  override sint64(): Long {
+    return simplifyZero(super.sint64());
+  }
+  override fixed64(): Long {
+    return simplifyZero(super.fixed64());
+  }
+  override sfixed64(): Long {
+    return simplifyZero(super.sfixed64());
+  }
+
   override string(): string {
     return this.stringVerify();
   }
@@ -46,6 +69,9 @@ class LosslessReader extends protobuf.Reader {
     }
   }
 }
+
+const simplifyZero = (long: Long): Long =>
+  long.low === 0 && long.high === 0 ? (0 as unknown as Long) : long;
 
 function decodeMessage(type: Type, data: Uint8Array): ProtobufFieldValues {
   try {
@@ -222,9 +248,11 @@ export class ProtobufPrinter {
 
     let entriesText = '';
     for (const key of Object.keys(map)) {
-      const name = hasLongKeys
-        ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType)))
-        : key;
+      // The library keeps each other 64-bit key as eight characters, one for each byte.
+      const name =
+        hasLongKeys && key !== '0'
+          ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType)))
+          : key;
       entriesText += `${entriesText === '' ? '' : ','}${quoteString(name)}:`;
 
       this.#path.push(name);

@@ -30,7 +30,7 @@ describe('records with an Avro schema', () => {
     const schema = { type: 'record', name: 'Order', namespace: 'shop', fields };
     const id = [0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01];
     expect(read(avroSchema(schema), Uint8Array.from([...id, 2, 4, 0x68, 0x69, 4, 0xff, 0]))).to.equal(
-      '{"id":9223372036854775807,"note":"hi","raw":"ff 00"}',
+      '{"id":9223372036854775807,"note":"hi","raw":"ÿ\\u0000"}',
     );
   });
 
@@ -103,9 +103,9 @@ describe('records with an Avro schema', () => {
   };
   const orders = createAvroCodec(avroSchema(ORDER));
 
-  it("have the form of Confluent's console tools, with all digits", () => {
+  it("have Avro's JSON encoding with decimals as numbers, and all digits", () => {
     const json =
-      '{"id":-9223372036854775808,"note":{"string":"hi"},"at":{"long":1700000000123456},"total":"\u00fb.","state":"PAID",' +
+      '{"id":-9223372036854775808,"note":{"string":"hi"},"at":{"long":1700000000123456},"total":-12.34,"state":"PAID",' +
       '"lines":[{"cents":1},{"cents":2}],"paidBy":{"map":{"a":"NaN","b":-0.0,"c":1e+300}}}';
     expect(orders.decode(orders.encode(json))).to.equal(json);
   });
@@ -116,7 +116,7 @@ describe('records with an Avro schema', () => {
     const data = orders.encode(json);
     expect(orders.decode(data, { isReadable: true })).to.equal(json.replace('-12.34', '"-12.34"'));
     expect(orders.decode(orders.encode('{"id":1}'))).to.equal(
-      '{"id":1,"note":null,"at":{"long":0},"total":"\\u0000","state":"OPEN","lines":[],"paidBy":null}',
+      '{"id":1,"note":null,"at":{"long":0},"total":0.00,"state":"OPEN","lines":[],"paidBy":null}',
     );
   });
 
@@ -159,7 +159,7 @@ describe('records with an Avro schema', () => {
 
   it('take decimals as text with a decimal point, and still return the same bytes', () => {
     expect(copied(AMOUNT, '"12.34"', true)).to.equal('"12.34"');
-    expect(() => copied(AMOUNT, '"12"')).to.throw('"12" can be a number or bytes; write the number without quotes');
+    expect(() => copied(AMOUNT, '"12"')).to.throw('expected a number (decimal), not "12"');
     const codec = createAvroCodec(avroSchema(AMOUNT));
     for (const text of ['5', '1.3', '-1'])
       expect(codec.encode(codec.decode(Buffer.from(text)))).to.deep.equal(Uint8Array.from(Buffer.from(text)));
@@ -178,7 +178,7 @@ describe('records with an Avro schema', () => {
       [time('time-micros'), '"24:00:00"'],
     ];
     for (const [type, json] of wrong) expect(() => copied(type, json), json).to.throw('expected');
-    expect(copied(time('time-micros'), '86400000000', true)).to.equal('86400000000');
+    expect(read(avroSchema(time('time-micros')), Uint8Array.of(1))).to.equal('"-1"');
     expect(() => read(avroSchema('int'), Uint8Array.of(0xfe, 0xff, 0xff, 0xff, 0xff, 1))).to.throw('32 bits');
   });
 

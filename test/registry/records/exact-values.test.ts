@@ -26,8 +26,8 @@ describe('values with an Avro schema', () => {
     for (const text of ['1,50', 'n/a', '', ' 1.50', '£5', '1\u00a0000', '+1.5', '-', '1e3'])
       expect(() => codecOf(DECIMAL).encode(JSON.stringify({ v: text })), text).to.throw('v: expected a number (decimal)');
     const duration = { type: 'fixed', name: 'D', size: 12, logicalType: 'duration' };
-    expect(() => codecOf(duration).encode('{"v":"P1Y2M3DT4H5M"}')).to.throw('v: expected the bytes of a duration');
-    expect(() => codecOf({ type: 'bytes', logicalType: 'big-decimal' }).encode('{"v":"1.50"}')).to.throw('v: expected');
+    expect(() => codecOf(duration).encode('{"v":"P1Y2M3DT4H5M"}')).to.throw('v: expected months, days and seconds');
+    expect(() => codecOf({ type: 'bytes', logicalType: 'big-decimal' }).encode('{"v":"1,50"}')).to.throw('v: expected');
   });
 
   it('are readable with each logical type of bytes', () => {
@@ -48,8 +48,10 @@ describe('values with an Avro schema', () => {
       [{ type: 'fixed', name: 'F', size: 12, logicalType: 'duration' }, '010000002500000072e59001', 'P1M37DT26273.138S'],
       [{ type: 'bytes', logicalType: 'big-decimal' }, '0c08f27b5db101', '-226796111E1'],
     ] as const;
-    for (const [type, hex, text] of cases)
+    for (const [type, hex, text] of cases) {
       expect(codecOf(type).decode(Buffer.from(hex, 'hex'), { isReadable: true })).to.equal(`{"v":"${text}"}`);
+      expect(hexOf(codecOf(type), `{"v":"${text}"}`)).to.equal(hex);
+    }
   });
 
   it('keep the released form of a duration for tests', () => {
@@ -58,11 +60,12 @@ describe('values with an Avro schema', () => {
     expect(json).to.equal(`{"v":"${'01 '.repeat(12).trim()}"}`);
   });
 
-  it('are shown in hex if they do not fit their logical type', () => {
-    for (const logicalType of ['big-decimal', 'uuid', 'duration'])
+  it('are bytes if their logical type is on the wrong type, and refused if they do not fit it', () => {
+    for (const logicalType of ['uuid', 'duration'])
       expect(codecOf({ type: 'bytes', logicalType }).decode(Buffer.from('02ff', 'hex'), { isReadable: true })).to.equal(
-        '{"v":"ff"}',
+        '{"v":"ÿ"}',
       );
+    expect(() => jsonOf(codecOf({ type: 'bytes', logicalType: 'big-decimal' }), '02ff')).to.throw(/^v: the data is truncated/);
   });
 
   it('keep decimals whose bytes look like text, also as defaults', () => {
@@ -76,7 +79,7 @@ describe('values with an Avro schema', () => {
     expect(hexOf(codecOf([DECIMAL, 'null'], { default: '12' }), '{}')).to.equal('00043132');
     const fixed = { ...DECIMAL, type: 'fixed', name: 'F', size: 4 };
     expect(hexOf(codecOf(fixed, { default: '\u0000' }), '{}')).to.equal('00000000');
-    expect(() => codecOf(fixed).encode('{"v":"\\u0000"}')).to.throw('expected 4 bytes');
+    expect(() => codecOf({ ...fixed, logicalType: undefined }).encode('{"v":"\\u0000"}')).to.throw('expected 4 bytes');
   });
 
   it('can be decimals with an exponent', () => {

@@ -12,11 +12,23 @@ const RUNS = 150;
 
 type Shape = string | { readonly kind: string; readonly parts: readonly Shape[] };
 
+const LOGICAL_TYPES: Readonly<Record<string, object>> = {
+  decimal: { type: 'bytes', logicalType: 'decimal', precision: 10, scale: 2 },
+  integral: { type: 'bytes', logicalType: 'decimal', precision: 10 },
+  fixedDecimal: { type: 'fixed', size: 3, logicalType: 'decimal', precision: 6, scale: 3 },
+  bigDecimal: { type: 'bytes', logicalType: 'big-decimal' },
+  uuid: { type: 'string', logicalType: 'uuid' },
+  fixedUuid: { type: 'fixed', size: 16, logicalType: 'uuid' },
+  duration: { type: 'fixed', size: 12, logicalType: 'duration' },
+  date: { type: 'int', logicalType: 'date' },
+  timestamp: { type: 'long', logicalType: 'timestamp-millis' },
+  localTimestamp: { type: 'long', logicalType: 'local-timestamp-nanos' },
+};
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string', 'fixed', 'enum'];
 const { shape } = fc.letrec<{ shape: Shape }>((tie) => ({
   shape: fc.oneof(
     { maxDepth: 4, depthSize: 'small' },
-    fc.constantFrom(...PRIMITIVES),
+    fc.constantFrom(...PRIMITIVES, ...Object.keys(LOGICAL_TYPES)),
     fc.record({
       kind: fc.constantFrom('record', 'array', 'map', 'union'),
       parts: fc.array(tie('shape'), { minLength: 1, maxLength: 4 }),
@@ -28,7 +40,10 @@ const { shape } = fc.letrec<{ shape: Shape }>((tie) => ({
 function schemaOf(one: Shape, name: string): unknown {
   if (one === 'fixed') return { type: 'fixed', name, size: 3 };
   if (one === 'enum') return { type: 'enum', name, symbols: ['A', 'B'] };
-  if (typeof one === 'string') return one;
+  if (typeof one === 'string') {
+    const logical = LOGICAL_TYPES[one];
+    return logical !== undefined && 'size' in logical ? { ...logical, name } : (logical ?? one);
+  }
   const parts = one.parts.map((part, index) => schemaOf(part, `${name}_${index}`));
   switch (one.kind) {
     case 'record':
@@ -52,7 +67,17 @@ const ORDINARY_KEYS = fc.string().filter((key) => key !== '__proto__');
 
 const latin1 = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString('latin1'));
 
-/** JSON texts for the schema. The library that checks them loses large integers, NaN and the key `__proto__`. */
+/** Half of them spell text, digits or a duration. */
+const bytesOfLength = (minLength: number, maxLength: number): fc.Arbitrary<Uint8Array> =>
+  fc.oneof(
+    fc.uint8Array({ minLength, maxLength }),
+    fc.string({ unit: fc.constantFrom(...'015.-P DM'.split('')), minLength, maxLength }).map((text) => Buffer.from(text)),
+  );
+
+/** Two's complements without a needless first byte, as Java writes them. */
+const unscaledNumbers = bytesOfLength(1, 4).filter((bytes) => bytes.length === 1 || ![0, 255].includes(bytes[0] ?? 0));
+
+/** Avro's JSON encoding of values for the schema. The library that checks them loses large integers, NaN and the key `__proto__`. */
 function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
   if (Array.isArray(schema))
     return fc.oneof(
@@ -79,11 +104,18 @@ function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
       });
     }
     case 'bytes':
-      return fc.uint8Array({ maxLength: 8 }).map(latin1);
-    case 'fixed':
-      return fc.uint8Array({ minLength: 3, maxLength: 3 }).map(latin1);
+      if (more['logicalType'] === undefined) return bytesOfLength(0, 8).map(latin1);
+      if (more['logicalType'] === 'decimal') return unscaledNumbers.map(latin1);
+      return fc
+        .tuple(unscaledNumbers, fc.nat(127))
+        .map(([bytes, scale]) => latin1(Uint8Array.of(2 * bytes.length, ...bytes, scale)));
+    case 'fixed': {
+      if (more['logicalType'] === 'decimal') return bytesOfLength(2, 2).map((bytes) => latin1(Uint8Array.of(0, ...bytes)));
+      const size = more['size'] as number;
+      return bytesOfLength(size, size).map(latin1);
+    }
     case 'string':
-      return fc.string({ unit: 'grapheme' }).map((text) => JSON.stringify(text));
+      return (more['logicalType'] === 'uuid' ? fc.uuid() : fc.string({ unit: 'grapheme' })).map((text) => JSON.stringify(text));
     case 'enum':
       return fc.constantFrom('"A"', '"B"');
     case 'array':
@@ -104,26 +136,56 @@ function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
   }
 }
 
+const SPECIFIED_FORM = { ignoresLogicalTypes: true };
+/** As in a pipe, and as in the console. */
+const WRITABLE_FORMS = [{}, { isReadable: true, hasUnionNames: true }];
+const FORMS = [...WRITABLE_FORMS, { isReadable: true }, { isReadable: true, keepsLogicalBytes: true }];
+
+/** Lists each field outside of unions with its JSON type. JSON has no numbers for NaN and infinity. */
+function listJsonTypes(schema: unknown, json: unknown, path = ''): readonly (readonly [path: string, type: string])[] {
+  if (Array.isArray(schema)) return [];
+  const { type, items, values, fields } = (typeof schema === 'string' ? { type: schema } : schema) as Complex;
+  const members = json as Readonly<Record<string, unknown>>;
+  if (type === 'array' || type === 'map')
+    return Object.values(members).flatMap((item) => listJsonTypes(items ?? values, item, `${path}[]`));
+  if (type === 'record')
+    return (fields as readonly Complex[]).flatMap(({ name = '', type: one }) =>
+      listJsonTypes(one, members[name], `${path}.${name}`),
+    );
+  return /^(?:float|double)$/.test(type) && !Number.isFinite(Number(json)) ? [] : [[path, typeof json]];
+}
+
 const { Long } = protobuf.util as unknown as { Long: new (low: number, high: number, isUnsigned: boolean) => object };
 const SCALARS = 'int32 int64 uint32 uint64 bool sint32 sint64 fixed32 sfixed64 string bytes float double State Root'.split(' ');
 
 describe('random records', () => {
-  it('with Avro schemas survive the conversion, and have the same bytes as in another library', async () => {
+  it('with Avro schemas survive the conversion, have one JSON type in each field, and the same bytes as in another library', async () => {
     const records = fc
       .tuple(shape, fc.boolean())
       .map(([one, isExtreme]) => ({ schema: schemaOf({ kind: 'record', parts: [one] }, 'R'), isExtreme }))
       .chain(({ schema, isExtreme }) =>
-        fc.record({ schema: fc.constant(schema), isExtreme: fc.constant(isExtreme), text: textFor(schema, isExtreme) }),
+        fc.record({
+          schema: fc.constant(schema),
+          isExtreme: fc.constant(isExtreme),
+          texts: fc.array(textFor(schema, isExtreme), { minLength: 6, maxLength: 6 }),
+        }),
       );
     await checked(
-      fc.property(records, ({ schema, isExtreme, text }) => {
+      fc.property(records, ({ schema, isExtreme, texts }) => {
         const codec = createAvroCodec({ schemaType: 'AVRO', schema: JSON.stringify(schema), references: [] });
-        const data = codec.encode(text);
-        expect(codec.encode(codec.decode(data))).to.deep.equal(data);
-        codec.decode(data, { isReadable: true });
+        const allData = texts.map((text) => codec.encode(text, undefined, SPECIFIED_FORM));
+        for (const form of WRITABLE_FORMS)
+          for (const data of allData) expect(codec.encode(codec.decode(data, form))).to.deep.equal(data);
+        for (const form of FORMS) {
+          const types = allData.flatMap((data) => listJsonTypes(schema, JSON.parse(codec.decode(data, form))));
+          const typeByPath = new Map(types);
+          for (const [path, type] of types) expect(type, path).to.equal(typeByPath.get(path));
+        }
+        codec.encode(codec.buildExample());
+
         if (isExtreme) return;
         const type = avro.Type.forSchema(schema as Schema, { wrapUnions: true });
-        expect(Buffer.from(data).equals(type.toBuffer(type.fromString(text)))).to.equal(true);
+        expect(allData.map((data) => Buffer.from(data))).to.deep.equal(texts.map((text) => type.toBuffer(type.fromString(text))));
       }),
       RUNS,
     );

@@ -96,7 +96,7 @@ interface Decimal {
   readonly exponent: number;
 }
 
-function parseDecimal({ text }: JsonNumber): Decimal {
+export function parseDecimal({ text }: JsonNumber): Decimal {
   const [mantissa = '', exponent = '0'] = text.toLowerCase().split('e');
   const [integerPart = '', fraction = ''] = mantissa.split('.');
   return {

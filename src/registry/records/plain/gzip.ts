@@ -29,8 +29,8 @@ interface MemberEnd {
 
 export const createGzipCodec = (innerCodec: RecordCodec): RecordCodec => ({
   decode: (data, options) => innerCodec.decode(decompress(data), options),
-  encode(json) {
-    const content = innerCodec.encode(json);
+  encode(json, messageName, options) {
+    const content = innerCodec.encode(json, messageName, options);
     if (content.length > MAX_BYTES) {
       throw new Error(`the data has more than ${MAX_MEBIBYTES} MiB before its compression`);
     }

@@ -1,11 +1,11 @@
 /** Converts the formats that are UTF-8: text, JSON, and the UUIDs of Kafka's serializer. */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { parseJson } from '../../../basics/json-text.ts';
+import { NIL_UUID, UUID_PATTERN } from '../avro-logical-types.ts';
 import type { RecordCodec } from '../codec.ts';
 import { createMismatchError, parseRecordJson, requireString } from '../mismatch.ts';
 import { decodeUtf8Strictly } from '../utf8.ts';
 
-const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const UUID_BYTES = 36;
 const STRING_OR_SPACE_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|[ \t\r\n]+/g;
 
@@ -61,7 +61,7 @@ const UUID_CODEC: RecordCodec = {
     return encodeUtf8(text.toLowerCase());
   },
 
-  buildExample: () => '"00000000-0000-0000-0000-000000000000"',
+  buildExample: () => `"${NIL_UUID}"`,
 };
 
 export const TEXT_CODECS = { text: TEXT_CODEC, json: JSON_CODEC, uuid: UUID_CODEC };

@@ -79,7 +79,8 @@ export function createWindowedKeyCodec(
           member === 'sequence' ? BigInt(view.getInt32(position)) : view.getBigInt64(position);
         window[member] = value;
 
-        const isTime = options?.isReadable === true && member !== 'sequence';
+        const isTime =
+          options?.isReadable === true && !options.hasNumericTimes && member !== 'sequence';
         const valueText = isTime
           ? JSON.stringify(formatAvroDateOrTime(value, MILLIS_LOGICAL_TYPE))
           : value;
@@ -93,7 +94,7 @@ export function createWindowedKeyCodec(
       return `{"key":${keyText},${memberTexts.join(',')}}`;
     },
 
-    encode(text) {
+    encode(text, messageName, options) {
       const json = parseRecordJson(text);
       if (!isObject(json)) {
         // The empty JSON path stands for the whole value.
@@ -107,7 +108,9 @@ export function createWindowedKeyCodec(
       const missingName = memberNames.find((memberName) => !json.has(memberName));
       if (missingName !== undefined) throw createErrorAtJsonPath(missingName, 'is missing');
 
-      const key = withKeyErrorPath(() => keyCodec.encode(printJson(json.get('key') ?? null)));
+      const key = withKeyErrorPath(() =>
+        keyCodec.encode(printJson(json.get('key') ?? null), messageName, options),
+      );
       const data = new Uint8Array(key.length + sizeBytes);
       data.set(key);
 
