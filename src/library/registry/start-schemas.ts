@@ -13,51 +13,62 @@ interface FileSchema extends Pick<NewSchema, 'schemaType' | 'schema'> {
   readonly file: string;
 }
 
+export type SchemaFiles = readonly (readonly [subject: string, schema: FileSchema])[];
+
 /**
  * Registers the schemas that do not exist yet. Rejects with SettingsError if the registry refuses
  * one.
  */
 export type SchemaRegistrar = (registry: SchemaRegistry) => Promise<void>;
 
-/**
- * Reads the files, by subject. Throws SettingsError if one cannot be read or has an unknown ending.
- */
+/** Reads the files at once. Throws like `readSchemaFiles`. */
 export function createSchemaRegistrar(
   pathBySubject: Readonly<Record<string, string>>,
   files: Pick<Files, 'readFile'>,
 ): SchemaRegistrar {
-  const schemas = new Map(
-    Object.entries(pathBySubject).map(([subject, file]): [string, FileSchema] => {
-      const schemaType = schemaTypeFromPath(file);
-      const throwSchemaFileError = (reason: string): never => {
-        throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
-      };
+  const schemas = readSchemaFiles(pathBySubject, files);
+  const { signal } = new AbortController();
+  return (registry) =>
+    registerInOrder(
+      schemas,
+      async (subject, schema) => (await registry.register(subject, schema, signal)).version,
+    );
+}
 
-      if (schemaType === undefined) {
-        return throwSchemaFileError('does not end with .avsc, .proto or .json');
-      }
+/** Throws SettingsError if a file cannot be read or has an unknown ending. */
+export function readSchemaFiles(
+  pathBySubject: Readonly<Record<string, string>>,
+  files: Pick<Files, 'readFile'>,
+): SchemaFiles {
+  return Object.entries(pathBySubject).map(([subject, file]): [string, FileSchema] => {
+    const schemaType = schemaTypeFromPath(file);
+    const throwSchemaFileError = (reason: string): never => {
+      throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
+    };
 
-      try {
-        const schema = readTextFile(files, file);
-        return [subject, { file, schemaType, schema }];
-      } catch (error) {
-        if (error instanceof InvalidText) return throwSchemaFileError(error.problem);
-        return throwSchemaFileError(`cannot be read: ${getErrorMessage(error)}`);
-      }
-    }),
-  );
+    if (schemaType === undefined) {
+      return throwSchemaFileError('does not end with .avsc, .proto or .json');
+    }
 
-  return (registry) => registerAll(schemas, registry);
+    try {
+      const schema = readTextFile(files, file);
+      return [subject, { file, schemaType, schema }];
+    } catch (error) {
+      if (error instanceof InvalidText) return throwSchemaFileError(error.problem);
+      return throwSchemaFileError(`cannot be read: ${getErrorMessage(error)}`);
+    }
+  });
 }
 
 /**
  * Registers all schemas, each after those that it refers to. A schema that uses the name of another
- * subject in `schemas` gets a reference to it.
+ * subject gets a reference to the version that `registerOne` has returned for it.
  */
-async function registerAll(
-  schemas: ReadonlyMap<string, FileSchema>,
-  registry: SchemaRegistry,
+export async function registerInOrder(
+  schemaFiles: SchemaFiles,
+  registerOne: (subject: string, schema: NewSchema) => Promise<number>,
 ): Promise<void> {
+  const schemas = new Map(schemaFiles);
   const referenceBySubject = new Map<string, SchemaReference>();
 
   const register = async (
@@ -80,18 +91,15 @@ async function registerAll(
     }
 
     const references: SchemaReference[] = [];
+    const refersTo = createReferenceCheck(schemaType, schema);
     for (const otherSubject of schemas.keys()) {
-      if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema)) {
+      if (otherSubject !== subject && refersTo(otherSubject)) {
         references.push(await register(otherSubject, [...referrerChain, subject]));
       }
     }
 
     try {
-      const { version } = await registry.register(
-        subject,
-        { schemaType, schema, references },
-        new AbortController().signal,
-      );
+      const version = await registerOne(subject, { schemaType, schema, references });
       const reference = { name: subject, subject, version };
       referenceBySubject.set(subject, reference);
       return reference;
@@ -104,21 +112,18 @@ async function registerAll(
 }
 
 /**
- * Whether the schema uses the type (Avro), the import (Protobuf) or the `$ref` (JSON Schema) with
- * this name.
+ * The check says whether the schema uses the type (Avro), the import (Protobuf) or the `$ref` (JSON
+ * Schema) with a name.
  */
-function refersTo(name: string, schemaType: SchemaType, schema: string): boolean {
-  const findMatches = (pattern: RegExp): readonly string[] =>
-    Array.from(schema.matchAll(pattern), ([, text = '']) => text);
-
-  if (schemaType === 'PROTOBUF') {
-    return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
+function createReferenceCheck(schemaType: SchemaType, schema: string): (name: string) => boolean {
+  if (schemaType === 'AVRO') {
+    const typeNames = new Set(findUndefinedAvroTypeNames(schema));
+    // Within its namespace, a type needs only its short name.
+    return (name) => typeNames.has(name) || typeNames.has(name.slice(name.lastIndexOf('.') + 1));
   }
-  if (schemaType === 'JSON') return findMatches(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
 
-  // Within its namespace, a type needs only its short name.
-  const shortName = name.slice(name.lastIndexOf('.') + 1);
-  return findUndefinedAvroTypeNames(schema).some(
-    (typeName) => typeName === name || typeName === shortName,
-  );
+  const pattern =
+    schemaType === 'JSON' ? /"\$ref"\s*:\s*"([^"#]+)/g : /\bimport\s+(?:public\s+)?["']([^"']+)/g;
+  const names = new Set(Array.from(schema.matchAll(pattern), ([, name]) => name));
+  return (name) => names.has(name);
 }

@@ -435,21 +435,26 @@ export class SchemaRegistry {
       : ['The schema is incompatible with an earlier version'];
   }
 
+  /**
+   * `isForced` skips the check of compatibility. With `isLatest`, a schema that only an earlier
+   * version has gets a new version.
+   */
   async register(
     subject: string,
     schema: SchemaWithMetadataAndRules,
     signal: AbortSignal,
+    { isForced = false, isLatest = false } = {},
   ): Promise<{ id: number; version: number }> {
     const request = {
       method: 'POST',
       resourceLabel: describeSubject(subject),
-      body: toRequestBody(schema),
+      body: { ...toRequestBody(schema), ...(isLatest && { version: -1 }) },
       signal,
     } as const;
 
     const response = await this.#http.request<Partial<SchemaResponse>>({
       ...request,
-      path: `${buildSubjectPath(subject)}/versions`,
+      path: `${buildSubjectPath(subject)}/versions${isForced ? '?force=true' : ''}`,
     });
 
     // Older registries return only the id, so a second request looks up the version.
