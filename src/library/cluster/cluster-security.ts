@@ -26,6 +26,8 @@ import { CONTAINER_LISTENER_NAME, isWildcardHost } from '../../server/listener-c
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
+  /** The password of the nodes' super user. */
+  readonly nodePassword: string;
   /**
    * Returns the security settings for one node. They override its other settings, which are passed
    * as `nodeSettings`. Throws SettingsError.
@@ -72,6 +74,7 @@ export async function createClusterSecurity(
   const password = createNodePassword(random);
   return {
     certificates,
+    nodePassword: password,
     buildSettings: (nodeSettings) => {
       const clientSecuritySettings = buildSecurityOverrides(nodeSettings, autoSecurity);
       const securedSettings = new Map([...nodeSettings, ...clientSecuritySettings]);
