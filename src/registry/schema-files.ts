@@ -1,4 +1,4 @@
-/** Derives the type of a schema from the extension of its file. */
+/** Maps the types of schemas to the extensions of their files, and back. */
 import type { SchemaType } from './formats/format.ts';
 import { getOwnValue } from '../basics/own-value.ts';
 
@@ -11,3 +11,6 @@ const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
 /** Returns undefined for endings other than `.avsc`, `.proto` and `.json`. */
 export const schemaTypeFromPath = (path: string): SchemaType | undefined =>
   getOwnValue(SCHEMA_TYPE_BY_EXTENSION, path.slice(path.lastIndexOf('.') + 1).toLowerCase());
+
+export const getSchemaFileExtension = (schemaType: SchemaType): string | undefined =>
+  Object.entries(SCHEMA_TYPE_BY_EXTENSION).find(([, type]) => type === schemaType)?.[0];

@@ -6,7 +6,7 @@ import { namesOtherMachine } from '../../basics/other-machine.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { DEVELOPMENT_DEFAULTS } from '../../broker/settings/settings.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
-import type { ClientConfig } from '../../client/kafka-client.ts';
+import type { ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { normalizeTimeSettingsToMs } from '../../config/millisecond-settings.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
@@ -19,16 +19,28 @@ import {
   type ProfileTopic,
 } from '../../profile/profile.ts';
 import { AUTHORIZER_SETTINGS } from '../../profile/settings.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import { getClientFiles, setClientMachine } from '../client/client-machine.ts';
+import { exitCodeOf, Failure } from '../client/failure.ts';
+import { fetchSchemasTopicErrorCode, openClusterRegistry } from '../client/registry.ts';
 import { fetchProfileWithNewClient } from '../profile/actions.ts';
 import { findSettingProblem } from './configs.ts';
+import { describeSchemas, MAX_LISTED_NAMES } from './described-schemas.ts';
 import { isContainerAddress } from '../../library/description/values.ts';
 import { listInternalTopics } from './internal-topics.ts';
 
-const MAX_LISTED_NAMES = 10;
+const DEFAULT_LEVEL = 'BACKWARD';
+const REGISTRY_ADVICE = 'name the registry with --schema-registry URL';
+const MISSING_TOPIC_CODES: readonly number[] = [
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+];
 
 /** Sends every connection to one address. */
 class SingleBrokerNetwork extends NodeNetwork {
@@ -46,21 +58,31 @@ class SingleBrokerNetwork extends NodeNetwork {
     super.connectTo(this.#address.host, this.#address.port, ...rest);
 }
 
-export async function describeKafka(config: ClientConfig) {
+export async function describeKafka(
+  config: ClientConfig,
+  namedRegistry: SchemaRegistry | undefined,
+) {
   // The ports and the size of a shared cluster say nothing about this machine.
   const [address] = config.brokers;
   const isLocal = address !== undefined && !namesOtherMachine(formatHostAndPort(address));
 
   // A Compose service often advertises names that only containers know. Its first broker can answer
   // all that the file needs.
+  const clusterClient = createKafkaClient(config);
   if (isLocal) {
     setClientMachine({ network: new SingleBrokerNetwork(address), files: getClientFiles() });
   }
 
-  const profile = await fetchProfileWithNewClient(config, { topicPattern: '.*' });
-  const notes = formatMissingProfileParts(
-    new Map([...profile.unknown].filter(([path]) => /^settings$|^topics\b/.test(path))),
-  ).map((line) => `left out ${line}`);
+  const notes: string[] = [];
+  const { profile, schemaFiles } = await readProfileAndSchemas(
+    config,
+    namedRegistry,
+    clusterClient,
+    notes,
+  ).finally(() => clusterClient.close());
+  const gaps = [...profile.unknown].filter(([path]) => /^settings$|^topics\b/.test(path));
+  notes.push(...formatMissingProfileParts(new Map(gaps)).map((line) => `left out ${line}`));
+  notes.push(...listRegistryNotes(profile));
 
   const brokers = isLocal ? (profile.brokers ?? 1) : 1;
   const { port, forContainers } = isLocal
@@ -85,7 +107,63 @@ export async function describeKafka(config: ClientConfig) {
     topics,
     settings,
   };
-  return { members, notes };
+  return { members, schemaFiles, notes };
+}
+
+/** `schemaFiles` is undefined if no registry is named, and Kafka has no topic of one. */
+async function readProfileAndSchemas(
+  config: ClientConfig,
+  namedRegistry: SchemaRegistry | undefined,
+  clusterClient: KafkaClient,
+  notes: string[],
+) {
+  const readWith = async (registry: SchemaRegistry) => ({
+    schemaFiles: await describeSchemas(registry, notes),
+    profile: await fetchProfileWithNewClient(config, { topicPattern: '.*', registry }),
+  });
+  if (namedRegistry !== undefined) return readWith(namedRegistry);
+
+  const profile = await fetchProfileWithNewClient(config, { topicPattern: '.*' });
+  const client = createKafkaClient(config);
+  try {
+    const errorCode = await fetchSchemasTopicErrorCode(client);
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      notes.push(
+        `the login may not see topic ${SCHEMAS_TOPIC}; if there is a schema registry, delete the file, and ${REGISTRY_ADVICE}`,
+      );
+    }
+    if (MISSING_TOPIC_CODES.includes(errorCode)) return { profile, schemaFiles: undefined };
+
+    // In a cluster, another broker than the given one may lead the topic.
+    return await readWith(
+      await openClusterRegistry((profile.brokers ?? 1) > 1 ? clusterClient : client),
+    );
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    throw new Failure(
+      `The schemas in topic ${SCHEMAS_TOPIC} cannot be read: ${error.message}; ${REGISTRY_ADVICE}`,
+      exitCodeOf(error.kind),
+    );
+  } finally {
+    client.close();
+  }
+}
+
+/** Names what the registry knows besides the schemas, since the file has no key for it. */
+function listRegistryNotes({ schemas, unknown }: Profile): string[] {
+  const levels = [['the registry', schemas] as const, ...(schemas?.subjects ?? [])]
+    .filter(([, owner]) => (owner?.compatibility ?? DEFAULT_LEVEL) !== DEFAULT_LEVEL)
+    .map(([name, owner]) => `${owner?.compatibility} of ${name}`);
+  const subjectsWithRules = [...unknown.keys()].flatMap(
+    (path) => /^schemas\.subjects\.(.+)\.rules$/s.exec(path)?.[1] ?? [],
+  );
+
+  return Object.entries({
+    [`compatibility levels other than ${DEFAULT_LEVEL}`]: levels,
+    'the metadata and rules of schemas': subjectsWithRules,
+  })
+    .filter(([, names]) => names.length > 0)
+    .map(([what, names]) => `left out ${what}: ${formatTruncatedList(names, MAX_LISTED_NAMES)}`);
 }
 
 /** Returns the addresses that the connected broker advertises to clients, if it shows them. */

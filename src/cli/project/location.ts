@@ -52,12 +52,14 @@ export const findProjectFileUnless = (
   flagValue: string | undefined,
 ): string | undefined => findProjectFile(flagValue ?? (hasOwnDescription ? 'none' : undefined));
 
-/** Returns a name for `dataDir` that nothing beside the project's file has. */
-export function findFreeDataDir(file: string, number = 1): string {
-  const name = number === 1 ? 'kafka-data' : `kafka-data-${number}`;
+/** Returns `baseName`, with a number if something beside the project's file has that name. */
+export function findFreeName(file: string, baseName: string, number = 1): string {
+  const name = number === 1 ? baseName : `${baseName}-${number}`;
   const path = join(dirname(file), name);
-  return exists(path) || isLink(path) ? findFreeDataDir(file, number + 1) : name;
+  return exists(path) || isLink(path) ? findFreeName(file, baseName, number + 1) : name;
 }
+
+export const findFreeDataDir = (file: string): string => findFreeName(file, 'kafka-data');
 
 export const formatDataDirAdvice = (file: string): string =>
   `write "dataDir": "${findFreeDataDir(file)}" in ${file}`;

@@ -109,12 +109,12 @@ export const OPTIONS = {
     takers: ['Broker.start', ...COMMANDS],
     flag: {
       placeholder: 'N',
-      text: 'port of the first listener; 0 selects a free port',
+      text: 'port of the first listener; [0 moves every port](command.md#free-ports)',
       defaultText: '`listeners`, else 9092',
       parse: parsePort,
       byCommand: {
         cluster: {
-          text: 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports',
+          text: 'port of the first broker; the others and the controllers use the next ones. [0 moves every port](command.md#free-ports)',
         },
         run: {
           text: "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones",
