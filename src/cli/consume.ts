@@ -25,7 +25,7 @@ import { OutputBuffer } from './client/output-buffer.ts';
 import type { CommandOutput } from './client/output.ts';
 import { warn } from './framework/warn.ts';
 import { compileRecordFormat, type TopicRecord } from './client/record-format.ts';
-import { formatRecordAsJson } from './client/record-json.ts';
+import { formatRecordAsJson } from './client/json-output.ts';
 import { SCHEMA_FLAGS, createRecordSchemas } from './client/record-schemas.ts';
 import {
   POSITION_HELP_TEXT,

@@ -24,13 +24,13 @@ import {
   SPLIT_ARRAY_ADVICE,
   beginsArrayOfRecords,
   type InputRecord,
-} from './client/record-json.ts';
+} from '../library/records/record-json.ts';
 import {
   decodeUtf8Line,
   splitByDelimiter,
   requireValidTextLine,
   TextLineSplitter,
-} from './client/record-lines.ts';
+} from '../library/records/record-lines.ts';
 import { type RecordSchemas, SCHEMA_FLAGS, createRecordSchemas } from './client/record-schemas.ts';
 import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
 import {

@@ -55,6 +55,8 @@ export interface BrokerAccess extends MetricsSource {
   /** `host:port` of each listener, separated by commas. */
   readonly bootstrapServers: string;
   getVersion(): Promise<string>;
+  /** Writes the first records of the topics that a reset has created again. */
+  readonly writeSeeds?: () => Promise<void>;
 }
 
 export interface RunningBroker extends MonitoredBroker {

@@ -192,12 +192,12 @@ export class Laboratory {
   }
 
   /**
-   * Restores the state after startup: only the topics that the broker was started with, without
-   * records.
+   * Restores the state after startup: only the topics that the broker was started with, and
+   * their seeds.
    */
   async reset(): Promise<void> {
     const snapshotStore = await this.snapshotStore;
-    await snapshotStore.reset();
+    await snapshotStore.reset(this.#broker.writeSeeds);
   }
 
   /** Deletes the records, and moves the groups to the end. */

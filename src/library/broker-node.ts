@@ -59,6 +59,7 @@ import { listSettingsSources, loadOlderRelease } from './settings-sources.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
 import { SettingsError } from '../config/settings-error.ts';
+import type { Seeds, SeedSources, SeedTarget } from './seed/seeds.ts';
 import type { ReportOptions } from '../lab/failure-report.ts';
 import type { NodeSummaryWriter } from './run/summary-writer.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
@@ -165,6 +166,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
    * command.
    */
   #summaryWriter: NodeSummaryWriter | undefined;
+  /** Undefined unless a topic has a seed. */
+  #seeds: Seeds | undefined;
   #isDown = false;
   #restartPromise: Promise<void> | undefined;
   #endPause: () => void = () => undefined;
@@ -268,6 +271,16 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       for (const path of [...logDirs, metadataDir]) {
         if (path !== ephemeralDir) checkDirectory(path);
       }
+
+      const seedsModule = options.topics.some(({ seed }) => seed !== undefined)
+        ? await import('./seed/seeds.ts')
+        : undefined;
+      const [dataDir = ''] = logDirs;
+      const seedDirectory =
+        ephemeralDir === undefined ? { files: world.files, dataDir } : undefined;
+      const seeds = await seedsModule?.Seeds.read(options, seedDirectory, (message) =>
+        log.warn(message),
+      );
 
       for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined) {
@@ -381,6 +394,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         options,
       );
 
+      if (seeds !== undefined) await seeds.noteNewTopics(logDirs);
       const runningBroker = await assembleBroker();
       onRunning(runningBroker);
       broker = new BrokerNode(
@@ -412,6 +426,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         await laboratory.requests();
       }
       await servers.registry?.registerSchemas();
+      if (seeds !== undefined) {
+        broker.#seeds = seeds;
+        await seeds.completeNewTopics(await broker.#getSeedTarget());
+        if (options.ownsProcess !== true) await seeds.warnOfChanges();
+      }
       return broker;
     } catch (error) {
       // Reject `startPromise`, because clients of the registry may be waiting for the broker.
@@ -421,6 +440,32 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       await removeData();
       throw error;
     }
+  }
+
+  async #getSeedTarget(): Promise<SeedTarget> {
+    const { createYieldingClient } = await import('../lab/own-broker.ts');
+    return {
+      kafka: createYieldingClient(this.runningBroker),
+      registry: await this.getEmbeddedRegistryClient(),
+    };
+  }
+
+  /**
+   * Creates the topics that are missing, with their seeds, and returns their names. A reset then
+   * returns to these seeds.
+   */
+  async seedTopics(sources: Omit<SeedSources, 'imitation'>): Promise<string[]> {
+    const { Seeds: SeedsClass } = await import('./seed/seeds.ts');
+    const [dataDir = ''] = this.dataDirs;
+    const seeds = await SeedsClass.read(
+      { ...sources, imitation: this.#options.imitation },
+      isEphemeral(this.#options) ? undefined : { files: this.#world.files, dataDir },
+      (message) => this.#log.warn(message),
+    );
+
+    const names = await seeds.createTopics(await this.#getSeedTarget());
+    this.#seeds = seeds;
+    return names;
   }
 
   get ids(): Pick<BrokerServices, 'nodeId' | 'clusterId'> {
@@ -557,6 +602,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       listUnchangedTopics:
         this.runningBroker.profileState &&
         (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
+      writeSeeds: async () => this.#seeds?.rewrite(await this.#getSeedTarget()),
       writeProfileSchemas: this.#options.imitation?.schemas?.write,
       createTopics: (extraTopics) =>
         createTopics(this.runningBroker.services.controller, [

@@ -20,6 +20,8 @@ export type TopicOptions =
       readonly replicationFactor?: number;
       readonly replicas?: number;
       readonly configs?: Readonly<Record<string, string>>;
+      /** Only in `topics`: a file with the first records, as lines of `blumfeld produce --json`. */
+      readonly seed?: string;
     };
 
 export interface ControlOptions extends RegistryConfig {

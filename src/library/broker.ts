@@ -102,6 +102,11 @@ export class Broker extends TestKafka {
     return new Broker(await BrokerNode.start(sources));
   }
 
+  /** @internal */
+  seedTopics(...args: Parameters<BrokerNode['seedTopics']>): Promise<string[]> {
+    return this.#target.requireInProcess('seedTopics()').seedTopics(...args);
+  }
+
   get nodeId(): number {
     return this.#target.ids.nodeId;
   }

@@ -117,7 +117,7 @@ export abstract class TestKafka {
 
   /**
    * Empties all brokers between two tests. Only the topics that they were started with remain,
-   * without records. Clients stay connected.
+   * with only their seeds. Clients stay connected.
    */
   reset(): Promise<void>;
   async reset(...args: readonly unknown[]): Promise<void> {
@@ -141,6 +141,12 @@ export abstract class TestKafka {
 
     const { parseBrokerOptions } = await import('./options.ts');
     const { topics } = parseBrokerOptions({ topics: { [name]: options } });
+    if (topics[0]?.seed !== undefined) {
+      throw new Refusal(
+        'invalid',
+        `createTopic takes no seed; declare ${name} in the option topics`,
+      );
+    }
 
     const { createTopic } = await import('../admin/topic-changes.ts');
     await this.#applyChange(name, (kafka) => createTopic({ name, ...topics[0] }, kafka));

@@ -38,8 +38,8 @@ import { ClusterLock, type LockRequester } from './lock.ts';
 export interface FixtureRequirements {
   readonly topics: readonly NewTopic[];
   readonly settings: ReadonlyMap<string, string>;
-  /** Registers the schemas of the fixture after each reset. */
-  registerSchemas(): Promise<void>;
+  /** Registers the fixture's schemas and writes its seeds, after each reset. */
+  fill(): Promise<void>;
 }
 
 interface ClusterSnapshot extends SeedData {
@@ -190,7 +190,7 @@ export class OtherKafka {
   reset(): Promise<void> {
     return this.#enqueueChange(async () => {
       await this.#restoreState(this.#initialState);
-      await this.#requirements.registerSchemas();
+      await this.#requirements.fill();
     });
   }
 

@@ -2,8 +2,13 @@
 import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
-import { parseJsonRecord } from '../../src/cli/client/record-json.ts';
-import { splitLinesLikeJava, decodeUtf8Line, requireValidTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
+import { parseJsonRecord } from '../../src/library/records/record-json.ts';
+import {
+  splitLinesLikeJava,
+  decodeUtf8Line,
+  requireValidTextLine,
+  TextLineSplitter,
+} from '../../src/library/records/record-lines.ts';
 import { detectEncodingIssues } from '../../src/cli/client/encoding-issues.ts';
 import { runClient } from '../support/client-command.ts';
 

@@ -9,7 +9,7 @@ import { resolveConfigProviders } from '../../src/broker/settings/config-provide
 import { readSettingsFile } from '../../src/broker/settings/properties-file.ts';
 import { parseArguments } from '../../src/cli/framework/arguments.ts';
 import { readConfiguredFile } from '../../src/cli/client/client-file.ts';
-import { decodeUtf8Line, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
+import { decodeUtf8Line, TextLineSplitter } from '../../src/library/records/record-lines.ts';
 import { readInputText } from '../../src/cli/client/schema-file.ts';
 import { readPartitionsFile } from '../../src/cli/kafka-tools/partitions-file.ts';
 import { readResetPlan } from '../../src/cli/kafka-tools/reset-plan.ts';

@@ -30,6 +30,8 @@ export interface TopicToCreate {
    * Whether a single broker creates the topic with one replica, regardless of `replicationFactor`.
    */
   readonly mayHaveFewerReplicas?: boolean;
+  /** The path of the file with the topic's first records, which `library/seed/` writes. */
+  readonly seed?: string | undefined;
   /** @internal Creates the error for a topic that is refused, with its place in a file. */
   readonly createError?: (reason: string) => SettingsError;
 }

@@ -38,6 +38,7 @@ export interface DirectoryEntries {
 
 // The code that writes these files takes their names from here, so none goes unrecognized.
 export const LAST_START_FILE = 'blumfeld.last-start';
+export const SEEDS_FILE = 'blumfeld.seeds';
 export const STATE_FILE = 'blumfeld.state';
 export const DETACHED_LOG_FILE = 'blumfeld.log';
 export const LAUNCH_LOCK_FILE = `${DETACHED_LOG_FILE}.lock`;
@@ -54,6 +55,7 @@ const BROKER_FILES = new Set([
   CLEANER_CHECKPOINT_FILE,
   LEGACY_BOOTSTRAP_FILE,
   LAST_START_FILE,
+  SEEDS_FILE,
   ENFORCEMENT_MARKER_FILE,
   CA_FILE,
   CA_KEY_FILE,

@@ -22,7 +22,7 @@ import { valueFlag } from '../framework/flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { warn } from '../framework/warn.ts';
 import type { TopicRecord } from './record-format.ts';
-import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
+import { suggestJsonFix, type RecordPartEncoder } from '../../library/records/record-json.ts';
 import { readInputText } from './schema-file.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 

@@ -1,13 +1,14 @@
 /** Reads the lines of `produce --json`, and refuses records that readers would get wrong. */
-import { findRecordSchemaId, type RecordPart } from '../../registry/records/schema-id.ts';
+import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from './data-formats.ts';
 import { warn } from '../framework/warn.ts';
 import {
   type KeyValueEncoders,
   type JsonRecord,
   createLineWarningReporter,
+  findSchemaId,
   parseJsonRecord,
-} from './record-json.ts';
+} from '../../library/records/record-json.ts';
 import type { RecordSchemas } from './record-schemas.ts';
 
 interface JsonInputOptions {
@@ -31,10 +32,13 @@ export class JsonInput {
   async read(line: string, lineNumber: number): Promise<JsonRecord> {
     const { encoders, shouldEncodeDecodedField, keepsTimestamps } = this.#options;
     const warnForLine = this.#createWarnForLine(`Line ${lineNumber}`);
-    const record = parseJsonRecord(line, encoders, warnForLine, shouldEncodeDecodedField);
+    const record = parseJsonRecord(line, encoders, warnForLine, {
+      shouldEncodeDecodedField,
+      ignoresTimestamp: !keepsTimestamps,
+    });
 
     for (const part of RECORD_PARTS) await this.#refuseForeignSchemaId(record, part);
-    return keepsTimestamps ? record : { ...record, timestamp: undefined };
+    return record;
   }
 
   /**
@@ -42,25 +46,12 @@ export class JsonInput {
    * cluster, because ids differ between clusters.
    */
   async #refuseForeignSchemaId(record: JsonRecord, part: RecordPart): Promise<void> {
-    const { topic, encoders, schemas, shouldEncodeDecodedField } = this.#options;
+    const { topic, schemas } = this.#options;
     const expectedJson = record.expectedJsonByPart[part];
-    // A binary number can look like a schema id, so a missing "decoded" counts only where the topic
-    // has a schema.
-    const encoder = encoders[part];
-    const hasSchema = encoder !== undefined && encoder.encodeText === undefined;
-    const lacksDecoded = shouldEncodeDecodedField && hasSchema && part in record.expectedJsonByPart;
-    if (expectedJson === undefined && !lacksDecoded) return;
+    if (expectedJson === undefined) return;
 
-    const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));
-    const schemaReference = findRecordSchemaId({ ...record, headers }, part);
+    const schemaReference = findSchemaId(part, record[part], record.headers);
     if (schemaReference === undefined) return;
-
-    const problem = `has a ${part} that keeps the id of schema ${schemaReference.id}`;
-    if (lacksDecoded) {
-      throw new Error(
-        `${problem}, because the line has no "decoded"; let consume read the schemas of the source`,
-      );
-    }
 
     const reason = await schemas?.explainDecodeMismatch(
       schemaReference,
@@ -69,7 +60,7 @@ export class JsonInput {
     );
     if (reason === undefined) return;
     throw new Error(
-      `${problem}, ${reason}; add --from-decoded to encode "decoded" instead, or --raw to write these bytes`,
+      `has a ${part} that keeps the id of schema ${schemaReference.id}, ${reason}; add --from-decoded to encode "decoded" instead, or --raw to write these bytes`,
     );
   }
 }

@@ -35,7 +35,7 @@ import {
   SPLIT_ARRAY_ADVICE,
   suggestJsonFix,
   type RecordPartEncoder,
-} from './record-json.ts';
+} from '../../library/records/record-json.ts';
 import {
   mayTopicHaveSchemaSubjects,
   openRegistryUnlessOtherVendor,

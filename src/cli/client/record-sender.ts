@@ -18,8 +18,8 @@ import { warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createConfigReader } from './java-configs.ts';
 import { warn } from '../framework/warn.ts';
 import { buildIgnoredProducerConfigs, parseProducerLimits } from './producer-configs.ts';
-import type { InputRecord } from './record-json.ts';
-import type { TextLineSplitter } from './record-lines.ts';
+import type { InputRecord } from '../../library/records/record-json.ts';
+import type { TextLineSplitter } from '../../library/records/record-lines.ts';
 import { RetentionCheck } from './retention-check.ts';
 import {
   type UnacknowledgedRecordNumbers,

@@ -10,7 +10,7 @@ import { lacksTimeZone, parseIsoDate } from './date-time.ts';
 import { Failure } from './failure.ts';
 import { parseFetchLimits } from './java-configs.ts';
 import { warn } from '../framework/warn.ts';
-import { guessTimestampMs } from './unit-mistakes.ts';
+import { guessTimestampMs } from '../../basics/epoch-time.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** Describes the forms of a position in the help. */

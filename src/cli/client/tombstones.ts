@@ -13,7 +13,7 @@ import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 import { exitCodeOf, Failure } from './failure.ts';
 import { escapeBytesForTerminal } from './output.ts';
 import { warn } from '../framework/warn.ts';
-import type { InputRecord } from './record-json.ts';
+import type { InputRecord } from '../../library/records/record-json.ts';
 import { readTopicRange } from './topic-range.ts';
 
 const MAX_SHOWN_KEYS_LENGTH = 200;

@@ -50,6 +50,7 @@ interface NodeProcessManager {
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
   restart: RestorableKafka['restart'];
   stopNode: RestorableKafka['stopNode'];
+  rewriteSeeds(): Promise<void>;
   /** `isAlive`: whether the latest process that this command started for the node still runs. */
   getNode(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
@@ -155,7 +156,7 @@ export class ClusterControl implements RestorableKafka {
       isCluster: true,
       getControlledBrokers: () => this.#createNodeClients(listBrokerIds(this.#options)),
       cluster: this,
-      getEmbeddedRegistryClient: () => this.#createRegistryClient(),
+      getEmbeddedRegistryClient: () => this.createRegistryClient(),
       getAccessSettings: () => ({ isSecured, names: [] }),
     });
   }
@@ -171,7 +172,7 @@ export class ClusterControl implements RestorableKafka {
     });
   }
 
-  async #createRegistryClient(): Promise<SchemaRegistry | undefined> {
+  async createRegistryClient(): Promise<SchemaRegistry | undefined> {
     if (this.registryUrl === undefined) return undefined;
 
     const url = new URL(this.registryUrl);
@@ -270,7 +271,7 @@ export class ClusterControl implements RestorableKafka {
   /** Registers the schemas of `--schema`. Called at the start and after each reset. */
   async registerSchemas(): Promise<void> {
     const { schemas } = this.#options.schemaRegistry ?? {};
-    const registry = schemas && (await this.#createRegistryClient());
+    const registry = schemas && (await this.createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
 
     if (this.#registerStartSchemas === undefined) {
@@ -282,8 +283,10 @@ export class ClusterControl implements RestorableKafka {
 
   async reset(): Promise<void> {
     const snapshotStore = await this.snapshotStore;
-    await snapshotStore.reset();
-    await this.registerSchemas();
+    await snapshotStore.reset(async () => {
+      await this.registerSchemas();
+      await this.#processes.rewriteSeeds();
+    });
 
     const forks = await this.#forks;
     await forks?.stopAll();

@@ -25,6 +25,7 @@ import {
   toSettingsSources,
 } from '../../library/description/broker-sources.ts';
 import { type Description, findOrigin } from '../../library/description/description.ts';
+import type { SeedSources } from '../../library/seed/seeds.ts';
 import type { DescribedSources } from '../../library/options.ts';
 import {
   getDefaultRegistryPort,
@@ -50,6 +51,8 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly stopAtEof: boolean;
   /** The topics to create, as the nodes get them in `--topic`. */
   readonly topics: readonly string[];
+  /** Undefined unless a topic has a seed, which this process writes. */
+  readonly seedSources?: SeedSources | undefined;
   readonly overrides: ReadonlyMap<string, string>;
   /** Warnings about the settings, to be logged at the start. */
   readonly warnings: readonly string[];
@@ -130,6 +133,9 @@ export async function toClusterOptions(description: Description): Promise<Descri
     clusterId: values.clusterId,
     stopAtEof: values.stopAtEof === true,
     topics: topics.map(formatTopicSpec),
+    seedSources: topics.some(({ seed }) => seed !== undefined)
+      ? { topics, imitation, ...(schemaRegistry && { schemaRegistry }) }
+      : undefined,
     overrides: new Map(sources.flatMap((source) => [...source.values])),
     warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
     // Make the path of the `--like` file absolute, because a node may be restarted from another

@@ -57,6 +57,8 @@ import {
 } from '../../broker/storage/directory-entries.ts';
 import { markAsGenerated } from '../../broker/storage/generated-file.ts';
 import { SettingsError } from '../../config/settings-error.ts';
+import type { Seeds, SeedSources, SeedTarget } from '../../library/seed/seeds.ts';
+import { warn as warnUser } from '../framework/warn.ts';
 import { tryRead } from '../../broker/storage/known-directories.ts';
 
 /**
@@ -111,6 +113,7 @@ export class ClusterProcesses {
   readonly ready: Promise<void>;
   readonly #options: ClusterCommandOptions;
   readonly #unlock: () => void;
+  #seeds: Seeds | undefined;
   #isStopping = false;
   /** Ends the pause of `waitUntilAllNodesEnd`. */
   #recheckNodes = (): void => undefined;
@@ -124,7 +127,9 @@ export class ClusterProcesses {
       chosenPorts,
     }: Pick<ClusterProcesses, 'control' | 'security' | 'chosenPorts'>,
     unlock: () => void,
+    seeds: Seeds | undefined,
   ) {
+    this.#seeds = seeds;
     this.#options = options;
     this.#unlock = unlock;
     this.nodes = nodes;
@@ -133,9 +138,39 @@ export class ClusterProcesses {
     this.chosenPorts = chosenPorts;
 
     for (const node of nodes) void this.#watchNodeExit(node);
-    this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
+    this.ready = Promise.all(nodes.map(waitUntilReady)).then(async () => {
+      await control.registerSchemas();
+      if (seeds !== undefined) {
+        await this.#withSeedTarget((target) => seeds.completeNewTopics(target));
+      }
+    });
     // Avoids an unhandled rejection if a signal ends the process during startup.
     this.ready.catch(() => undefined);
+  }
+
+  async #withSeedTarget<T>(write: (target: SeedTarget) => Promise<T>): Promise<T> {
+    const kafka = (await import('./admin-client.ts')).openAdminClient(this);
+    try {
+      return await write({ kafka, registry: await this.control.createRegistryClient() });
+    } finally {
+      kafka.close();
+    }
+  }
+
+  /**
+   * Creates the topics that are missing, with their seeds, and returns their names. A reset then
+   * returns to these seeds.
+   */
+  async seedTopics(sources: SeedSources): Promise<string[]> {
+    const seeds = await readSeeds(sources, this.#options.dataDir);
+    const names = await this.#withSeedTarget((target) => seeds.createTopics(target));
+    this.#seeds = seeds;
+    return names;
+  }
+
+  async #rewriteSeeds(): Promise<void> {
+    const seeds = this.#seeds;
+    if (seeds !== undefined) await this.#withSeedTarget((target) => seeds.rewrite(target));
   }
 
   async #watchNodeExit(node: NodeProcess): Promise<void> {
@@ -278,6 +313,7 @@ export class ClusterProcesses {
     const warn = (message: string): void => log.warn(message);
     for (const warning of options.warnings) warn(warning);
 
+    const seeds = options.seedSources && (await readSeeds(options.seedSources, dataDir));
     refuseToOverwriteNodeFiles(files, options);
     const clusterId =
       (await inspectClusterDirectory(
@@ -309,6 +345,7 @@ export class ClusterProcesses {
         fork: (store, token) => forkCluster(options, store, token),
         restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
         getNode: (nodeId) => requireStarted().#getNode(nodeId),
+        rewriteSeeds: () => requireStarted().#rewriteSeeds(),
         stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
       },
     );
@@ -328,6 +365,9 @@ export class ClusterProcesses {
 
     const nodes: NodeProcess[] = [];
     try {
+      await seeds?.noteNewTopics(
+        listBrokerIds(options).map((id) => `${dataDir}/${getNodeFolderName(id)}`),
+      );
       const containerListener = options.forContainers
         ? await import('../../library/container-listener.ts')
         : undefined;
@@ -400,7 +440,13 @@ export class ClusterProcesses {
         });
       }
 
-      processes = new ClusterProcesses(options, nodes, { control, security, chosenPorts }, unlock);
+      processes = new ClusterProcesses(
+        options,
+        nodes,
+        { control, security, chosenPorts },
+        unlock,
+        seeds,
+      );
       return processes;
     } catch (error) {
       await control.close();
@@ -447,6 +493,12 @@ export class ClusterProcesses {
   kill(): void {
     for (const { child } of this.nodes) child.kill();
   }
+}
+
+async function readSeeds(sources: SeedSources, dataDir: string): Promise<Seeds> {
+  const { Seeds: SeedsClass } = await import('../../library/seed/seeds.ts');
+  const directory = isTemporaryPath(dataDir) ? undefined : { files: new NodeFiles(), dataDir };
+  return SeedsClass.read(sources, directory, warnUser);
 }
 
 /** Throws SettingsError if the user has written or edited a file that the cluster would replace. */
@@ -504,6 +556,7 @@ async function forkCluster(
       dataDir,
       forContainers: undefined,
       topics: [],
+      seedSources: undefined,
       warnings: [],
       control: { port: 0, token },
       ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, port: 0 } }),

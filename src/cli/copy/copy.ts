@@ -17,7 +17,7 @@ import { readCopySource } from '../client/target.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { warn } from '../framework/warn.ts';
 import { parseFetchLimits } from '../client/java-configs.ts';
-import type { InputRecord } from '../client/record-json.ts';
+import type { InputRecord } from '../../library/records/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { openClusterRegistry, REGISTRY_FLAGS } from '../client/registry.ts';

@@ -1,8 +1,8 @@
 /** `kafka-console-producer`: Apache Kafka's ConsoleProducer with its line reader. */
 import { readPropertiesFile } from '../client/client-config.ts';
 import { parseProducerConfigs } from '../client/producer-configs.ts';
-import { splitLinesLikeJava } from '../client/record-lines.ts';
-import type { InputRecord } from '../client/record-json.ts';
+import { splitLinesLikeJava } from '../../library/records/record-lines.ts';
+import type { InputRecord } from '../../library/records/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { decodeUtf8LikeJava } from './java-charsets.ts';
 import { compileSeparator, splitLikeJava } from './separators.ts';

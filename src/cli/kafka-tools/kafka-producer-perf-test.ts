@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { getClientFiles } from '../client/client-machine.ts';
 import { startDelay } from '../../world/pause.ts';
 import { type ProducerConfigs, parseProducerConfigs } from '../client/producer-configs.ts';
-import type { InputRecord } from '../client/record-json.ts';
+import type { InputRecord } from '../../library/records/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { waitForEndOfTurn } from '../../world/slices.ts';
 import { compileSeparator, scanLikeJava } from './separators.ts';

@@ -46,7 +46,8 @@ export function describeProject(
     isForContainers
       ? option === 'like'
       : ['start', 'cluster', ...(getDeclaration(option).file?.alsoFor ?? [])].includes(command);
-  const fileSources = [top.filter(isTaken), ...sections];
+  const isJudging = command === 'check' || command === 'prove';
+  const fileSources = [(isJudging ? top.map(withoutSeed) : top).filter(isTaken), ...sections];
 
   const selected = selectEntries([...fileSources, ...givenSources]);
   const {
@@ -119,13 +120,21 @@ function withFreePort(entry: Entry): Entry {
     : entry;
 }
 
+/** Production has no seeds, and `prove` has its own input. */
+function withoutSeed(entry: Entry): Entry {
+  if (entry.option !== 'topics') return entry;
+
+  const { seed: _seed, ...topic } = entry.value as TopicToCreate;
+  return withValue(entry, topic);
+}
+
 function limitReplicas(entry: Entry, maxReplicas: number): Entry {
   if (entry.option === 'topics') {
-    const topic = entry.value as TopicToCreate;
-    return withValue(entry, {
-      ...topic,
-      replicationFactor: Math.min(topic.replicationFactor, maxReplicas),
-    });
+    const resolve = (): TopicToCreate => {
+      const topic = (entry.resolve?.() ?? entry.value) as TopicToCreate;
+      return { ...topic, replicationFactor: Math.min(topic.replicationFactor, maxReplicas) };
+    };
+    return { ...entry, resolve };
   }
   if (entry.option !== 'settings') return entry;
 

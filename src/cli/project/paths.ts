@@ -36,7 +36,7 @@ export function resolveInputPath(
   file: string,
   text: string,
   path: JsonPath,
-  flagUsage: string,
+  flagUsage?: string,
 ): string {
   const files = new NodeFiles();
   const repository = climbFolders(dirname(file)).find(isRepositoryRoot);
@@ -57,9 +57,10 @@ export function resolveInputPath(
       repository === undefined && commonFolder !== undefined && commonFolder !== root
         ? `if all of ${commonFolder} belongs to it, run git init there`
         : 'name a file in it';
+    const flagAdvice = flagUsage === undefined ? '' : `, or pass ${flagUsage}`;
     throw new WrongValue(
       path,
-      `${text} leads out of the project in ${root}; ${advice}, or pass ${flagUsage}`,
+      `${text} leads out of the project in ${root}; ${advice}${flagAdvice}`,
     );
   }
   if (realTarget === undefined) throw new WrongValue(path, `there is no file ${target}`);

@@ -27,8 +27,8 @@ import {
   createIntegerParser,
 } from '../framework/flags.ts';
 import { warn } from '../framework/warn.ts';
-import { createLineWarningReporter, parseJsonRecord } from '../client/record-json.ts';
-import { decodeUtf8Line, TextLineSplitter } from '../client/record-lines.ts';
+import { createLineWarningReporter, parseJsonRecord } from '../../library/records/record-json.ts';
+import { decodeUtf8Line, TextLineSplitter } from '../../library/records/record-lines.ts';
 import { createSourceRegistry } from '../client/registry.ts';
 import {
   parseDecodedKeyAndValue,

@@ -87,9 +87,10 @@ export class Snapshots implements SnapshotStore {
 
   /**
    * Returns to the topics, configs, ACLs and users from startup, without records. Resolves when the
-   * running brokers have the new topics; stopped ones get them when they start.
+   * running brokers have the new topics; stopped ones get them when they start. `fill` writes the
+   * first data, which another reset in between would halve or double.
    */
-  reset(): Promise<void> {
+  reset(fill?: () => Promise<void>): Promise<void> {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
       const startState = await this.#findEarliestStartState(nodes);
@@ -103,6 +104,7 @@ export class Snapshots implements SnapshotStore {
 
         await runOnAllNodes(nodes.brokers, (broker) => broker.undo());
       });
+      await fill?.();
     });
   }
 

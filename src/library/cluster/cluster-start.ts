@@ -76,6 +76,7 @@ import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { createClusterTestClock } from '../laboratory/time.ts';
 import { createTopics } from '../../broker/topics.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
+import type { Seeds, SeedTarget } from '../seed/seeds.ts';
 import type { TestTarget } from '../test-kafka.ts';
 import { createClusterTestTarget } from './cluster-target.ts';
 import { withLoadedClusterProfile } from '../like-option.ts';
@@ -162,6 +163,14 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     )) ??
     sharedSources.clusterId ??
     randomUuid(random);
+
+  const seeds = sharedSources.topics.some(({ seed }) => seed !== undefined)
+    ? await (await import('../seed/seeds.ts')).Seeds.read(
+        sharedSources,
+        sharedSources.dataDir === undefined ? undefined : { files, dataDir: directory.path },
+        warn,
+      )
+    : undefined;
 
   // The cluster's directory needs its own .gitignore, because the TLS keys are stored there,
   // outside the nodes' ignored folders.
@@ -281,6 +290,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       });
     }
 
+    await seeds?.noteNewTopics(brokers.map(({ id }) => `${dataDir}/${getNodeFolderName(id)}`));
     for (const nodeGroup of [controllers, brokers]) {
       await Promise.all(nodeGroup.map((node) => node.start()));
     }
@@ -299,6 +309,11 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
 
     cluster.registry = await openClusterRegistry(sharedSources, brokers);
     await cluster.registerSchemas();
+    if (seeds !== undefined) {
+      cluster.seeds = seeds;
+      await cluster.advanceClockDuring(seeds.completeNewTopics(await cluster.getSeedTarget()));
+      await seeds.warnOfChanges();
+    }
     for (const resume of resumeCallbacks) resume?.();
     return cluster;
   } catch (error) {
@@ -364,6 +379,7 @@ export class RunningCluster implements RestorableKafka {
   readonly target: TestTarget;
   control: ControlServer | undefined;
   registry: EmbeddedRegistry | undefined;
+  seeds: Seeds | undefined;
   readonly #realClock: Clock = new NodeClock();
   /** The pauses of the restarts in progress, which `stop` ends early. */
   readonly #restartPauses = new Set<CancellableDelay>();
@@ -395,10 +411,19 @@ export class RunningCluster implements RestorableKafka {
     await this.advanceClockDuring(this.registry?.registerSchemas() ?? Promise.resolve());
   }
 
+  async getSeedTarget(): Promise<SeedTarget> {
+    const { kafka } = await this.getInspectionSource();
+    return { kafka, registry: await this.registry?.createClient() };
+  }
+
   async reset(): Promise<void> {
     const snapshotStore = await this.#openSnapshotStore();
-    await this.advanceClockDuring(snapshotStore.reset());
-    await this.registerSchemas();
+    await this.advanceClockDuring(
+      snapshotStore.reset(async () => {
+        await this.registry?.registerSchemas();
+        await this.seeds?.rewrite(await this.getSeedTarget());
+      }),
+    );
 
     this.components.faults.clear();
     this.components.time.reset();

@@ -23,7 +23,7 @@ export interface CloneRules {
   admitTopic(topic: TopicToCreate): TopicToCreate;
   admitSetting(setting: NamedText): NamedText;
   admitVariableNames(names: string): string;
-  locateInput(path: string, flagUsage: string): string;
+  locateInput(path: string, flagUsage?: string): string;
   locateDirectory(path: string): string;
   locateReport(path: string): string;
 }

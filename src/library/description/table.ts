@@ -62,6 +62,7 @@ const TOPIC = objectOf({
   replicationFactor: COUNT,
   replicas: COUNT,
   configs: { $ref: '#/definitions/topicConfigs' },
+  seed: { ...TEXT, description: 'file with the first records, as lines of produce --json' },
 });
 
 const NULLABLE = { isNullable: true };
@@ -233,6 +234,8 @@ export const OPTIONS = {
     },
     section: 'string',
     admit: (topic, rules) => rules.admitTopic(topic),
+    locate: (topic, rules) =>
+      topic.seed === undefined ? topic : { ...topic, seed: rules.locateInput(topic.seed) },
     nameOf: ({ name }) => name,
     toCompared: ({ partitions, replicationFactor, configs }) => [
       partitions,

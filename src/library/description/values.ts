@@ -89,14 +89,16 @@ export function convertTopic(rawOptions: TopicOptions, name: string): TopicToCre
       replicationFactor: count,
       replicas: count,
       configs: createValidator("an object such as { 'cleanup.policy': 'compact' }", isPlainObject),
+      seed: createValidator('the path of a file with lines of produce --json', isText),
     },
   );
 
-  const { partitions = -1, replicas = -1, replicationFactor = replicas } = options;
+  const { partitions = -1, replicas = -1, replicationFactor = replicas, seed } = options;
   const configs = Object.entries<unknown>(options.configs ?? {})
     .filter(([, value]) => value !== undefined)
     .map(([config, value]) => convertSetting(value, config, ownerName));
-  return { name, partitions, replicationFactor, configs: Object.fromEntries(configs) };
+  const topic = { name, partitions, replicationFactor, configs: Object.fromEntries(configs) };
+  return seed === undefined ? topic : { ...topic, seed };
 }
 
 /** A blank would end a config, and occurs only between the items of a list. */

@@ -87,6 +87,12 @@ export async function openExternalKafkaFixture(
     schemas &&
     (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
+  const seeds = options.topics.some(({ seed }) => seed !== undefined)
+    ? await (await import('../seed/seeds.ts')).Seeds.read(options, undefined, (message) =>
+        log.warn(message),
+      )
+    : undefined;
+
   const acceptedCluster = await verifyThrowawayCluster(addresses, connect);
   const { clusterId, bootstrapServers } = acceptedCluster;
   if (options.clusterId !== undefined && options.clusterId !== clusterId) {
@@ -128,11 +134,14 @@ export async function openExternalKafkaFixture(
       replicationFactor:
         mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
     }));
-    const registerSchemas = async (): Promise<void> => schemaRegistrar?.(registryClient);
+    const fill = async (): Promise<void> => {
+      await schemaRegistrar?.(registryClient);
+      await seeds?.rewrite({ kafka, registry: registryClient });
+    };
     const cluster = await OtherKafka.acquire(
       kafka,
       acceptedCluster,
-      { topics, settings, registerSchemas },
+      { topics, settings, fill },
       clusterLockRequester,
     );
     closers.push(

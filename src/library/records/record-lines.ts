@@ -6,7 +6,7 @@ import {
   InvalidText,
   NUL_BYTES_PROBLEM,
 } from '../../basics/file-text.ts';
-import { Failure } from './failure.ts';
+import { Refusal } from '../../wire/refusal.ts';
 
 /** More than twice the largest request that a broker accepts by default, for records in hex. */
 const MAX_RECORD_MIB = 256;
@@ -28,7 +28,8 @@ class Splitter {
     const delimiter = this.#delimiter;
     this.#pendingChunks.push(chunk);
     if (this.#pendingBytes > MAX_RECORD_MIB * 1024 * 1024) {
-      throw new Failure(
+      throw new Refusal(
+        'invalid',
         `A record of the input has more than ${MAX_RECORD_MIB} MiB; check that the input contains its delimiter`,
       );
     }

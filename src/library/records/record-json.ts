@@ -1,6 +1,6 @@
 /**
- * Converts records to and from JSON. `produce --json` creates the same records from the output of
- * `consume --json`. Text becomes a string, and binary data `{"base64": ...}`. Headers are a list of
+ * Reads the lines of `produce --json` and of seeds, which give the same records as those that
+ * `consume --json` has printed. Text becomes a string, and binary data `{"base64": ...}`. Headers are a list of
  * pairs, because a name can occur several times.
  *
  * Beside the bytes, `decoded` has the JSON of keys and values that have a schema or a chosen format
@@ -9,54 +9,18 @@
  * than a string or `{"base64": ...}` is encoded, too.
  */
 import { isArray, isObject, type Json, parseJson, printJson } from '../../basics/json-text.ts';
-import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
+import {
+  findRecordSchemaId,
+  getSchemaIdHeaderName,
+  type RecordPart,
+  type SchemaIdAndData,
+} from '../../registry/records/schema-id.ts';
+import type { RecordHeader } from '../../wire/record.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { truncateText } from '../../basics/shortened.ts';
-import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
-import type { TopicRecord } from './record-format.ts';
 import { NUL_BYTES_PROBLEM } from '../../basics/file-text.ts';
-import { guessTimestampMs } from './unit-mistakes.ts';
-
-type JsonBytes = string | null | { readonly base64: string };
-
-function toJsonBytes(bytes: Buffer | null): JsonBytes {
-  if (bytes === null) return null;
-  return tryDecodeUtf8(bytes) ?? { base64: bytes.toString('base64') };
-}
-
-/**
- * Formats a record as one line of JSON. `isReadable` marks `decoded` as the lossy form of
- * `--readable`.
- */
-export function formatRecordAsJson(
-  { topic, partition, record, decoded, formats, errors }: TopicRecord,
-  isReadable = false,
-): string {
-  const { offset, timestamp, key, value, headers } = record;
-  const headerPairs = headers.map((header) => [header.key, toJsonBytes(header.value)] as const);
-  const line = JSON.stringify({
-    topic,
-    partition,
-    offset,
-    timestamp,
-    key: toJsonBytes(key),
-    value: toJsonBytes(value),
-    ...(headerPairs.length > 0 ? { headers: headerPairs } : {}),
-    formats,
-    errors,
-    readable: isReadable && decoded !== undefined ? true : undefined,
-  });
-
-  // Insert the decoded JSON as text, because its integers may have more digits than JavaScript's
-  // numbers can hold.
-  const decodedMembers = Object.entries(decoded ?? {}).flatMap(([part, json]) =>
-    json === undefined ? [] : [`"${part}":${json}`],
-  );
-  return decodedMembers.length === 0
-    ? line
-    : `${line.slice(0, -1)},"decoded":{${decodedMembers.join(',')}}}`;
-}
+import { guessTimestampMs } from '../../basics/epoch-time.ts';
 
 /**
  * A record to produce. Topic, partition and offset in the JSON are ignored, because they describe
@@ -84,7 +48,8 @@ export interface KeyValueEncoders {
  * with `Line 7`.
  */
 export interface RecordPartEncoder {
-  encodeJson(json: string): Buffer;
+  /** `findFormerData` returns what follows the schema id in the bytes that the JSON replaces. */
+  encodeJson(json: string, findFormerData?: () => Uint8Array | undefined): Buffer;
   /** Only for a chosen format: encodes what people type, such as text without quotation marks. */
   encodeText?(text: string): Buffer;
   /** Only for a chosen format: throws if bytes that are encoded already do not fit it. */
@@ -128,16 +93,30 @@ interface ParsedJsonLine {
   warn(warning: string): void;
 }
 
+interface JsonRecordOptions {
+  /** Encodes `decoded` even if the line has the bytes. */
+  readonly shouldEncodeDecodedField?: boolean;
+  readonly ignoresTimestamp?: boolean;
+  /** Says how the user names the schema of a part that has none. */
+  readonly adviseSchema?: (part: RecordPart) => string;
+}
+
+const adviseSchemaFlags = (part: RecordPart): string =>
+  `name one with --${part}-schema, or use --${part}-format`;
+
 /**
  * Parses one line of `produce --json` into a record. The message of an Error, and each warning,
- * completes a sentence that begins with `Line 7`. With `shouldEncodeDecodedField`, `decoded` is
- * encoded even if the line has the bytes.
+ * completes a sentence that begins with `Line 7`.
  */
 export function parseJsonRecord(
   text: string,
   encoders: KeyValueEncoders,
   warn: ParsedJsonLine['warn'],
-  shouldEncodeDecodedField = false,
+  {
+    shouldEncodeDecodedField = false,
+    ignoresTimestamp = false,
+    adviseSchema = adviseSchemaFlags,
+  }: JsonRecordOptions = {},
 ): JsonRecord {
   const members = toJsonObject(parseJsonLine(text));
   const line: ParsedJsonLine = { members, warn, extractJson: (path) => extractJson(text, path) };
@@ -149,7 +128,7 @@ export function parseJsonRecord(
     throw new Error('has no value');
   }
 
-  const { timestamp } = members;
+  const timestamp = ignoresTimestamp ? undefined : members['timestamp'];
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
     throw new Error('has a timestamp that is not a number');
   }
@@ -190,6 +169,18 @@ export function parseJsonRecord(
         );
       }
 
+      // Ids differ between clusters. A binary number can look like one, so this counts only where
+      // the topic has a schema.
+      const keptId =
+        shouldEncodeDecodedField && hasSchema && !hasFormat
+          ? findSchemaId(part, bytes, headers)?.id
+          : undefined;
+      if (keptId !== undefined) {
+        throw new Error(
+          `has a ${part} that keeps the id of schema ${keptId}, because the line has no "decoded"; let consume read the schemas of the source`,
+        );
+      }
+
       if (!hasFormat) expectedJsonByPart[part] = decodedMembers[part];
       return bytes;
     }
@@ -205,19 +196,21 @@ export function parseJsonRecord(
     const json = line.extractJson(usesDecoded ? ['decoded', part] : [part]);
     sourceJsonByPart[part] = json;
     if (encoder === undefined && usesDecoded) {
-      throw new Error(
-        `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
-      );
+      throw new Error(`has a decoded ${part}, for which there is no schema; ${adviseSchema(part)}`);
     }
     if (encoder === undefined) return Buffer.from(json);
 
     if (encoder.encodeText !== undefined) {
       return usesDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
     }
+    const encodedBytes = encoder.encodeJson(json, () => {
+      const formerBytes = usesDecoded ? parseJsonBytes(part, members[part], warn) : undefined;
+      return findSchemaId(part, formerBytes ?? null, headers)?.data;
+    });
     // Remove the old schema id header. Readers would use its id, and take the new id before the
     // data for part of the data.
     headers = headers.filter(([name]) => name.toString() !== getSchemaIdHeaderName(part));
-    return encoder.encodeJson(json);
+    return encodedBytes;
   });
 
   return {
@@ -229,6 +222,16 @@ export function parseJsonRecord(
     expectedJsonByPart,
   };
 }
+
+export const toRecordHeaders = (headers: InputRecord['headers']): RecordHeader[] =>
+  headers.map(([name, value]) => ({ key: name.toString(), value }));
+
+export const findSchemaId = (
+  part: RecordPart,
+  bytes: Buffer | null,
+  headers: InputRecord['headers'],
+): SchemaIdAndData | undefined =>
+  findRecordSchemaId({ key: bytes, value: bytes, headers: toRecordHeaders(headers) }, part);
 
 /**
  * Returns a factory of `warn` functions for lines such as `Line 7`. Each distinct warning is
