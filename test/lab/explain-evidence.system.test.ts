@@ -139,7 +139,7 @@ describe('explain, from evidence', () => {
     const history = {
       ...NO_HISTORY,
       memberships: [{ memberId, startMs: nowMs - 8000 } as MembershipPeriod],
-      commits: new Map([['orders-0', commits]]),
+      commits: new Map([['orders-0', commits.map((commit) => ({ ...commit, hadMember: true }))]]),
     };
     expect([...(await measureCommitRates(progress, history, own))]).to.deep.equal([
       [memberId, { commitIntervalMs: 4000, offsetCount: 2, isBehind: false }],

@@ -258,7 +258,7 @@ describe('explain, for healthy pipelines', () => {
     }
     fetchOffsets = { orders: 2, invoices: 2 };
     await pass('76s');
-    await expectProblem(/get past offset 0 of (\w+)-0.*also stands still at offset 0 of (?!\1)/);
+    await expectProblem(/stands still at offset 0 of invoices-0, offset 0 of orders-0\. I cannot tell which/);
   });
 
   it('does not take a write between two of its requests for an open transaction', async () => {

@@ -556,7 +556,7 @@ describe('explain', function () {
     // The Fetch request that was already waiting still returns the new records.
     const { causes } = await broker.explain({ group: 'billing' });
     expect(causes.map(({ cause }) => cause)).to.deep.equal([
-      'The consumer does not fetch orders-0, orders-1: it has paused, is busy with one poll, or does not get past offset 0',
+      'The consumer does not fetch orders-0, orders-1: it has paused, is busy with one poll, or hangs at a record',
     ]);
     await member.stop();
   });

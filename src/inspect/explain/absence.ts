@@ -23,8 +23,8 @@ function findMemberlessSinceMs({ history }: GroupObservation, fromMs: number): n
 
 /**
  * Whether a consumer with assign() commits without being a member: an offset has advanced during
- * the observation, or there are three commits that go on until now. A single earlier commit does
- * not count, because it may be a reset of the offsets.
+ * the observation, or there are three ascending commits that go on until now. Other commits do not
+ * count, because they may be resets of the offsets.
  */
 export function isManuallyAssigned(observation: GroupObservation, fromMs: number): boolean {
   const { group, progress, history, nowMs, hadMembers } = observation;
@@ -32,17 +32,20 @@ export function isManuallyAssigned(observation: GroupObservation, fromMs: number
   if (group.type === 'share' || sinceMs === Infinity) return false;
 
   return progress.some((partitionProgress) => {
-    const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
-      .map(({ timeMs }) => timeMs)
-      .filter((timeMs) => timeMs > sinceMs);
-    // With fewer than three commits, `lastMs` is 0, which is never recent.
-    const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
+    const [first, middle, last] = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
+      .filter(({ timeMs }) => timeMs > sinceMs)
+      .slice(-3);
 
     // An offset that has advanced proves assign() only if the group had no member during the
     // observation, because a member may have committed and then left.
     const hasAdvanced = measureCommittedOffsetIncrease(partitionProgress) > 0;
     if (hasAdvanced && !hadMembers) return true;
-    return nowMs - lastMs <= Math.max(MAX_COMMIT_WAIT_MS, lastMs - firstMs);
+    if (first === undefined || middle === undefined || last === undefined) return false;
+
+    const isAscending = first.offset < middle.offset && middle.offset < last.offset;
+    return (
+      isAscending && nowMs - last.timeMs <= Math.max(MAX_COMMIT_WAIT_MS, last.timeMs - first.timeMs)
+    );
   });
 }
 

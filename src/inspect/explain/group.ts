@@ -44,7 +44,6 @@ import {
   explainOutOfRangeOffsets,
   countRecordsWrittenBeforeJoin,
   guessOffByOneCommit,
-  explainStalledPartitions,
   hasWaitedAtLogEndSinceJoin,
 } from './lag.ts';
 import {
@@ -58,6 +57,7 @@ import {
 } from './membership.ts';
 import { guessPoisonRecord } from './poison-record.ts';
 import {
+  COMMIT_OBSERVATION_MS,
   measureCommittedOffsetIncrease,
   hasLagThroughoutObservation,
   buildLagClause,
@@ -74,15 +74,11 @@ import {
 import { guessMissingReadAcls } from './rights.ts';
 import { MAX_SAMPLED_PARTITIONS, readRecordsAroundOffset } from './samples.ts';
 import { explainUndecodableRecords } from './schemas.ts';
+import { type ShareProgress, skipFinishedRecords } from './share-deliveries.ts';
+import { explainStall, getStallPlace, locateStall } from './stall.ts';
 import { explainMissingTopics, findSubscribedTopics } from './subscriptions.ts';
 import { diagnoseConsumedTopics } from './topic.ts';
 import { explainOpenTransactions } from './transaction.ts';
-
-/**
- * Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this
- * time.
- */
-const COMMIT_OBSERVATION_MS = 5500;
 
 const NO_MEMBER_ACTIVITY: MemberActivity = {
   causes: [],
@@ -174,6 +170,14 @@ function addDroppedRecordCauses(
   };
 }
 
+async function fetchPositions(
+  group: GroupDescription,
+  context: DiagnosisContext,
+): Promise<readonly ShareProgress[]> {
+  const progress = await fetchGroupProgress(group, context.kafka);
+  return group.type === 'share' ? skipFinishedRecords(group.groupId, progress, context) : progress;
+}
+
 async function observeGroup(
   initialGroup: GroupDescription,
   coordinatorPartition: number | undefined,
@@ -182,7 +186,7 @@ async function observeGroup(
 ): Promise<ObservationWithTransactions> {
   const { kafka, brokerDiagnostics } = context;
   const startTimeMs = kafka.clock.now();
-  const initialProgress = await fetchGroupProgress(initialGroup, kafka);
+  const initialProgress = await fetchPositions(initialGroup, context);
   const initialProgressByPartition = new Map(
     initialProgress.map((entry) => [toPartitionKey(entry), entry]),
   );
@@ -203,7 +207,7 @@ async function observeGroup(
   const group = (await findGroup(initialGroup.groupId, kafka)) ?? initialGroup;
   const currentProgress = await excludeMarkersAndAbortedFromLag(
     group,
-    await fetchGroupProgress(group, kafka),
+    await fetchPositions(group, context),
     kafka,
   );
 
@@ -294,7 +298,7 @@ function findGeneralProblems(
 
   const offsetCauses = [
     ...explainOutOfRangeOffsets(observation),
-    ...explainOffsetRewinds(history, fromMs),
+    ...explainOffsetRewinds(observation, fromMs),
     ...explainDeletedOffsets(history, fromMs, progress),
   ];
   return { causes: [...evictions, ...offsetCauses], timeoutGuesses, churnCause };
@@ -309,14 +313,26 @@ async function explainStalledRecords(
   stalledPartitions: readonly ObservedPartition[],
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
-  if (stalledPartitions.length === 0) return [];
+  const sampledPartitions = stalledPartitions
+    .filter(({ isPositionUnknown }) => isPositionUnknown !== true)
+    .slice(0, MAX_SAMPLED_PARTITIONS);
+  if (sampledPartitions.length === 0) return [];
 
   const causes = await context.readIfAvailable('the records at the committed offsets', async () => {
     const recordWindows = [];
-    for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS)) {
-      recordWindows.push(
-        await readRecordsAroundOffset(entry, getNextUnreadOffset(entry), context.kafka),
-      );
+    for (const entry of sampledPartitions) {
+      const nextOffset = getNextUnreadOffset(entry);
+      const window = await readRecordsAroundOffset(entry, nextOffset, context.kafka);
+
+      // A share group may have finished records after its first unfinished one.
+      const laterRanges =
+        entry.finishedRanges?.filter(({ firstOffset }) => firstOffset > nextOffset) ?? [];
+      const isFinished = (offset: number): boolean =>
+        laterRanges.some(
+          ({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset,
+        );
+      const entries = window.entries.filter(({ record }) => !isFinished(record.offset));
+      recordWindows.push({ ...window, entries });
     }
     return [
       ...(await explainUndecodableRecords(groupId, recordWindows, context.kafka)),
@@ -415,8 +431,7 @@ async function diagnoseActiveGroup(
     summarizeActiveGroup(observation, stalledPartitions, partitionsAwaitingCommit),
     buildChangelogClause(observation.changelogTopics),
   );
-  const [firstUnexplainedPartition] = unexplainedPartitions;
-  if (firstUnexplainedPartition === undefined) {
+  if (unexplainedPartitions.length === 0) {
     return {
       summary,
       causes,
@@ -429,20 +444,20 @@ async function diagnoseActiveGroup(
     };
   }
 
-  const isRefetching = isFetchRepeated(firstUnexplainedPartition, memberActivity);
+  const stall = await locateStall(unexplainedPartitions, isUnexplained, observation, context);
+  const suspectedPartitions = stall.first === undefined ? stall.partitions : [stall.first];
+  const isRefetching = stall.partitions.some((entry) => isFetchRepeated(entry, memberActivity));
   const hasFetchProblem = memberActivity.unfetchedPartitions.size > 0 || isRefetching;
   const guesses = [
     ...timeoutGuesses,
-    ...(await explainStalledRecords(group, unexplainedPartitions, context)),
+    ...(await explainStalledRecords(group, suspectedPartitions, context)),
     ...(await guessMissingReadAcls(group.groupId, topics, { hasNoMembers: false }, context)),
-    ...(hasFetchProblem ? [] : guessOffByOneCommit(observation)),
+    ...(hasFetchProblem ? [] : guessOffByOneCommit(observation, getStallPlace(stall))),
     ...(await guessQuotaCauses(group, context)),
   ];
 
   const symptom =
-    isRefetching || churnCause === undefined
-      ? explainStalledPartitions(firstUnexplainedPartition, unexplainedPartitions, observation)
-      : churnCause;
+    isRefetching || churnCause === undefined ? explainStall(stall, observation) : churnCause;
   return { summary, causes, symptom, guesses };
 }
 

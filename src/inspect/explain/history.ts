@@ -38,6 +38,8 @@ export interface MembershipPeriod {
 export interface OffsetCommitEvent {
   readonly offset: number;
   readonly timeMs: number;
+  /** Whether the log shows a member at that time. Tools reset offsets only while there is none. */
+  readonly hadMember: boolean;
 }
 
 /**
@@ -53,6 +55,8 @@ export interface GroupHistory {
   readonly commits: ReadonlyMap<string, readonly OffsetCommitEvent[]>;
   /** The time of the latest commit, even if it repeats an offset. It is 0 if there is none. */
   readonly lastCommitMs: number;
+  /** When the members or their assignments last changed. It is 0 if the log shows no change. */
+  readonly lastRebalanceMs: number;
   /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly offsetDeletionMsByPartition: ReadonlyMap<string, number>;
   /** Whether the history reaches back to the first members of the group. */
@@ -63,6 +67,7 @@ export const NO_HISTORY: GroupHistory = {
   memberships: [],
   commits: new Map(),
   lastCommitMs: 0,
+  lastRebalanceMs: 0,
   offsetDeletionMsByPartition: new Map(),
   startsAtGroupCreation: false,
 };
@@ -106,6 +111,7 @@ export async function readGroupHistory(
     const commits = new Map<string, OffsetCommitEvent[]>();
     const deletions = new Map<string, number>();
     let lastCommitMs = 0;
+    let lastRebalanceMs = 0;
     let isComplete = false;
     let sourceTopics: readonly string[] = [];
 
@@ -133,6 +139,11 @@ export async function readGroupHistory(
     );
     for await (const { key, value, timeMs } of logRecords) {
       const record = readGroupRecord(key, value);
+      if (record !== undefined && record.kind !== 'OffsetCommit') {
+        const recordGroupId = 'group' in record.key ? record.key.group : record.key.groupId;
+        if (recordGroupId === groupId) lastRebalanceMs = timeMs;
+      }
+
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
         const partitionLabel = toPartitionKey(record.key);
         const offset = Number(record.value?.offset ?? -1);
@@ -141,7 +152,8 @@ export async function readGroupHistory(
         if (offset < 0) {
           commits.delete(partitionLabel);
         } else if (commits.get(partitionLabel)?.at(-1)?.offset !== offset) {
-          appendToMultiMap(commits, partitionLabel, { offset, timeMs });
+          const hadMember = activeMembershipById.size > 0;
+          appendToMultiMap(commits, partitionLabel, { offset, timeMs, hadMember });
         }
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
         const { members = [], generation = Infinity, protocolType } = record.value ?? {};
@@ -206,6 +218,7 @@ export async function readGroupHistory(
       memberships,
       commits,
       lastCommitMs,
+      lastRebalanceMs,
       offsetDeletionMsByPartition: deletions,
       startsAtGroupCreation: isComplete,
     };

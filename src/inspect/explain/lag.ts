@@ -4,7 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type CandidateCause, type Cause, formatNameList, formatOccurrenceCount } from './cause.ts';
-import { type GroupHistory, mapLatestMembershipsById } from './history.ts';
+import { type GroupHistory, mapLatestMembershipsById, type OffsetCommitEvent } from './history.ts';
 import { listOffsetsAtTimes } from './offsets-at-times.ts';
 import { formatRecordReference } from './poison-record.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
@@ -84,15 +84,23 @@ export function explainDeletedOffsets(
   ];
 }
 
-export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number): readonly Cause[] {
+/** Reports only commits of members, because those of a consumer with assign() look like resets. */
+export function explainOffsetRewinds(
+  { group, history: { commits, lastRebalanceMs } }: GroupObservation,
+  fromMs: number,
+): readonly Cause[] {
+  // The history lacks the present members if they joined long ago.
+  const isFromMember = ({ hadMember, timeMs }: OffsetCommitEvent): boolean =>
+    hadMember || (group.members.length > 0 && timeMs > lastRebalanceMs);
+
   for (const [partitionLabel, partitionCommits] of commits) {
-    const rewinds = partitionCommits.flatMap(({ offset, timeMs }, index) => {
+    const rewinds = partitionCommits.flatMap((commit, index) => {
       const previousOffset = partitionCommits[index - 1]?.offset ?? -1;
-      return timeMs > fromMs && offset < previousOffset
-        ? [`from ${previousOffset} to ${offset}`]
+      return commit.timeMs > fromMs && commit.offset < previousOffset && isFromMember(commit)
+        ? [`from ${previousOffset} to ${commit.offset}`]
         : [];
     });
-    // Report only repeated rewinds, because a single one may be a deliberate reset of the offsets.
+    // Report only repeated rewinds, because a single one may be a deliberate seek.
     if (rewinds.length < 2) continue;
 
     return [
@@ -148,7 +156,7 @@ export async function countRecordsWrittenBeforeJoin(
   return recordCountByPartition;
 }
 
-const hasOnlyPreJoinRecords = ({
+export const hasOnlyPreJoinRecords = ({
   preJoinRecordCount,
   startOffset,
   endOffset,
@@ -208,109 +216,29 @@ export function explainConsumerStartAtLogEnd(
   ];
 }
 
-/**
- * Describes a stall in `partition`, the first of the `stalledPartitions`. If the fetches are known,
- * says whether the consumer fetches the same records again, waits for more bytes, or does not
- * fetch.
- */
-export function explainStalledPartitions(
-  partition: ObservedPartition,
-  stalledPartitions: readonly ObservedPartition[],
-  { memberActivity, connectionFlags }: GroupObservation,
-): Cause {
-  const position = memberActivity.positions.get(toPartitionKey(partition));
-  const partitionList = formatPartitionList(stalledPartitions);
-  const nextOffset = getNextUnreadOffset(partition);
-
-  const commitText =
-    partition.committedOffset < 0
-      ? 'It has no committed offset'
-      : `Its committed offset remained ${partition.committedOffset}`;
-  const fetchText =
-    position === undefined
-      ? ''
-      : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`;
-
-  const otherOffsets = stalledPartitions
-    .filter((other) => other !== partition)
-    .map((other) => `${getNextUnreadOffset(other)} of ${toPartitionKey(other)}`);
-  const otherStallsText =
-    otherOffsets.length === 0
-      ? ''
-      : `. The group also stands still at offset ${formatNameList(otherOffsets)}`;
-
-  const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset, connectionFlags)} or one soon after it`;
-  const baseCause = {
-    basis: 'seen',
-    evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}${otherStallsText}`,
-    remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
-  } as const;
-
-  if (position?.refetchesSameRecords === true) {
-    return {
-      ...baseCause,
-      cause: `A consumer reads the same records of ${partitionList} again and again`,
-      remedy: checkLogRemedy,
-    };
-  }
-
-  const partitionKey = toPartitionKey(partition);
-  const isUnfetched = memberActivity.unfetchedPartitions.has(partitionKey);
-  if (isUnfetched && memberActivity.partitionsAwaitingMoreBytes?.has(partitionKey) === true) {
-    const remedy = 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer';
-    return {
-      ...baseCause,
-      cause: `The consumer waits for more bytes of ${partitionList} than have arrived`,
-      remedy,
-    };
-  }
-  if (isUnfetched) {
-    return {
-      ...baseCause,
-      cause: `The consumer does not fetch ${partitionList}: it has paused, is busy with one poll, or does not get past offset ${nextOffset}`,
-    };
-  }
-
-  if (partition.committedOffset >= 0) {
-    return {
-      ...baseCause,
-      cause: `The group does not get past offset ${nextOffset} of ${toPartitionKey(partition)}`,
-    };
-  }
-
-  const startedAtEndGuess = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${CONSUMER_START_AT_LOG_END_ADVICE.remedy}`;
-  return {
-    ...baseCause,
-    cause: `The group has a member for ${partitionList}, but has committed no offset`,
-    ...(stalledPartitions.every(hasOnlyPreJoinRecords) && { possibilities: [startedAtEndGuess] }),
-  };
-}
-
-export function guessOffByOneCommit({
-  group,
-  progress,
-  connectionFlags,
-}: GroupObservation): readonly Cause[] {
+/** `place` is the partition in which the group has stopped, if that is known. */
+export function guessOffByOneCommit(
+  { group, progress, connectionFlags }: GroupObservation,
+  place: ObservedPartition | undefined,
+): readonly Cause[] {
   const committedPartitions = progress.filter(
     ({ committedOffset, memberId }) => committedOffset >= 0 && memberId !== null,
   );
   if (group.type === 'share' || committedPartitions.some(({ lag }) => lag !== 1)) return [];
 
-  const [partition] = committedPartitions;
-  if (partition === undefined) return [];
+  if (committedPartitions.length === 0) return [];
 
-  const recordReference = formatRecordReference(
-    partition,
-    getNextUnreadOffset(partition),
-    connectionFlags,
-  );
+  const recordText =
+    place === undefined
+      ? ''
+      : ` with ${formatRecordReference(place, getNextUnreadOffset(place), connectionFlags)}`;
   return [
     {
       basis: 'guess',
       cause:
         'The consumer probably commits the offset of its last record, instead of that offset + 1',
       evidence: `The lag is exactly 1 in ${formatPartitionList(committedPartitions)}, and the last offset is a record, not a transaction marker`,
-      remedy: `Commit the offset of the next record: offset + 1. If the consumer does that, check its log for an error with ${recordReference}`,
+      remedy: `Commit the offset of the next record: offset + 1. If the consumer does that, check its log for an error${recordText}`,
     },
   ];
 }

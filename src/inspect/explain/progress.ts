@@ -10,10 +10,17 @@ import { type GroupHistory, mapLatestMembershipsById } from './history.ts';
 import { listOffsetsAtTimes, type PartitionAtTime } from './offsets-at-times.ts';
 import type { MemberActivity } from './diagnosis-context.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
+import type { ShareProgress } from './share-deliveries.ts';
 import type { ConnectionFlags } from './tool-command.ts';
 
+/**
+ * Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this
+ * time.
+ */
+export const COMMIT_OBSERVATION_MS = 5500;
+
 /** A partition of a group, at the end of an observation. */
-export interface ObservedPartition extends ProgressWithDeliverableLag {
+export interface ObservedPartition extends ProgressWithDeliverableLag, ShareProgress {
   /** The state of the same partition at the start of the observation. */
   readonly initialProgress: Progress;
   /**
