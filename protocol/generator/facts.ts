@@ -62,6 +62,7 @@ export interface Release {
   release: string;
   broker?: number[][];
   zkBroker?: number[][];
+  earlierPatches?: Record<string, number[][]>;
   brokerRefuses?: number[][];
   brokerUnstable?: number[][];
   controller?: number[][];

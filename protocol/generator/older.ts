@@ -66,6 +66,17 @@ export function generateOlderReleases(): void {
     }),
     '];',
     '',
+    '/** The patch releases that differ from the last one of their release, with the rows that differ. */',
+    'export const EARLIER_PATCHES: readonly {',
+    '  readonly release: string;',
+    '  readonly patch: string;',
+    '  readonly rows: readonly AdvertisedRow[];',
+    '}[] = [',
+    ...releases.flatMap(({ release, earlierPatches = {} }) =>
+      Object.entries(earlierPatches).map(([patch, rows]) => `  ${JSON.stringify({ release, patch, rows })},`),
+    ),
+    '];',
+    '',
   ]);
 }
 

@@ -174,6 +174,11 @@ export interface OlderRelease {
    * controller: both forwarded requests of clients and their own.
    */
   readonly forwardedApis: ServedApis;
+  /**
+   * Adds the APIs of later releases with a `maxVersion` of -1. Their requests are refused like any
+   * unsupported version, so that logs and reports can name them.
+   */
+  withLaterApis(apis: ServedApis): ServedApis;
   /** Whether its brokers used ZooKeeper, not KRaft. */
   readonly hasZooKeeper: boolean;
   /** The error in Metadata for a topic that is being created automatically. */

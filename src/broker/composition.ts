@@ -145,9 +145,9 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       settings,
       log: loggers.getLogger('kafka.network.SocketServer'),
       interceptor: interception,
-      apis:
-        olderRelease &&
-        (olderClusterModule?.withInterBrokerVersions(olderRelease.apis) ?? olderRelease.apis),
+      apis: olderRelease?.withLaterApis(
+        olderClusterModule?.withInterBrokerVersions(olderRelease.apis) ?? olderRelease.apis,
+      ),
     });
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);

@@ -126,7 +126,8 @@ export async function selectRelease(
   const version = isOnlyNamedByUser ? '' : readKafkaVersion(image, tag);
   const candidates = hasZooKeeper ? [version] : [`${version}-kraft`, version];
   for (const release of candidates) {
-    if (await isImitated(release)) return `kafka:${release}`;
+    const name = await findImitatedName(release);
+    if (name !== undefined) return name;
   }
 
   warn(
@@ -136,17 +137,17 @@ export async function selectRelease(
 }
 
 /**
- * Returns Kafka's `major.minor` for the tag. Empty if the tag has no version, or if the image's
- * numbering is unknown.
+ * Returns Kafka's version for the tag. Empty if the tag has no version, or if the image's numbering
+ * is unknown. Confluent's tags do not show the patch release.
  */
 function readKafkaVersion(image: string, tag: string): string {
   // A tag such as 2.13-2.8.1 begins with the version of Scala.
   const kafkaTag = isOneOf(image, [WURSTMEISTER_IMAGE])
     ? tag.replace(/^2\.\d+-(?=\d+\.)/, '')
     : tag;
-  const [, major, minor] = /^(\d+)\.(\d+)/.exec(kafkaTag) ?? [];
+  const [version = '', major, minor] = /^(\d+)\.(\d+)(?:\.\d+)?/.exec(kafkaTag) ?? [];
   if (major === undefined) return '';
-  if (isOneOf(image, [...APACHE_IMAGES, WURSTMEISTER_IMAGE])) return `${major}.${minor}`;
+  if (isOneOf(image, [...APACHE_IMAGES, WURSTMEISTER_IMAGE])) return version;
 
   const first = KAFKA_BY_CONFLUENT_MAJOR.get(Number(major));
   const isOfConfluent = isOneOf(image, [...CONFLUENT_IMAGES, CONFLUENT_SERVER_IMAGE]);
@@ -154,12 +155,11 @@ function readKafkaVersion(image: string, tag: string): string {
   return `${first.major}.${first.minor + Number(minor)}`;
 }
 
-async function isImitated(release: string): Promise<boolean> {
+async function findImitatedName(release: string): Promise<string | undefined> {
   const { parseOlderRelease } = await import('../api/older/release.ts');
   try {
-    parseOlderRelease(release);
-    return true;
+    return parseOlderRelease(release).name;
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -10,9 +10,10 @@ import type { Requester } from '../wire/requester.ts';
 /**
  * Why the broker closed a connection. `noLogin`: the client sent a request instead of logging in.
  * `request`: the request was unreadable or unsupported.
+ * `newerRequest`: only a later release of Kafka has the request or its version.
  */
 export type ConnectionCloseReason =
-  'login' | 'noLogin' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
+  'login' | 'noLogin' | 'tls' | 'protocol' | 'size' | 'request' | 'newerRequest' | 'limit';
 
 /** What is known of a client. A connection that fails early has only an address. */
 export interface Peer extends Partial<ConnectionInfo> {

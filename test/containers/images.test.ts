@@ -23,6 +23,8 @@ describe('--testcontainers', () => {
     ['confluentinc/cp-kafka:5.4.3', true, 'kafka:2.4', 0],
     ['confluentinc/cp-kafka:6.2.1', true, 'kafka:2.8', 0],
     ['bitnami/kafka:3.6.1-debian-11-r0', false, 'kafka:3.6-kraft', 0],
+    ['apache/kafka:4.0.0', false, 'kafka:4.0.0', 0],
+    ['apache/kafka:4.0.1', false, 'kafka:4.0', 0],
     ['apache/kafka', false, undefined, 0],
     ['apache/kafka:9.9.0', false, undefined, 1],
     ['ours/broker:3.1', false, undefined, 1],

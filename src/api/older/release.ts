@@ -7,9 +7,13 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { APIS } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { BEHAVIOUR, type Behaviour } from '../../wire/generated/older/behaviour.ts';
-import { type AdvertisedRow, OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
-import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
-import { buildServedApis } from '../../wire/header.ts';
+import {
+  type AdvertisedRow,
+  EARLIER_PATCHES,
+  OLDER_RELEASES,
+} from '../../wire/generated/older/releases.ts';
+import { BROKER_APIS, CONTROLLER_APIS } from '../../wire/generated/release.ts';
+import { buildServedApis, type ServedApis } from '../../wire/header.ts';
 import type { OlderRelease } from '../context.ts';
 import { APIS_WITH_ALL_VERSIONS } from './codecs.ts';
 import {
@@ -33,7 +37,7 @@ const RELEASE_NAMES = RELEASES.map(
   ({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`,
 );
 
-const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/;
+const RELEASE_PATTERN = /^(?:kafka:)?v?((\d+\.\d+)(?:\.\d+)*)(?:-(kraft|zookeeper))?$/;
 
 /**
  * Describes where the user has named the release, so that the error about an unknown release can
@@ -51,24 +55,29 @@ const LIKE_OPTION: ReleaseOrigin = {
 
 /**
  * Parses a name such as `kafka:2.8`, `kafka:2.8.2` or `kafka:3.9-kraft`. Up to 3.9, a name without
- * `-kraft` stands for a cluster with ZooKeeper. `featureLevels` override the release's default
- * levels of features.
+ * `-kraft` stands for a cluster with ZooKeeper. A patch release stands for the last one, unless
+ * `EARLIER_PATCHES` has it. `featureLevels` override the release's default levels of features.
  */
 export function parseOlderRelease(
   text: string,
   featureLevels: Readonly<Record<string, number>> = {},
   { sourceNounInError, createError }: ReleaseOrigin = LIKE_OPTION,
 ): OlderRelease {
-  const [, version = '', mode] = RELEASE_PATTERN.exec(text.trim()) ?? [];
+  const [, fullVersion, version = '', mode] = RELEASE_PATTERN.exec(text.trim()) ?? [];
   const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
   const releaseEntry = RELEASES[releaseIndex];
 
   const hasOnlyKraft = releaseEntry?.zooKeeper === undefined;
   const isKraft = mode === undefined ? hasOnlyKraft : mode === 'kraft';
-  const apiVersionRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
-  if (releaseEntry === undefined || apiVersionRows === undefined) {
+  const lastPatchRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
+  if (releaseEntry === undefined || lastPatchRows === undefined) {
     throw createError(explainUnknownRelease(text, sourceNounInError));
   }
+
+  const earlierPatch = EARLIER_PATCHES.find(({ patch }) => patch === fullVersion);
+  const apiVersionRows = lastPatchRows.map(
+    (row) => earlierPatch?.rows.find(([key]) => key === row[0]) ?? row,
+  );
 
   const isReleaseAtLeast = (release: string): boolean => {
     const comparedIndex = RELEASES.findIndex((entry) => entry.release === release);
@@ -81,7 +90,7 @@ export function parseOlderRelease(
   const nameSuffix = isKraft && !hasOnlyKraft ? '-kraft' : '';
 
   const release: OlderRelease = {
-    name: `${RELEASE_NAMES[releaseIndex]}${nameSuffix}`,
+    name: `kafka:${earlierPatch?.patch ?? version}${nameSuffix}`,
     apis: buildServedApis(apiVersionRows.map(toApiVersionRange), codecs),
     advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({
       apiKey,
@@ -92,6 +101,7 @@ export function parseOlderRelease(
       CONTROLLER_APIS.map((range) => ({ ...range, minVersion: 0 })),
       codecs,
     ),
+    withLaterApis,
     hasZooKeeper: !isKraft,
     autoCreationPendingError: isKraft
       ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -110,6 +120,18 @@ export function parseOlderRelease(
         : buildOlderReleaseHandlers(currentHandlers, release),
   };
   return release;
+}
+
+/** The releases that can be imitated, the oldest first. Up to 3.9, they have ZooKeeper. */
+export const listReleases = (): OlderRelease[] =>
+  RELEASES.flatMap(({ release }) => [
+    ...EARLIER_PATCHES.filter((entry) => entry.release === release).map(({ patch }) => patch),
+    release,
+  ]).map((version) => parseOlderRelease(version));
+
+function withLaterApis(apis: ServedApis): ServedApis {
+  const laterRanges = BROKER_APIS.map((range) => ({ ...range, maxVersion: -1 }));
+  return new Map([...buildServedApis(laterRanges), ...apis]);
 }
 
 function explainUnknownRelease(text: string, noun: ReleaseOrigin['sourceNounInError']): string {

@@ -7,13 +7,11 @@ import {
   API_VERSIONS_KEY,
   type ParsedRequestHeader,
   encodeResponseFrame,
+  type ServedApi,
 } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import type { OlderRelease } from '../context.ts';
 import type { ResponseChunks } from '../dispatching.ts';
-
-const OLD_CLIENT_HINT =
-  "; the client is too old for Apache Kafka 4: update its library, or add --like kafka:2.8 with your cluster's release";
 
 export function respondToUnsupportedVersion(
   { servedApi, apiVersion, correlationId }: ParsedRequestHeader,
@@ -21,10 +19,9 @@ export function respondToUnsupportedVersion(
 ): ResponseChunks {
   const { minVersion, maxVersion } = servedApi;
   if (servedApi.api.key !== API_VERSIONS_KEY) {
-    const hint = apiVersion < minVersion ? OLD_CLIENT_HINT : '';
-    const rangeText = `versions ${minVersion} to ${maxVersion} are`;
+    const reason = explainRefusal(servedApi, apiVersion, olderRelease?.name);
     throw new ProtocolViolation(
-      `${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`,
+      `${servedApi.api.name} version ${apiVersion} is not served, ${reason}`,
     );
   }
 
@@ -35,4 +32,20 @@ export function respondToUnsupportedVersion(
     apiKeys:
       olderRelease?.behaviourFlags.answersUnknownVersions === false ? [] : [apiVersionsRange],
   });
+}
+
+function explainRefusal(
+  { minVersion, maxVersion }: ServedApi,
+  apiVersion: number,
+  releaseName: string | undefined,
+): string {
+  if (maxVersion < 0) return `${releaseName} does not have this request`;
+
+  const rangeText = `versions ${minVersion} to ${maxVersion} are`;
+  if (apiVersion >= minVersion) return rangeText;
+
+  // Whoever has chosen a release wants to know whether the client works with it, and no other one.
+  return releaseName === undefined
+    ? `${rangeText}; the client is too old for Apache Kafka 4: update its library, or add --like kafka:2.8 with your cluster's release`
+    : `${rangeText}; the client is too old for ${releaseName}`;
 }

@@ -40,6 +40,11 @@ const ADVICE_BY_CLOSE_REASON: {
     cause: 'A client sends requests that the broker cannot answer',
     remedy: "Update the client's library, and remove a fixed protocol version from its settings",
   },
+  newerRequest: {
+    cause: "A client sends requests of a later release than the broker's",
+    remedy:
+      "Lower the client's fixed protocol version to the broker's release, and use no feature of a later one",
+  },
   limit: {
     cause: 'A host has too many connections',
     remedy: 'Reuse and close clients, or raise max.connections.per.ip of the broker',

@@ -8,7 +8,7 @@ import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { requestFromEachBroker, throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
-import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
+import { EARLIER_PATCHES, OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 import { CANNOT_IMITATE_REASON } from '../profile.ts';
 import type { ReasonByUnreadablePart } from './gaps.ts';
@@ -65,7 +65,7 @@ export async function detectKafkaRelease(
 
   const matches = responses
     .map((response) => findNearestRelease(response, getReleaseCapabilities))
-    .sort((a, b) => a.index - b.index);
+    .sort((a, b) => a.index - b.index || Number(a.isLastPatch) - Number(b.isLastPatch));
   const { release, uncertaintyReason, response } = matches[0] as (typeof matches)[number];
 
   const names = [...new Set(matches.map((candidate) => candidate.release.name))];
@@ -80,7 +80,7 @@ export async function detectKafkaRelease(
 
 /**
  * Finds the release that differs from the response in the fewest APIs. Compares only the highest
- * version of each API, because bug-fix releases have changed the lowest ones.
+ * version of each API, because the lowest ones tell patch releases apart.
  */
 function findNearestRelease(
   response: AdvertisedApiVersions,
@@ -118,11 +118,22 @@ function findNearestRelease(
   const bestCandidates =
     candidatesWithSameLevel.length > 0 ? candidatesWithSameLevel : nearestCandidates;
 
-  const { index, release, differingApiKeys } = bestCandidates[0] as (typeof bestCandidates)[number];
+  const { index, name, differingApiKeys } = bestCandidates[0] as (typeof bestCandidates)[number];
   const releaseNames = bestCandidates.map((candidate) => candidate.release.name);
   const uncertaintyReason = explainUncertainty(releaseNames, differingApiKeys);
-  return { index, release, response, uncertaintyReason };
+  const patch = findEarlierPatch(name, response);
+  const release = getReleaseCapabilities(patch ?? name);
+  return { index, isLastPatch: patch === undefined, release, response, uncertaintyReason };
 }
+
+const findEarlierPatch = (name: string, { apiKeys }: AdvertisedApiVersions): string | undefined =>
+  EARLIER_PATCHES.find(
+    ({ release, rows }) =>
+      name === `${release}-kraft` &&
+      rows.every(([key, minVersion]) =>
+        apiKeys.some((range) => range.apiKey === key && range.minVersion === minVersion),
+      ),
+  )?.patch;
 
 function explainUncertainty(
   releases: readonly string[],

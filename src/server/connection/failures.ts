@@ -94,6 +94,10 @@ function classifyFailure(
     return [error instanceof MissingLogin ? 'noLogin' : 'login', message];
   }
 
+  if (header !== undefined && header.apiVersion > header.servedApi.maxVersion) {
+    return ['newerRequest', message];
+  }
+
   const closeReason = isSizeError && error.sizeInBytes > 0 ? 'size' : 'request';
   if (header === undefined || error instanceof ProtocolViolation) return [closeReason, message];
 
