@@ -60,6 +60,7 @@ function listUsualCauses(addressVariables: readonly string[], entries: readonly 
     isGiven(entries, 'port')
       ? 'If the tests start Kafka themselves with Docker Compose, turn that step off.'
       : 'If they use a fixed port, stop any other broker there, and name the port with --port.',
+    "If they use Spring's @EmbeddedKafka, which starts its own broker, replace it with @EmbeddedBlumfeld.",
     cacheCause,
   ];
 }

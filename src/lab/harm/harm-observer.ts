@@ -24,6 +24,7 @@ import type { HarmObservations, ObservedPeriod } from './observations.ts';
 import { ObservedRequest, type TrackerContext } from './observed-request.ts';
 import { PeriodTracker } from './period-tracker.ts';
 import { listRefusals } from './refusals.ts';
+import { ReleaseObstacleTracker } from './release-obstacles.ts';
 import { TrafficSampler } from './traffic-sampler.ts';
 
 const MAX_OBSERVATIONS_PER_PERIOD = 10_000;
@@ -82,6 +83,7 @@ export class HarmObserver implements TrackerContext {
   readonly #clock: Clock;
   #latestAtMs = 0;
   #period: PeriodTracker;
+  #obstacles = new ReleaseObstacleTracker();
   /** The periods that have ended. Those since `#resetAtMs` belong to the current test. */
   #archive: { readonly period: ObservedPeriod; readonly observationCount: number }[] = [];
   #earlierFindings = NO_FINDINGS;
@@ -141,13 +143,15 @@ export class HarmObserver implements TrackerContext {
       // only the requests that are examined.
       const maySkip = !hasInnerLayers && worstCase === undefined;
       return (header, connection, isDuringShutdown) => {
-        const isSkipped =
-          isDuringShutdown === true ||
-          (maySkip && this.#trySkip(header, connection)) ||
-          !isClientRequest(header, connection, services);
-        return isSkipped
-          ? next(header, connection, isDuringShutdown)
-          : this.#observe(next, header, connection);
+        if (isDuringShutdown === true || (maySkip && this.#trySkip(header, connection))) {
+          return next(header, connection, isDuringShutdown);
+        }
+        if (isClientRequest(header, connection, services)) {
+          return this.#observe(next, header, connection);
+        }
+
+        if (!isServedVersion(header)) this.#obstacles.recordRefusedVersion(header);
+        return next(header, connection, isDuringShutdown);
       };
     }, AS_OUTERMOST_LAYER);
     clientErrors.onErrorResponse = (header, peer, response) =>
@@ -162,6 +166,7 @@ export class HarmObserver implements TrackerContext {
       const period = this.#collectForRun();
       this.#resetAtMs = this.readMonotonicMs();
       this.#endPeriod(period, new PeriodTracker(this));
+      this.#obstacles = new ReleaseObstacleTracker();
     };
   }
 
@@ -211,6 +216,11 @@ export class HarmObserver implements TrackerContext {
     if (isSampledApi(request.api)) {
       samplerByApi[request.api].recordSample(this.#samplingEpoch, request.monotonicMs);
       request.isSample = samplerByApi[request.api].isSkipping;
+    }
+
+    const { services } = this;
+    if (services.olderRelease !== undefined) {
+      ignoreInvalidBytes(() => this.#obstacles.recordRequest(header, services));
     }
 
     const wasConnectedBeforeReset = firstRequestAtMs < this.#resetAtMs;
@@ -305,8 +315,12 @@ export class HarmObserver implements TrackerContext {
     this.#earlierFindings = mergeHarmFindings([this.#earlierFindings, findings]);
   }
 
+  #collect(): ObservedPeriod {
+    return { ...this.#period.collect(), releaseObstacles: this.#obstacles.collect() };
+  }
+
   #collectForRun(): ObservedPeriod {
-    const period = this.#period.collect();
+    const period = this.#collect();
     return {
       ...period,
       failedTests: [...this.#period.failedTests],
@@ -339,7 +353,7 @@ export class HarmObserver implements TrackerContext {
       .map(({ period }) => period)
       .filter(({ endAtMs }) => endAtMs > this.#resetAtMs);
     const findings = { harms: [], gaps: this.#listGapsSince(this.#resetAtMs) };
-    return this.#toObservations([...periods, this.#period.collect()], findings, sinceMs);
+    return this.#toObservations([...periods, this.#collect()], findings, sinceMs);
   }
 
   #listGapsSince(monotonicMs: number): readonly string[] {
@@ -367,15 +381,14 @@ export class HarmObserver implements TrackerContext {
   }
 }
 
-function isClientRequest(
+const isServedVersion = ({ servedApi, apiVersion }: ParsedRequestHeader): boolean =>
+  apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
+
+const isClientRequest = (
   header: ParsedRequestHeader,
   connection: MutableConnection,
   services: BrokerServices,
-): boolean {
-  const { servedApi, apiVersion } = header;
-  if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return false;
-  return !isRequestOfOtherBroker(header, connection, services);
-}
+): boolean => isServedVersion(header) && !isRequestOfOtherBroker(header, connection, services);
 
 /**
  * Ignores a request that cannot be decoded. The broker has its own reaction to invalid bytes, which

@@ -11,6 +11,7 @@ import { findAbandonedRequests, findLostWrites } from './judge-failures.ts';
 import { findReadsFromSeveralLeaders } from './judge-leaders.ts';
 import { findFrequentRebalances, findLateStarts } from './judge-slow-members.ts';
 import type { HarmObservations, ObservedPeriod } from './observations.ts';
+import { applyReleaseObstacles } from './release-obstacles.ts';
 
 const HARM_FINDERS = [
   findLostWrites,
@@ -54,12 +55,15 @@ export function judgeHarms(
         find(selectObservations(period, isSelected), concurrentPeriods),
       );
 
-    return removeRepetitions([
+    const harms = removeRepetitions([
       ...findHarms((monotonicMs) => monotonicMs >= observedFromAtMs),
       ...findHarms((monotonicMs) => monotonicMs < observedFromAtMs).map(markUncertain),
       ...period.harms,
       ...(isWorstCase ? findReadsFromSeveralLeaders(period, concurrentPeriods) : []),
-    ]).map(createHarmRater(period, concurrentPeriods));
+    ]);
+    return applyReleaseObstacles(harms, period, concurrentPeriods).map(
+      createHarmRater(period, concurrentPeriods),
+    );
   };
 
   return mergeHarmFindings(

@@ -208,6 +208,18 @@ export interface LastError extends FailureOrigin, HarmSubject {
 /**
  * The observations from one reset or clear to the next. Too many observations also end a period.
  */
+/** What the imitated release of Kafka has kept consumers from doing. */
+export interface ReleaseObstacles {
+  /** The clients that have sent a request of consumers in a version that the broker refuses. */
+  readonly refusedClientIds: readonly string[];
+  /**
+   * For each group whose coordinator a client has looked up, if the release lacks a group protocol:
+   * the harm in case that no broker gets another request for the group.
+   */
+  readonly possibleHarms: readonly Harm[];
+  readonly usedGroupIds: readonly string[];
+}
+
 export interface ObservedPeriod {
   readonly startAtMs: number;
   readonly endAtMs: number;
@@ -223,6 +235,7 @@ export interface ObservedPeriod {
   readonly emptyTopics: readonly string[];
   /** The tests that failed in this period. Set only for the report on a whole run. */
   readonly failedTests?: readonly FailedTest[];
+  readonly releaseObstacles?: ReleaseObstacles;
   /** Sentences that tell the user what was not checked. */
   readonly gaps: readonly string[];
   readonly unstoredWrites: readonly UnstoredWrite[];
