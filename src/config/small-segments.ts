@@ -8,7 +8,7 @@ import { ConfigOperation } from '../wire/config-resource.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 
 const SEGMENT_BYTES_CONFIG = 'segment.bytes';
-const INTERNAL_SEGMENT_BYTES_CONFIG = 'internal.segment.bytes';
+export const INTERNAL_SEGMENT_BYTES_CONFIG = 'internal.segment.bytes';
 const MIN_SEGMENT_BYTES = 1_048_576;
 export const LEGACY_MIN_SEGMENT_BYTES = 14;
 

@@ -129,6 +129,7 @@ function runCheck({ actions, createRandomText }: Project, { topics, grants }: Cl
     },
     production: describeProduction(profile, 'User:billing'),
     release: undefined,
+    releaseNotes: [],
     hasWorstCase: true,
     containerDelays: [],
     refusedRecords: [],

@@ -3,6 +3,10 @@
  * exist yet, or no longer exist. Topics store only the configs of the newest release ("today's"),
  * so that their data can also be used without the imitation.
  */
+import {
+  INTERNAL_SEGMENT_BYTES_CONFIG,
+  withLegacyMinSegmentBytes,
+} from '../../config/small-segments.ts';
 import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { parseConfigValue, toConfigDisplayValue } from '../../config/value.ts';
@@ -111,6 +115,31 @@ export function validateOlderConfigValue(
   if (type === undefined || value === null) return undefined;
   const parseResult = parseConfigValue({ name, type }, value);
   return parseResult.ok ? undefined : parseResult.message;
+}
+
+/** Returns why the release refuses this config for a topic, or undefined if it accepts it. */
+export function findTopicConfigProblem(
+  config: { readonly name: string; readonly value: string },
+  { topicConfigs }: { readonly topicConfigs: OlderConfigs },
+): string | undefined {
+  if (!topicConfigs.has(config.name)) return 'there is no such config';
+
+  const olderProblem = validateOlderConfigValue(config, topicConfigs);
+  if (olderProblem !== undefined) return olderProblem;
+
+  // The release that has raised the minimum of segment.bytes has added this config for small ones.
+  const allowsSmallSegments = !topicConfigs.has(INTERNAL_SEGMENT_BYTES_CONFIG);
+  for (const { name, value } of toCurrentReleaseConfigs(config, [], topicConfigs)) {
+    const definition = TOPIC_CONFIGS_BY_NAME.get(name);
+    if (definition === undefined) continue;
+
+    const result = parseConfigValue(
+      allowsSmallSegments ? withLegacyMinSegmentBytes(definition) : definition,
+      value,
+    );
+    if (!result.ok) return result.message;
+  }
+  return undefined;
 }
 
 /**

@@ -5,6 +5,7 @@
  * have used with the profile.
  */
 import { basename, join } from 'node:path';
+import { parseOlderRelease } from '../../api/older/release.ts';
 import { createNameLookup, type NameMapping } from '../../basics/name-mapping.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { toTestNamesPath } from '../../broker/like/checked-profile.ts';
@@ -14,6 +15,7 @@ import type { Harm } from '../../lab/harm/harm.ts';
 import { resolveWorstCase } from '../../library/description/broker-sources.ts';
 import { findOrigin, type OptionValues } from '../../library/description/description.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
+import type { Profile } from '../../profile/profile.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { defineCommand } from '../framework/command.ts';
@@ -25,12 +27,15 @@ import {
   printWarnings,
 } from '../run/ending.ts';
 import { splitAtCommand } from '../run/options.ts';
+import { judgeReleases } from '../run/releases/findings.ts';
+import { formatReleaseFindings } from '../run/releases/text.ts';
 import { writeReportFile } from '../run/report-file.ts';
 import { formatFullReport, formatJsonReport, listScreenLines } from '../run/report-text.ts';
 import { buildRunReport, type RunReport } from '../run/report.ts';
 import { runCommandWithKafka } from '../run/run.ts';
 import { createRunDirectories, type RunDirectories } from '../run/summaries.ts';
 import { EXIT_CODE_BY_RESULT } from './conclusion.ts';
+import { moveToRelease, separateTargetRelease, withRepeatableLike } from './other-release.ts';
 import { describeProduction, type Production } from './production.ts';
 import { isRefusedRecord, listRefusedRecords } from './refusals.ts';
 import { parseTestName, resolveTestNames } from './test-names.ts';
@@ -38,12 +43,14 @@ import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
 import { buildVerdict, type Verdict } from './verdict.ts';
 
+const MAX_RELEASE_FINDINGS = 4;
+
 export const CHECK_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
   description:
     'runs tests with the delays of a real cluster, and then lists the topics and rights that they used and the cluster of `--like` lacks',
   note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if there is no verdict, for example because no client came.',
-  flags: createOptionFlags('check'),
+  flags: withRepeatableLike(createOptionFlags('check')),
   commonFlags: [
     'like',
     'test-only',
@@ -60,14 +67,18 @@ export const CHECK_COMMAND = defineCommand({
     exitCode: EXIT_CODE_BY_RESULT.unchecked,
   }),
   async run(args, name) {
-    const description = await describeCommand('check', args);
+    const { givenFlags, targetRelease } = separateTargetRelease(args.givenFlags);
+    const description = await describeCommand('check', { ...args, givenFlags });
     const { values } = description;
     const { like } = values;
-    const production = await loadProduction(values);
+    const savedProfile = await loadSavedProfile(values);
+    const moved = savedProfile && targetRelease && moveToRelease(savedProfile, targetRelease);
+    const profile = moved?.profile ?? savedProfile;
+    const production = profile && describeProduction(profile, values.principal);
     const testOnlyPatterns = values.testOnly.flatMap((text) => splitCommaList(text));
     const testNames = resolveTestNames(
       values.testName.map(parseTestName),
-      production?.profile,
+      profile,
       testOnlyPatterns,
     );
 
@@ -75,7 +86,10 @@ export const CHECK_COMMAND = defineCommand({
     const hasDelays = resolveWorstCase(values) !== undefined;
     const checkedLike =
       like && production
-        ? writeCheckedProfile(like, production, testNames.mappings, directories, hasDelays)
+        ? writeCheckedProfile(like, production, testNames.mappings, directories, {
+            hasDelays,
+            isMoved: moved !== undefined,
+          })
         : like;
     const checked = { ...description, values: { ...values, like: checkedLike } };
 
@@ -93,11 +107,13 @@ export const CHECK_COMMAND = defineCommand({
 
     await finishSummaries(directories);
     const { broker } = endedRun.options;
+    const release = profile === undefined ? like : profile.release;
     const verdict = buildVerdict({
       exitCode: endedRun.exitCode,
       usage: collectUsage(directories, broker.like),
       production,
-      release: production === undefined ? like : production.profile.release,
+      release: release && parseOlderRelease(release).name,
+      releaseNotes: moved?.notes ?? [],
       hasWorstCase: broker.worstCase !== undefined,
       containerDelays: endedRun.containerDelays ?? [],
       refusedRecords: listRefusedRecords(directories),
@@ -110,10 +126,10 @@ export const CHECK_COMMAND = defineCommand({
   },
 });
 
-async function loadProduction({ like, principal, testOnly, testName }: OptionValues) {
+async function loadSavedProfile(values: OptionValues): Promise<Profile | undefined> {
+  const { like, principal, testOnly, testName } = values;
   if (isProfilePath(like)) {
-    const { profile } = await loadProfile(like, { keepsInitialRebalanceDelay: true });
-    return describeProduction(profile, principal);
+    return (await loadProfile(like, { keepsInitialRebalanceDelay: true })).profile;
   }
 
   const hasNames = testOnly.length > 0 || testName.length > 0;
@@ -133,7 +149,7 @@ function writeCheckedProfile(
   { profile, visibleTopics }: Production,
   testNames: readonly NameMapping[],
   { runBrokers }: RunDirectories,
-  hasDelays: boolean,
+  { hasDelays, isMoved }: { readonly hasDelays: boolean; readonly isMoved: boolean },
 ): string {
   const files = new NodeFiles();
   const folder = join(runBrokers.path, CHECKED_PROFILE_FOLDER);
@@ -154,7 +170,8 @@ function writeCheckedProfile(
 
   // Copy the file byte for byte if nothing has changed, so that line numbers in errors match the
   // original.
-  const isChanged = topics.size < profile.topics.size || settings.size < profile.settings.size;
+  const isChanged =
+    isMoved || topics.size < profile.topics.size || settings.size < profile.settings.size;
   files.writeFile(
     copyPath,
     isChanged ? formatProfile({ ...profile, topics, settings }) : files.readFile(path),
@@ -169,10 +186,17 @@ function printVerdict(verdict: Verdict, endedRun: EndedRun): void {
   if (isFull) process.stderr.write(`${formatFullReport(report, exitCode)}\n\n`);
 
   const verdictLines = formatVerdict(verdict, [], { isFull: false }).split('\n');
-  const harmLines = isFull
-    ? []
-    : listScreenLines(selectHarms(report, exitCode), verdictLines, 'check');
-  process.stderr.write(`${formatVerdict(verdict, harmLines, { isFull })}\n`);
+  const releaseLines = formatReleaseFindings(
+    judgeReleases(report.releaseUse),
+    MAX_RELEASE_FINDINGS,
+  );
+  const harmLines = listScreenLines(
+    selectHarms(report, exitCode),
+    [...verdictLines, ...releaseLines],
+    'check',
+  );
+  const reportLines = isFull ? [] : [...releaseLines, ...harmLines];
+  process.stderr.write(`${formatVerdict(verdict, reportLines, { isFull })}\n`);
 
   const warnings = printWarnings(endedRun);
   printContainerFailures(endedRun);

@@ -24,8 +24,13 @@ export interface CheckedRun {
   readonly usage: RunUsage;
   /** Undefined unless `--like` names a profile, the file that describes the production cluster. */
   readonly production: Production | undefined;
-  /** The Kafka release of production, if `--like` or its profile names one. */
+  /**
+   * The Kafka release that the brokers imitate, if `--like` or its profile names one. It names a
+   * patch release only if that is imitated itself.
+   */
   readonly release: string | undefined;
+  /** Sentences on what has changed in the profile for the release of a second `--like`. */
+  readonly releaseNotes: readonly string[];
   readonly hasWorstCase: boolean;
   /**
    * The initial rebalance delays that the tests' Kafka containers have set and `check` has not

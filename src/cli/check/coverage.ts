@@ -52,7 +52,6 @@ export function* listChecked(comparison: Comparison, { profile }: Production): I
   if (rightNames.size > 0 && (profile.acls ?? profile.rights) !== undefined) {
     yield formatCountWithNoun(rightNames.size, 'right');
   }
-  if (profile.release !== undefined) yield `the release ${profile.release}`;
 }
 
 function formatUses(uses: readonly ResourceUse[]): string {

@@ -65,17 +65,6 @@ export const describeRefusedVersions = (
   release: string,
 ): string => `${release} refuses ${formatNames(refusedVersions.map(formatVersion))}`;
 
-export function listVersionNotes({ refusedVersions }: RunUsage): string[] {
-  return refusedVersions.slice(0, 1).map((refusal) => {
-    const { clientId, version, minVersion, maxVersion } = refusal;
-    const remedy =
-      version < minVersion
-        ? "Update the client's library, or raise its fixed protocol version"
-        : "Lower the client's fixed protocol version to production's release";
-    return `${clientId || 'A client'} sent ${formatVersion(refusal)}, and the broker has versions ${minVersion} to ${maxVersion}. ${remedy}.`;
-  });
-}
-
 /**
  * A hint that the clients do not support the broker's release: most clients give up after
  * ApiVersions, rather than send a version that the broker does not list.

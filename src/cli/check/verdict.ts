@@ -12,7 +12,7 @@ import {
 import { type Lack, listLacks, PLACEHOLDER_PRINCIPAL } from './lacks.ts';
 import { chooseNextStep } from './next-step.ts';
 import type { Production } from './production.ts';
-import { findRefusingTopics, listVersionNotes, type RefusingTopics } from './refusals.ts';
+import { findRefusingTopics, type RefusingTopics } from './refusals.ts';
 import { adviseTestNames } from './test-name-advice.ts';
 import {
   applyTestNames,
@@ -68,7 +68,7 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
   const run = { ...runWithTestNames, usage: renaming.usage };
   const { usage, production } = run;
   if (!usage.hasClients && usage.isComplete) {
-    return { ...concludeWithoutUsage(run), ...NO_FINDINGS, notes: listVersionNotes(usage) };
+    return { ...concludeWithoutUsage(run), ...NO_FINDINGS };
   }
 
   const isTestOnly = createTestOnlyMatcher(run.testOnlyPatterns);
@@ -86,7 +86,6 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
       ? collectFindings(run, comparison, production, renaming)
       : {
           ...NO_FINDINGS,
-          checked: run.release === undefined ? [] : [`the release ${run.release}`],
           notChecked: ["production's topics, rights and limits (name its profile with --like)"],
         };
 
@@ -95,8 +94,12 @@ export function buildVerdict(runWithTestNames: CheckedRun): Verdict {
     ...conclude(run, findings.lacks, comparison, refusingTopics),
     ...findings,
     nextStep: chooseNextStep(run, comparison),
-    notes: [...listVersionNotes(usage), ...listRecordNotes(refusingTopics, run), ...findings.notes],
-    checked: [...findings.checked, ...(run.hasWorstCase ? [timing] : [])],
+    notes: [...run.releaseNotes, ...listRecordNotes(refusingTopics, run), ...findings.notes],
+    checked: [
+      ...findings.checked,
+      ...(run.release === undefined ? [] : [`the release ${run.release}`]),
+      ...(run.hasWorstCase ? [timing] : []),
+    ],
     notChecked: [
       ...findings.notChecked,
       ...listUncheckedRecords(refusingTopics),

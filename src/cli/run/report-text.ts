@@ -12,6 +12,8 @@ import { compareMinorLast, explainsOnlyTimeouts } from '../../lab/harm/harm.ts';
 import { formatReadyRequest } from '../../lab/harm/remedies.ts';
 import { formatHarms } from '../../lab/harm/text.ts';
 import { formatReview } from '../../lab/needs-and-risks/review.ts';
+import { judgeReleases } from './releases/findings.ts';
+import { formatReleaseSection } from './releases/text.ts';
 import type { RunReport } from './report.ts';
 
 const SCREEN_ROWS = 24;
@@ -48,7 +50,7 @@ export function listScreenLines(
 }
 
 export function formatFullReport(report: RunReport, exitCode: number): string {
-  const { gaps, review, hasContainers } = report;
+  const { gaps, review, releaseUse, hasContainers } = report;
   const harms = report.harms.filter((harm) => exitCode !== 0 || !explainsOnlyTimeouts(harm));
 
   const paragraphs = [
@@ -56,6 +58,7 @@ export function formatFullReport(report: RunReport, exitCode: number): string {
     formatRunHarms(harms, Infinity),
     ...(hasContainers ? [] : formatReadyRequest(harms)),
     formatReview(review),
+    formatReleaseSection(judgeReleases(releaseUse)).join('\n'),
     gaps.length === 0 ? '' : [GAPS_TITLE, ...gaps.map(escapeControlCharacters)].join('\n  '),
   ];
   return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');
@@ -66,7 +69,7 @@ export function formatFullReport(report: RunReport, exitCode: number): string {
  * secrets.
  */
 export function formatJsonReport(
-  { harms, gaps, review }: RunReport,
+  { harms, gaps, review, releaseUse }: RunReport,
   exitCode: number,
   warnings: readonly string[],
   firstMembers: object = {},
@@ -77,6 +80,8 @@ export function formatJsonReport(
     warnings,
     harms,
     ...review,
+    clients: releaseUse?.clients ?? [],
+    releaseFindings: judgeReleases(releaseUse).findings,
     gaps: [...gaps, ...review.gaps],
   };
   return `${escapeJsonControlCharacters(JSON.stringify(report, undefined, 2))}\n`;

@@ -15,6 +15,7 @@ import {
   OTHER_KAFKA_FILE,
 } from '../../library/run/run-directory.ts';
 import type { RunOptions } from './options.ts';
+import { type RunReleaseUse, RunReleaseUseCollector } from './releases/use.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
 export interface RunReport extends HarmFindings {
@@ -22,6 +23,8 @@ export interface RunReport extends HarmFindings {
    * The ACLs that the clients needed, and the risks in their behaviour. Empty without `--report`.
    */
   readonly review: Review;
+  /** What the clients have used of the protocol. Empty without `--report`. */
+  readonly releaseUse?: RunReleaseUse;
   /**
    * True with `--testcontainers`. The report then suggests no request to the HTTP control API,
    * because the brokers that replace containers have none.
@@ -45,6 +48,7 @@ export function buildRunReport(
 ): RunReport {
   let findings = mergeHarmFindings([]);
   let reviews: Review[] = [];
+  const releaseUseCollector = new RunReleaseUseCollector();
   const gaps = new Set(listMissingSources(directories));
   const unfinishedBrokers: string[] = [];
 
@@ -65,6 +69,8 @@ export function buildRunReport(
       findings = mergeHarmFindings([findings, judgeCluster(summaries, isComplete)]);
 
       const notes = summaries.flatMap(({ reviewNotes }) => reviewNotes ?? []);
+      for (const nodeNotes of notes) releaseUseCollector.add(nodeNotes);
+
       const review = buildReview(notes);
       reviews.push({
         ...review,
@@ -81,8 +87,9 @@ export function buildRunReport(
   }
   return {
     harms: findings.harms,
-    gaps: [...gaps, ...findings.gaps],
+    gaps: [...gaps, ...findings.gaps, ...releaseUseCollector.gaps],
     review: mergeReviews(reviews),
+    releaseUse: releaseUseCollector.getUse(),
     hasContainers: options?.furtherImages !== undefined,
   };
 }

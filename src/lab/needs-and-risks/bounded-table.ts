@@ -46,7 +46,7 @@ export class BoundedTable<Row> {
 }
 
 export const describeDroppedRows = (
-  subject: 'ACLs' | 'risks',
+  subject: 'ACLs' | 'risks' | 'findings on releases',
   tables: readonly Pick<BoundedTable<unknown>, 'hasDroppedRows'>[],
 ): string[] =>
   tables.some(({ hasDroppedRows }) => hasDroppedRows)

@@ -25,6 +25,7 @@ import { type ClientRequestNotes, ClientRequestTracker } from './client-requests
 import { type NeededAcl, NeededAclCollector, type UsedRights } from './needed-acls.ts';
 import { isBlumfeldClient } from './own-clients.ts';
 import { summarizeProduceRequest } from './produce-summary.ts';
+import { type ReleaseUseNotes, ReleaseUseTracker, type RequestCounter } from './release-use.ts';
 import { RepeatedRequests } from './repeated-requests.ts';
 import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
 
@@ -35,6 +36,8 @@ export interface ReviewNotes {
   readonly usedRights: ReturnType<UsedRights['toNotes']>;
   /** The APIs, topics and versions that clients have requested. */
   readonly clientRequests: ClientRequestNotes;
+  /** Missing if the node is of an earlier release of Blumfeld. */
+  readonly releaseUse?: ReleaseUseNotes;
   readonly risks: RiskNotes;
   readonly gaps: readonly string[];
 }
@@ -46,6 +49,7 @@ const MAX_RECORDED_PERMISSIONS_PER_CONNECTION = 1000;
 interface ObservedConnection {
   readonly client: TrackedClient;
   readonly repeatedRequests: RepeatedRequests;
+  readonly countRequest: RequestCounter;
   /** The group and the topic of the latest OffsetCommit request for a single topic. */
   lastCommit?: { readonly groupId: unknown; readonly topic: string };
   /** The context for `listRequiredPermissions`. Its `apiVersion` is set for each request. */
@@ -61,6 +65,7 @@ export class ReviewObserver {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #aclCollector = new NeededAclCollector();
   readonly #requestTracker = new ClientRequestTracker();
+  readonly #releaseTracker = new ReleaseUseTracker();
   readonly #riskTracker = new RiskTracker();
   readonly #observedConnections = new WeakMap<MutableConnection, ObservedConnection>();
   readonly #gaps = new Set<string>();
@@ -77,6 +82,8 @@ export class ReviewObserver {
         'Apache Kafka before 2.0 has no prefixed ACLs, and needs Create on the cluster instead of the topic',
       );
     }
+
+    this.#releaseTracker.observe(services);
 
     // Observes as the outermost layer, so that it also sees requests that an injected fault
     // answers.
@@ -102,6 +109,7 @@ export class ReviewObserver {
       acls,
       usedRights: usedRights.toNotes(),
       clientRequests: this.#requestTracker.getNotes(),
+      releaseUse: this.#releaseTracker.getNotes(),
       risks: this.#riskTracker.getNotes(),
       gaps: [...this.#gaps, ...gaps],
     };
@@ -114,14 +122,20 @@ export class ReviewObserver {
   ): ResponseListener | undefined {
     const { servedApi, clientId } = header;
     const observedConnection = this.#getObservedConnection(clientId, connection, services);
-    const { client, repeatedRequests } = observedConnection;
-    if (repeatedRequests.handleIfRepeated(header)) return undefined;
+    const { client, repeatedRequests, countRequest } = observedConnection;
+    if (repeatedRequests.handleIfRepeated(header)) {
+      countRequest(header);
+      return undefined;
+    }
 
     if (isBlumfeldClient(clientId, connection.clientSoftwareName)) return undefined;
     if (isRequestOfOtherBroker(header, connection, services)) return undefined;
+    countRequest(header);
     if (!this.#requestTracker.trackHeader(header)) return undefined;
 
     const request = decodeRequestBody(header);
+    this.#releaseTracker.trackRequest(header, request);
+
     const tracker = this.#riskTracker;
     const timeMs = tracker.advanceTime(this.#clock.now());
 
@@ -260,6 +274,7 @@ export class ReviewObserver {
       client: new TrackedClient(clientId, { get: (id) => services.image.topicsById.get(id) }),
       context: Object.assign(Object.create(services) as BrokerServices, requestFields),
       repeatedRequests: new RepeatedRequests(),
+      countRequest: this.#releaseTracker.createCounter(clientId, connection),
       recordedPermissionKeys: new Set<string>(),
     };
     this.#observedConnections.set(connection, observedConnection);
