@@ -8,7 +8,7 @@ describe('sampled requests', () => {
   let broker: Broker;
   let client: PlainClient;
   before(async () => {
-    broker = await Broker.start({ port: 0 });
+    broker = await Broker.start({ port: 0, topics: { orders: 1 } });
     client = new PlainClient({ host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) });
   });
   after(async () => {
@@ -82,6 +82,41 @@ describe('sampled requests', () => {
     const recordedErrors = requests.filter(({ error }) => error !== 'NONE').length;
     expect(recordedErrors).to.be.below(50);
     expect(unsampledCounts.reduce((sum, { errors }) => sum + errors, recordedErrors)).to.equal(50);
+  });
+
+  const produce = (own: PlainClient, name: string, clientId: string) =>
+    own.call(
+      'produce',
+      { acks: 1, timeoutMs: 1000, topicData: [{ name, partitionData: [{ index: 0, records: batchOf(['one']) }] }] },
+      9,
+      clientId,
+    );
+
+  it('contain the few failures of a busy client, with their requests', async () => {
+    const { requests } = await sample(150, async (own) => {
+      for (let count = 1; count <= 150; count++) await produce(own, count % 50 === 0 ? 'missing' : 'orders', 'shop');
+    });
+    const failures = requests.filter(({ error }) => error !== 'NONE');
+    expect(failures.map(({ topics }) => topics)).to.deep.equal([['missing'], ['missing'], ['missing']]);
+  });
+
+  it('contain each client, also beside busy ones that succeed and fail', async () => {
+    const clientIds = ['a', 'b', 'c', 'd', 'e', 'f'];
+    const { requests } = await sample(6 * 60 + 12, async () => {
+      for (const [prefix, topics] of [
+        ['busy', Array.from({ length: 60 }, (_, index) => (index < 30 ? 'orders' : 'missing'))],
+        ['failing', ['missing']],
+        ['quiet', ['orders']],
+      ] as const) {
+        for (const clientId of clientIds) {
+          const own = new PlainClient(address(broker.bootstrapServers));
+          for (const topic of topics) await produce(own, topic, `${prefix}-${clientId}`);
+          own.close();
+        }
+      }
+    });
+    expect(new Set(requests.map(({ clientId }) => clientId)).size).to.equal(18);
+    expect(new Set(requests.filter(({ error }) => error !== 'NONE').map(({ clientId }) => clientId)).size).to.equal(12);
   });
 
   it('contain records that were refused with acks=0', async () => {

@@ -4,9 +4,10 @@ import { useRequestDetailsApiPath } from './request-path.ts';
 import { DetailPanel } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
+import { INJECTED_ERROR_REMEDY } from '../../inspect/explain/error-origins.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import { usePolledResource } from '../polled-resource.ts';
-import { describeFailure, hasRequestFailed } from './request-log.ts';
+import { describeError, hasRequestFailed } from './request-log.ts';
 
 /** Loads the request only once, because a completed request does not change. */
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
@@ -16,7 +17,7 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
     useRequestDetailsApiPath(id),
     NO_POLLING_INTERVAL_MS,
   );
-  const advice = getErrorAdvice(details?.error ?? '');
+  const advice = details && findAdvice(details);
 
   return (
     <DetailPanel
@@ -38,11 +39,12 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
           )}
           {advice !== undefined && details.race === undefined && (
             <p>
-              <span class="bad">{details.error}</span> {advice.cause}. {advice.remedy}.
+              <span class={hasRequestFailed(details) ? 'bad' : undefined}>{details.error}</span>{' '}
+              {advice.cause}. {advice.remedy}.
             </p>
           )}
           {details.cutOffBy !== undefined && (
-            <p class="bad">No response: {describeFailure(details)}.</p>
+            <p class="bad">No response: {describeError(details)}.</p>
           )}
           {details.error !== undefined &&
             hasRequestFailed(details) &&
@@ -57,6 +59,14 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
       )}
     </DetailPanel>
   );
+}
+
+function findAdvice({ error = 'NONE', isInjected }: RequestDetails) {
+  if (error === 'NONE' || isInjected !== true) return getErrorAdvice(error);
+  return {
+    cause: 'A fault has injected an error into this response',
+    remedy: INJECTED_ERROR_REMEDY,
+  };
 }
 
 /** Writes the name beside each topic id, because current clients send only the id. */

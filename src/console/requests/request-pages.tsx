@@ -4,9 +4,11 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useReducer, useState } from 'preact/hooks';
+import { pluralize } from '../../basics/plural.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatBytes, formatNumber, formatCountWithNoun, formatDuration } from '../formatting.ts';
 import { currentLocation } from '../navigation.ts';
+import { CheckboxFilter } from '../parts/filters.tsx';
 import { type Column, Grid, type ListPauseReason } from '../parts/grid.tsx';
 import { Timestamp } from '../parts/timestamp.tsx';
 import { formatOrDash } from '../parts/or-dash.tsx';
@@ -20,7 +22,7 @@ import { serverEpoch } from '../server-cache.ts';
 import { AdviceList } from './advice-list.tsx';
 import {
   type Connection,
-  describeFailure,
+  describeError,
   hasRequestFailed,
   RequestLog,
   toRequestKey,
@@ -32,6 +34,7 @@ const EMPTY_ROWS = new RowBuffer<RequestSummary>(0);
 /** Number of recent requests that the timeline and the advice are based on. */
 const RECENT_REQUEST_COUNT = 600;
 const WAITING_PLACEHOLDER = <EmptyState title="Waiting for requests" />;
+const NO_FAILURES_PLACEHOLDER = <EmptyState title="No failed requests" />;
 
 export function RequestPages(): JSX.Element {
   const [, forceRender] = useReducer((version: number) => version + 1, 0);
@@ -52,11 +55,18 @@ export function RequestPages(): JSX.Element {
     return () => log.setPaused(connectionId, false);
   }, [log, connectionId, pauseReason]);
 
-  const { open: selectedRequestKey } = currentLocation.value.query;
+  const { open: selectedRequestKey, failures } = currentLocation.value.query;
+  const showsOnlyFailures = failures !== undefined;
+  const emptyState = showsOnlyFailures ? NO_FAILURES_PLACEHOLDER : WAITING_PLACEHOLDER;
+  const filters = (
+    <div class="filters">
+      <CheckboxFilter name="failures" label="Only failures" />
+    </div>
+  );
   const errorAlert = log.error !== undefined && <ErrorAlert error={log.error} />;
 
   if (connectionId === undefined) {
-    const { connections } = log;
+    const { connections, unlistedConnectionCount } = log;
     return (
       <Page
         title="Requests"
@@ -65,19 +75,36 @@ export function RequestPages(): JSX.Element {
         }
       >
         {errorAlert}
+        {filters}
         <Grid
           label="Connections"
           columns={CONNECTION_COLUMNS}
-          rows={connections}
+          rows={showsOnlyFailures ? connections.filter(({ errors }) => errors > 0) : connections}
           getRowKey={({ id }) => id}
-          getRowUrl={({ id }) => buildPageUrl(['requests', id])}
-          emptyState={WAITING_PLACEHOLDER}
+          getRowUrl={({ id }) => buildPageUrl(['requests', id], { failures })}
+          emptyState={emptyState}
         />
+        <footer class="foot">
+          {unlistedConnectionCount > 0 && (
+            <span class="warn">
+              {formatCountWithNoun(unlistedConnectionCount, 'connection')}{' '}
+              {pluralize(unlistedConnectionCount, 'is', 'are')} not listed. Those with errors stay
+              longest.
+            </span>
+          )}
+          <span>A client appears with its first request that the broker can read.</span>
+        </footer>
       </Page>
     );
   }
 
-  const { rows = EMPTY_ROWS, requests: requestCount = 0 } = log.getConnection(connectionId) ?? {};
+  const {
+    rows = EMPTY_ROWS,
+    failedRows = EMPTY_ROWS,
+    requests: requestCount = 0,
+    errors: errorCount = 0,
+  } = log.getConnection(connectionId) ?? {};
+  const shownRows = showsOnlyFailures ? failedRows : rows;
   const { first: newestRequest } = rows;
 
   return (
@@ -85,39 +112,48 @@ export function RequestPages(): JSX.Element {
       title={
         newestRequest === undefined ? connectionId : sanitizeToSingleLine(newestRequest.clientId)
       }
-      parentLink={{ title: 'Requests', url: buildPageUrl(['requests']) }}
+      parentLink={{ title: 'Requests', url: buildPageUrl(['requests'], { failures }) }}
       summary={newestRequest !== undefined && <span>{newestRequest.clientAddress}</span>}
     >
       {errorAlert}
       <AdviceList requests={rows.slice(0, RECENT_REQUEST_COUNT)} />
       <Timeline requests={rows.slice(0, RECENT_REQUEST_COUNT)} />
+      {filters}
       <div class="split">
         <Grid
+          key={failures}
           label="Requests"
           columns={REQUEST_COLUMNS}
-          rows={rows}
+          rows={shownRows}
           getRowKey={toRequestKey}
           getRowUrl={(request) =>
-            buildPageUrl(currentLocation.value.path, { open: toRequestKey(request) })
+            buildPageUrl(currentLocation.value.path, { open: toRequestKey(request), failures })
           }
           selectedKey={selectedRequestKey}
-          prependedCount={rows.prependedCount}
+          prependedCount={shownRows.prependedCount}
           onPauseChange={setPauseReason}
-          emptyState={WAITING_PLACEHOLDER}
+          emptyState={emptyState}
         />
         {selectedRequestKey !== undefined && (
           <RequestDetail key={selectedRequestKey} id={selectedRequestKey} />
         )}
       </div>
       <footer class="foot">
-        <span>
-          {rows.length < requestCount && `${formatNumber(rows.length)} of `}
-          {formatCountWithNoun(requestCount, 'request')}
-        </span>
-        <PendingRowsNotice rows={rows} rowNoun="request" pauseReason={pauseReason} />
+        {!showsOnlyFailures && (
+          <span>{formatShareOfTotal(rows.length, requestCount, 'request')}</span>
+        )}
+        {errorCount > 0 && (
+          <span>{formatShareOfTotal(failedRows.length, errorCount, 'failed request')}</span>
+        )}
+        <PendingRowsNotice rows={shownRows} rowNoun="request" pauseReason={pauseReason} />
       </footer>
     </Page>
   );
+}
+
+function formatShareOfTotal(keptCount: number, totalCount: number, noun: string): string {
+  const totalText = formatCountWithNoun(totalCount, noun);
+  return keptCount < totalCount ? `${formatNumber(keptCount)} of ${totalText}` : totalText;
 }
 
 function RequestTotals({
@@ -218,11 +254,8 @@ const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
     title: 'Error',
     growFactor: 2,
     isHiddenOnNarrowPages: true,
-    renderCell: (request) =>
-      hasRequestFailed(request) ? (
-        <span class="bad">{describeFailure(request)}</span>
-      ) : (
-        <span class="dim">–</span>
-      ),
+    renderCell: (request) => (
+      <span class={hasRequestFailed(request) ? 'bad' : 'dim'}>{describeError(request) ?? '–'}</span>
+    ),
   },
 ];

@@ -36,6 +36,7 @@ const REQUEST_SUMMARY_PROPERTIES = {
   error: Type.Optional(
     Type.String({ description: 'The first error in the response, else `NONE`' }),
   ),
+  isInjected: Type.Optional(Type.Boolean({ description: 'True if a fault has injected an error' })),
   cutOffBy: Type.Optional(
     Type.String({
       description: 'Only in samples: the effect of the fault that left it without a response',
@@ -103,7 +104,7 @@ const RequestSample = Type.Object({
       clientAddress: Type.String(),
       api: Type.String(),
       requests: Type.Integer(),
-      errors: Type.Integer({ description: 'How many of them got an error, or were cut off' }),
+      errors: Type.Integer({ description: 'How many of them failed, or were cut off' }),
     }),
     { description: 'Numbers of requests that were not recorded' },
   ),
@@ -156,7 +157,7 @@ export const REQUEST_OPERATIONS = [
     path: 'requests/watch',
     summary: 'Stream a sample of requests',
     description:
-      'Sends a few consecutive requests of each connection and API, and the number of all others. This costs a busy broker at most a ' +
+      'Sends a few consecutive requests of each connection and API, a few more failures, and the number of all others. This costs a busy broker at most a ' +
       'few percent. Recording stops when the stream ends.',
     isMutating: false,
     responseSchema: RequestSample,
@@ -243,7 +244,7 @@ function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
     error,
     delay,
     race,
-    annotations: { cutOffBy },
+    annotations: { cutOffBy, errorSource },
   } = recordedRequest;
 
   return {
@@ -263,6 +264,7 @@ function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
     responseBytes,
     ...(durationMs === undefined ? {} : { durationMs }),
     ...(error === undefined ? {} : { error }),
+    ...(errorSource === 'fault' ? { isInjected: true } : {}),
     ...(cutOffBy === undefined ? {} : { cutOffBy }),
     ...(delay === undefined || race === undefined ? {} : { delay, race }),
   };

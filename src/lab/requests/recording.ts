@@ -19,6 +19,7 @@ export function createRecordedRequest(
   connection: MutableConnection,
   services: BrokerServices,
   allocateId: () => number,
+  timeMs = services.clock.now(),
 ): RecordedRequest | undefined {
   const { servedApi, apiVersion } = header;
   const isVersionSupported =
@@ -28,10 +29,10 @@ export function createRecordedRequest(
   const request = decodeRequestBody(header);
   if (isInterBrokerRequest(header, request)) return undefined;
 
-  const { clock, nodeId } = services;
+  const { nodeId } = services;
   const topicIdByName = extractTopics(request, header, services);
   return new RecordedRequest(
-    { id: allocateId(), timeMs: clock.now(), nodeId, topicIdByName },
+    { id: allocateId(), timeMs, nodeId, topicIdByName },
     header,
     connection,
     request,

@@ -1,10 +1,13 @@
 /**
  * Samples requests while a console page is open: records a few of each connection and API, and
- * counts the others.
+ * counts the others. Failures have limits of their own, so that successes cannot displace them.
  */
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
+import { ERROR_NAMES } from '../../wire/generated/errors.ts';
+import { Reader } from '../../wire/reader.ts';
+import { isFailure } from '../../inspect/explain/error-origins.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { AS_OUTERMOST_LAYER } from '../interception.ts';
@@ -18,7 +21,8 @@ import {
 
 /**
  * The most requests that are recorded between two batches: for one connection and API, and in
- * total. 20 consecutive requests show the pattern of a client.
+ * total. 20 consecutive requests show the pattern of a client. The first request of a connection and
+ * API is recorded even beyond the total, so that every client appears.
  */
 const MAX_SAMPLES_PER_API = 20;
 const MAX_SAMPLES_PER_BATCH = 100;
@@ -33,7 +37,7 @@ export interface UnsampledRequestCount {
   readonly clientAddress: string;
   readonly api: string;
   requests: number;
-  /** How many of them got an error, or were cut off by a fault. */
+  /** How many of them failed, or were cut off by a fault. */
   errors: number;
 }
 
@@ -48,14 +52,36 @@ interface Watcher {
   unsampledCounts: Map<string, UnsampledRequestCount>;
 }
 
+/** Counts the requests that were recorded since the last batch. A key is a connection and an API. */
+class SampleBudget {
+  readonly #countByKey = new Map<string, number>();
+  #totalCount = 0;
+
+  hasRoomFor(key: string): boolean {
+    const count = this.#countByKey.get(key) ?? 0;
+    return count === 0 || (count < MAX_SAMPLES_PER_API && this.#totalCount < MAX_SAMPLES_PER_BATCH);
+  }
+
+  add(key: string): void {
+    this.#countByKey.set(key, (this.#countByKey.get(key) ?? 0) + 1);
+    this.#totalCount++;
+  }
+
+  clear(): void {
+    this.#countByKey.clear();
+    this.#totalCount = 0;
+  }
+}
+
 export class RequestSampler {
   readonly #getBroker: () => RunningBroker;
   readonly #watchers = new Set<Watcher>();
-  /** Number of requests recorded since the last batch, by connection and API. */
-  readonly #sampleCountByKey = new Map<string, number>();
-  #totalSampleCount = 0;
+  readonly #sampleBudget = new SampleBudget();
+  /** For requests that fail after `#sampleBudget` has had no room for them. */
+  readonly #failureBudget = new SampleBudget();
   /** The recorded requests that `find` searches. Cleared when the first watcher starts. */
   readonly #recentRequests = new RecentRequestBuffer(MAX_STORED_REQUESTS, MAX_STORED_BYTES);
+  readonly #recentFailures = new RecentRequestBuffer(MAX_STORED_REQUESTS, MAX_STORED_BYTES);
   #nextId: number;
   #interception: { readonly broker: RunningBroker; readonly remove: () => void } | undefined;
 
@@ -66,7 +92,8 @@ export class RequestSampler {
 
   /** Returns undefined if the request was only counted, or is no longer kept. */
   find(id: number): RecordedRequest | undefined {
-    return this.#recentRequests.requests.find((request) => request.id === id);
+    const hasId = (request: RecordedRequest): boolean => request.id === id;
+    return this.#recentFailures.requests.find(hasId) ?? this.#recentRequests.requests.find(hasId);
   }
 
   /** Yields the requests since the previous batch, until `signal` is aborted. */
@@ -76,15 +103,18 @@ export class RequestSampler {
       requests: [],
       unsampledCounts: new Map(),
     };
-    if (this.#watchers.size === 0) this.#recentRequests.clear();
+    if (this.#watchers.size === 0) {
+      this.#recentRequests.clear();
+      this.#recentFailures.clear();
+    }
     this.#attachToRunningBroker();
     this.#watchers.add(watcher);
 
     try {
       while (!signal.aborted) {
         watcher.changeSignal.reset();
-        this.#sampleCountByKey.clear();
-        this.#totalSampleCount = 0;
+        this.#sampleBudget.clear();
+        this.#failureBudget.clear();
 
         const { requests, unsampledCounts } = watcher;
         if (requests.length === 0 && unsampledCounts.size === 0) {
@@ -130,62 +160,90 @@ export class RequestSampler {
   ): ResponseChunks | Promise<ResponseChunks> {
     const { header, connection } = call;
     const key = `${connection.id} ${connection.remotePort} ${header.servedApi.name}`;
-    const sampleCount = this.#sampleCountByKey.get(key) ?? 0;
-    if (sampleCount >= MAX_SAMPLES_PER_API || this.#totalSampleCount >= MAX_SAMPLES_PER_BATCH) {
-      return observeEnd(call, mayMeetFault, ({ response, unsentResponse, cutOffBy }) => {
-        const failure = unsentResponse ?? cutOffBy ?? (response && getResponseIfHasError(response));
-        this.#countUnsampledRequest(key, call, services.nodeId, failure !== undefined);
-      });
+    const { buffer, position, end } = header.body;
+    const startedMs = services.clock.monotonic();
+
+    let request: RecordedRequest | undefined;
+    if (this.#sampleBudget.hasRoomFor(key)) {
+      request = createRecordedRequest(header, connection, services, () => this.#nextId++);
+      if (request === undefined) return call.forward();
+      this.#sampleBudget.add(key);
     }
 
-    const request = createRecordedRequest(header, connection, services, () => this.#nextId++);
-    if (request === undefined) return call.forward();
-    this.#sampleCountByKey.set(key, sampleCount + 1);
-    this.#totalSampleCount++;
-
-    const startedMs = services.clock.monotonic();
-    return observeEnd(call, mayMeetFault, ({ response, unsentResponse, cutOffBy }) => {
-      if (cutOffBy === undefined) {
-        request.answered(response, services.clock.monotonic() - startedMs, unsentResponse);
-      } else {
-        request.annotations.cutOffBy = cutOffBy;
+    return observeEnd(call, mayMeetFault, (requestEnd) => {
+      const hasFailed = isFailedEnd(header, requestEnd);
+      if (request === undefined && hasFailed && this.#failureBudget.hasRoomFor(key)) {
+        // The handler has moved the reader. The memory is reused only after the response.
+        const unreadHeader = { ...header, body: new Reader(buffer, position, end) };
+        const timeMs = Math.round(services.clock.now() - (services.clock.monotonic() - startedMs));
+        request = createRecordedRequest(
+          unreadHeader,
+          connection,
+          services,
+          () => this.#nextId++,
+          timeMs,
+        );
+        this.#failureBudget.add(key);
       }
-      deleteRequestAnnotations(connection, request.correlationId);
-      this.#recentRequests.add(request);
 
-      for (const { requests, changeSignal } of this.#watchers) {
-        requests.push(request);
+      if (request !== undefined) {
+        const { response, unsentResponse, cutOffBy, annotations } = requestEnd;
+        Object.assign(request.annotations, annotations, cutOffBy && { cutOffBy });
+        if (cutOffBy === undefined) {
+          request.answered(response, services.clock.monotonic() - startedMs, unsentResponse);
+        }
+        deleteRequestAnnotations(connection, request.correlationId);
+        (hasFailed ? this.#recentFailures : this.#recentRequests).add(request);
+      }
+
+      for (const watcher of this.#watchers) {
         // Limits each watcher's queue, which would grow while that watcher does not read its stream
         // and others go on.
-        if (requests.length > MAX_STORED_REQUESTS) requests.shift();
-        changeSignal.wake();
+        if (request !== undefined && watcher.requests.length < MAX_STORED_REQUESTS) {
+          watcher.requests.push(request);
+          watcher.changeSignal.wake();
+        } else {
+          countUnsampledRequest(watcher, key, call, services.nodeId, hasFailed);
+        }
       }
     });
   }
+}
 
-  #countUnsampledRequest(
-    key: string,
-    { header, connection }: Call,
-    nodeId: number,
-    hasFailed: boolean,
-  ): void {
-    for (const { unsampledCounts, changeSignal } of this.#watchers) {
-      const count = getOrAdd(unsampledCounts, key, () => {
-        changeSignal.wake();
-        return {
-          nodeId,
-          connectionId: connection.id,
-          clientAddress: formatClientAddress(connection),
-          api: header.servedApi.api.name,
-          requests: 0,
-          errors: 0,
-        };
-      });
+function countUnsampledRequest(
+  { unsampledCounts, changeSignal }: Watcher,
+  key: string,
+  { header, connection }: Call,
+  nodeId: number,
+  hasFailed: boolean,
+): void {
+  const count = getOrAdd(unsampledCounts, key, () => {
+    changeSignal.wake();
+    return {
+      nodeId,
+      connectionId: connection.id,
+      clientAddress: formatClientAddress(connection),
+      api: header.servedApi.api.name,
+      requests: 0,
+      errors: 0,
+    };
+  });
 
-      count.requests++;
-      if (hasFailed) count.errors++;
-    }
-  }
+  count.requests++;
+  if (hasFailed) count.errors++;
+}
+
+function isFailedEnd(
+  { servedApi }: ParsedRequestHeader,
+  { response, unsentResponse, cutOffBy, annotations }: RequestEnd,
+): boolean {
+  const failedResponse = unsentResponse ?? (response && getResponseIfHasError(response));
+  if (failedResponse === undefined) return cutOffBy !== undefined;
+
+  // Only an error of the whole response can be a normal step of the protocol.
+  const { errorCode = 0 } = failedResponse as { readonly errorCode?: number };
+  const isInjected = annotations?.errorSource === 'fault';
+  return errorCode === 0 || isFailure(servedApi.api.name, ERROR_NAMES.get(errorCode), isInjected);
 }
 
 interface Call {
@@ -198,6 +256,8 @@ interface RequestEnd {
   readonly response?: ResponseChunks;
   readonly unsentResponse?: object | undefined;
   readonly cutOffBy?: RequestAnnotations['cutOffBy'];
+  /** What faults and delays have done to the request. */
+  readonly annotations?: RequestAnnotations;
 }
 
 /** Forwards a request, and calls `onEnd` once: with its outcome, or when a fault has cut it off. */
@@ -221,7 +281,7 @@ function observeEnd(
     hasEnded = true;
     removeCloseListener();
     deleteRequestAnnotations(connection, correlationId);
-    onEnd(requestEnd);
+    onEnd({ ...requestEnd, annotations });
   };
 
   const outcome = tapOutcome(forward, (response, unsentResponse) =>
