@@ -1,4 +1,5 @@
 /** Resets and deletes offsets of groups, and deletes groups. */
+import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Committed, GroupDescription } from './group-kinds.ts';
@@ -19,7 +20,7 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/protocol-errors.ts';
+import { createProtocolRefusal, throwOnErrorCode } from '../client/protocol-errors.ts';
 
 /** The latest time that a JavaScript `Date` can hold. */
 export const MAX_DATE_MS = 8.64e15;
@@ -261,8 +262,7 @@ export async function alterGroupOffsets(
 ): Promise<void> {
   if (offsets.length === 0) return;
 
-  const checkErrorCode = (errorCode: number): void =>
-    throwOnErrorCode(`offsets of group ${groupId}`, 'were not reset', errorCode);
+  const subject = `offsets of group ${groupId}`;
 
   if (type === 'share') {
     const topics = groupByTopic(offsets).map(([topicName, partitions]) => ({
@@ -278,10 +278,11 @@ export async function alterGroupOffsets(
       'alterShareGroupOffsets',
       { groupId, topics },
     );
-    checkErrorCode(errorCode);
-    for (const { partitions } of responses) {
-      for (const partitionResponse of partitions) checkErrorCode(partitionResponse.errorCode);
-    }
+    throwOnErrorCode(subject, 'were not reset', errorCode);
+    throwOnRefusedPartitions(
+      subject,
+      responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })),
+    );
     return;
   }
 
@@ -299,9 +300,45 @@ export async function alterGroupOffsets(
     ...NON_MEMBER_IDENTITY,
     topics,
   });
-  for (const { partitions } of response.topics) {
-    for (const { errorCode } of partitions) checkErrorCode(errorCode);
+  throwOnRefusedPartitions(subject, response.topics);
+}
+
+/** The coordinator has refused some partitions of a reset, and has reset the others. */
+export class PartialResetRefusal extends Refusal {
+  /** The partitions that were reset, in words. */
+  readonly resetPartitionsText: string;
+
+  constructor({ kind, message, error }: Refusal, resetPartitionsText: string) {
+    super(kind, message, error);
+    this.resetPartitionsText = resetPartitionsText;
   }
+}
+
+function throwOnRefusedPartitions(
+  subject: string,
+  topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
+  }[],
+): void {
+  const results = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({
+      topic: name,
+      partition: partitionIndex,
+      errorCode,
+    })),
+  );
+  const resetPartitions = results.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
+  const { errorCode } = results.find((result) => result.errorCode !== ErrorCode.NONE) ?? {};
+  if (errorCode === undefined) return;
+  if (resetPartitions.length === 0) throwOnErrorCode(subject, 'were not reset', errorCode);
+
+  const partitionsText = resetPartitions.map(toPartitionKey).join(', ');
+  const refusal = createProtocolRefusal(`${subject} were reset only in ${partitionsText}`, {
+    subject,
+    errorCode,
+  });
+  throw new PartialResetRefusal(refusal, partitionsText);
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   computeResetOffsets,
   type GroupDeletion,
   type NewOffset,
+  PartialResetRefusal,
 } from '../admin/group-changes.ts';
 import {
   findGroup,
@@ -192,6 +193,9 @@ function createResetAction(
         ? 'that still run, because they have joined again; stop them first'
         : `that still run, or ${ENDED_MEMBERS_TEXT}; stop them, and then wait or add --force`;
       await alterGroupOffsets(targetGroup, offsets, client).catch((error: unknown) => {
+        if (error instanceof PartialResetRefusal) {
+          warn(`The offsets of ${group} were reset only in ${error.resetPartitionsText}`);
+        }
         throw explainNonEmptyGroup(group, advice, error);
       });
       printFormerOffsets(group, offsets);

@@ -6,6 +6,7 @@ import {
   type NewOffset,
   computeResetOffsets,
   type OffsetResetTarget,
+  PartialResetRefusal,
 } from '../../admin/group-changes.ts';
 import type {
   Committed,
@@ -30,6 +31,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
+import { warn } from '../framework/warn.ts';
 import {
   formatAssignment,
   checkGroupOptions,
@@ -449,16 +451,54 @@ async function runResetOffsets(invocation: ToolInvocation): Promise<void> {
   });
 
   // No group is changed if the offsets of one cannot be computed, so that the command can be repeated.
-  for (const reset of await Array.fromAsync(resets)) {
+  const computedResets = await Array.fromAsync(resets);
+  const groupIds = computedResets.flatMap((reset) =>
+    typeof reset === 'string' ? [] : reset.groupId,
+  );
+  for (const reset of computedResets) {
     if (typeof reset === 'string') {
       await output.write(`\nError: ${reset}\n`);
       continue;
     }
 
-    if (options.has('execute')) await reset.commit();
+    try {
+      if (options.has('execute')) await reset.commit();
+    } catch (error) {
+      if (rows.length > 0) await writeNewOffsets(invocation, groups, rows);
+      reportInterruptedReset(groupIds, reset.groupId, error);
+      throw error;
+    }
     rows.push(...reset.offsets.map((partitionOffset) => [reset.groupId, partitionOffset] as const));
   }
 
+  await writeNewOffsets(invocation, groups, rows);
+}
+
+/** Says what a failed reset has changed, unless it was for one group and has changed nothing. */
+function reportInterruptedReset(
+  groupIds: readonly string[],
+  failedGroupId: string,
+  error: unknown,
+): void {
+  const failedIndex = groupIds.indexOf(failedGroupId);
+  const resetParts = groupIds.slice(0, failedIndex);
+  if (error instanceof PartialResetRefusal) {
+    resetParts.push(`${error.resetPartitionsText} of ${failedGroupId}`);
+  }
+  if (groupIds.length === 1 && resetParts.length === 0) return;
+
+  const resetText = resetParts.join('; ') || 'none';
+  const untriedText = groupIds.slice(failedIndex + 1).join('; ') || 'none';
+  warn(
+    `The reset failed at group ${failedGroupId}. Already reset: ${resetText}. Not tried: ${untriedText}`,
+  );
+}
+
+async function writeNewOffsets(
+  { options, output }: ToolInvocation,
+  groups: readonly string[],
+  rows: readonly (readonly [string, NewOffset])[],
+): Promise<void> {
   if (options.has('export')) {
     const isSingleGroup = options.values('group').length === 1;
     const lines = rows.map(([group, { topic, partition, newOffset }]) =>
