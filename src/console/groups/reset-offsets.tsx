@@ -117,11 +117,9 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
     );
   }
 
-  const changedOffsets =
-    preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ??
-    [];
+  const changedOffsets = preview?.offsets.filter(isChange) ?? [];
   const skippedRecords = changedOffsets.reduce(
-    (sum, offsetChange) => sum + Math.max(0, countMovedOffsets(offsetChange, group)),
+    (sum, offsetChange) => sum + countEffects(offsetChange, group).skippedRecords,
     0,
   );
 
@@ -197,6 +195,19 @@ function countMovedOffsets(
   return clampToLog(newOffset) - clampToLog(committedOffset);
 }
 
+/** A reset of a share group also forgets the records that it has finished after its start offset. */
+const isChange = ({ committedOffset, newOffset, repeatedRecords = 0 }: OffsetChange): boolean =>
+  committedOffset !== newOffset || repeatedRecords > 0;
+
+function countEffects(offsetChange: OffsetChange, group: GroupDescription) {
+  const movedOffsets = countMovedOffsets(offsetChange, group);
+  const {
+    skippedRecords = Math.max(0, movedOffsets),
+    repeatedRecords = Math.max(0, -movedOffsets),
+  } = offsetChange;
+  return { skippedRecords, repeatedRecords };
+}
+
 function OffsetChangeTable({
   preview,
   group,
@@ -216,21 +227,21 @@ function OffsetChangeTable({
           </tr>
         </thead>
         <tbody>
-          {preview.offsets.map(({ topic, partition, committedOffset, newOffset }) => (
-            <tr
-              key={`${topic} ${partition}`}
-              class={committedOffset === newOffset ? 'dim' : undefined}
-            >
-              <td>
-                {topic} {partition}
-              </td>
-              <td class="number">{committedOffset < 0 ? 'none' : formatNumber(committedOffset)}</td>
-              <td class="number">{formatNumber(newOffset)}</td>
-              <td class="number">
-                {formatOffsetChange({ topic, partition, committedOffset, newOffset }, group)}
-              </td>
-            </tr>
-          ))}
+          {preview.offsets.map((offsetChange) => {
+            const { topic, partition, committedOffset, newOffset } = offsetChange;
+            return (
+              <tr key={`${topic} ${partition}`} class={isChange(offsetChange) ? undefined : 'dim'}>
+                <td>
+                  {topic} {partition}
+                </td>
+                <td class="number">
+                  {committedOffset < 0 ? 'none' : formatNumber(committedOffset)}
+                </td>
+                <td class="number">{formatNumber(newOffset)}</td>
+                <td class="number">{formatOffsetChange(offsetChange, group)}</td>
+              </tr>
+            );
+          })}
         </tbody>
       </table>
     </div>
@@ -239,11 +250,11 @@ function OffsetChangeTable({
 
 /** Says "up to", because markers, aborted records and compacted records have offsets, too. */
 function formatOffsetChange(offsetChange: OffsetChange, group: GroupDescription): string {
-  if (offsetChange.committedOffset === offsetChange.newOffset) return 'unchanged';
+  if (!isChange(offsetChange)) return 'unchanged';
 
-  const movedOffsets = countMovedOffsets(offsetChange, group);
-  if (movedOffsets === 0) return 'no record skipped';
-
-  const recordsText = formatCountWithNoun(Math.abs(movedOffsets), 'record');
-  return `up to ${recordsText} ${movedOffsets < 0 ? 'again' : 'skipped'}`;
+  const { skippedRecords, repeatedRecords } = countEffects(offsetChange, group);
+  const effectTexts = Object.entries({ skipped: skippedRecords, again: repeatedRecords })
+    .filter(([, count]) => count > 0)
+    .map(([effect, count]) => `up to ${formatCountWithNoun(count, 'record')} ${effect}`);
+  return effectTexts.join(', ') || 'no record skipped';
 }

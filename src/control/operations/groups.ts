@@ -12,6 +12,7 @@ import {
   resetOffsets,
 } from '../../admin/group-changes.ts';
 import { describeGroupWithOffsets, listGroupSummaries } from '../../admin/groups.ts';
+import { addShareResetEffects } from '../../inspect/explain/share-deliveries.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { defineOperation, defineKafkaProtocolOperation } from '../operation.ts';
 
@@ -122,6 +123,16 @@ export const ResetOffsetsResponse = Type.Object({
       partition: Count,
       committedOffset: Type.Integer(),
       newOffset: Count,
+      skippedRecords: Type.Optional({
+        ...Count,
+        description:
+          'In the preview of a share group: at most this many unfinished records are skipped',
+      }),
+      repeatedRecords: Type.Optional({
+        ...Count,
+        description:
+          'In the preview of a share group: at most this many finished records are delivered again',
+      }),
     }),
   ),
 });
@@ -214,7 +225,10 @@ export const GROUP_OPERATIONS = [
       const { group } = parameters;
       const { to: target, topic, partitions, validateOnly = false } = body;
       if (typeof target !== 'object' || !('offsets' in target)) {
-        return { offsets: await resetOffsets(group, { ...body, to: target, validateOnly }, kafka) };
+        const offsets = await resetOffsets(group, { ...body, to: target, validateOnly }, kafka);
+        return {
+          offsets: validateOnly ? await addShareResetEffects(group, offsets, kafka) : offsets,
+        };
       }
 
       if ((topic ?? partitions) !== undefined) {

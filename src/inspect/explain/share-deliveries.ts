@@ -2,14 +2,15 @@
  * Reads which records a share group has finished. Its start offset does not show them: the leader
  * stores it only with the next change, and members acknowledge records in any order.
  */
-import type { Progress } from '../../admin/groups.ts';
+import type { NewOffset } from '../../admin/group-changes.ts';
+import { fetchGroupProgress, findGroup, type Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { readShareRecord } from '../../wire/coordinator-record.ts';
 import { computeCoordinatorPartition, formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
-import type { DiagnosisContext } from './diagnosis-context.ts';
+import { DiagnosisContext } from './diagnosis-context.ts';
 import { MAX_HISTORY_OFFSETS_TO_READ, readRecentCoordinatorRecords } from './history.ts';
 import { MAX_SAMPLED_PARTITIONS } from './samples.ts';
 
@@ -174,10 +175,35 @@ export async function skipFinishedRecords(
 }
 
 /**
- * Returns at most how many records of a share group's partition a reset to `newOffset` skips, and
- * how many it has delivered again.
+ * For a share group, adds to the preview of a reset at most how many records it skips, and how many
+ * are delivered again. The difference of the start offsets shows neither.
  */
-export function countResetEffects(
+export async function addShareResetEffects(
+  groupId: string,
+  offsets: readonly NewOffset[],
+  kafka: Kafka,
+): Promise<readonly NewOffset[]> {
+  const group = await findGroup(groupId, kafka);
+  if (group?.type !== 'share') return offsets;
+
+  const progress = (await fetchGroupProgress(group, kafka)).filter(
+    ({ committedOffset }) => committedOffset >= 0,
+  );
+  const progressByPartition = new Map(progress.map((entry) => [toPartitionKey(entry), entry]));
+  const rangesByPartition = await readFinishedRanges(
+    groupId,
+    progress,
+    new DiagnosisContext(kafka),
+  );
+
+  return offsets.map((change) => {
+    const partition = progressByPartition.get(toPartitionKey(change));
+    const ranges = rangesByPartition?.get(toPartitionKey(change)) ?? [];
+    return { ...change, ...(partition && countResetEffects(partition, ranges, change.newOffset)) };
+  });
+}
+
+function countResetEffects(
   partition: Progress,
   ranges: readonly FinishedRange[],
   newOffset: number,

@@ -6,6 +6,7 @@ import { Broker } from '../../../src/library/broker.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { client, join } from '../../support/kafkajs.ts';
+import { ScriptedMember } from '../../support/scripted-member.ts';
 
 const LONG_TOPIC = 'shop.fulfilment.orders.awaiting-payment-confirmation.europe-west.v1';
 
@@ -57,6 +58,34 @@ describe('groups in the console', function () {
 
     const { offsets } = await ask<GroupDescription>('GET', 'group?group=billing');
     expect(offsets.map(({ committedOffset }) => committedOffset)).to.deep.equal([8]);
+  });
+
+  it('count the records that a share group has accepted beyond its start offset', async () => {
+    await write(20);
+    const member = new ScriptedMember(broker, 'workers', 'orders', 'share');
+    await member.join();
+    await member.acquire(20);
+    await member.accept(0, 0, 19);
+    await member.leave();
+    await write(10);
+    const before = await ask<GroupDescription>('GET', 'group?group=workers');
+    expect(before.offsets[0]).to.include({ committedOffset: 0, lag: 10 });
+
+    const page = await open('/groups/workers');
+    const findChange = (name: string) => page.getByRole('cell', { name, exact: true }).waitFor({ timeout: 10_000 });
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await findChange('up to 20 records again');
+
+    await page.getByLabel('Reset to').selectOption('offset');
+    await page.getByLabel('Offset', { exact: true }).fill('5');
+    await findChange('up to 15 records again');
+    await page.getByLabel('Offset', { exact: true }).fill('24');
+    await findChange('up to 4 records skipped');
+
+    await page.getByLabel('Reset to').selectOption('earliest');
+    await findChange('up to 20 records again');
+    await page.getByRole('button', { name: 'Reset', exact: true }).click();
+    await page.getByText('lag 30', { exact: true }).waitFor();
   });
 
   it('explain a lag without a commit, and offer the reset once the member has stopped', async () => {
