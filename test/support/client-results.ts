@@ -36,8 +36,8 @@ const CLASSES: readonly ResultClass[] = [
 const ONLY_IN_JAVA = 'ProducedMessage';
 /** The libraries complete this class by hand. */
 const ABSTRACT = 'RecordedRequest';
-/** Only the console uses the action, and the text of an explanation contains the other fields. */
-const LEFT_OUT = /^explain: (?:causes\[\]\.(?:action|error)|summary|doubt|checked|unseen)$/;
+/** Only the console uses `action` and `isInjected`, and the text of an explanation contains the other fields. */
+const LEFT_OUT = /^explain: (?:causes\[\]\.(?:action|error)|summary|doubt|checked|unseen)$|\.isInjected$/;
 /** Fields that were added after a release have a default in Python, so that calls of the constructor keep working. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   basis: '"seen"',
