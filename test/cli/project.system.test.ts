@@ -121,38 +121,14 @@ describe('a project with blumfeld.json', function () {
     await run('shop', 'start -d');
   });
 
-  it('learns from start -d what an edit has not changed', async () => {
-    describeProject('shop', { topics: { orders: { partitions: 1, configs: { 'retention.ms': 1000 } }, same: 2 } });
+  it('is not replaced by init, and is stopped in the middle of a merge', async () => {
+    describeProject('shop', { topics: { orders: 1 } });
     await run('shop', 'start -d');
-    describeProject('shop', { topics: { orders: 3, same: 2 }, settings: { 'num.partitions': 2 } });
-
-    const topicLine = 'unlike in blumfeld.json, topic orders has 1 partition, not 3; retention.ms=1000, not the default\n';
-    expect((await run('shop', 'start -d', 1)).stderr)
-      .to.include('num.partitions in blumfeld.json (running: not set, now: set)')
-      .and.include('topics.orders in blumfeld.json (another value)')
-      .and.include(topicLine);
-    await run('shop', 'stop');
-    expect((await run('shop', 'start -d')).stderr)
-      .to.include(topicLine)
-      .and.not.include('same');
-
     expect((await run('shop/src', 'init', 1)).stderr).to.include(`${at('shop/blumfeld.json')} describes this folder`);
 
     write('shop/blumfeld.json', '<<<<<<< HEAD');
     await run('shop', 'stop --delete');
     expect(existsSync(at('shop/data'))).to.equal(false);
-  });
-
-  it('is told by start -d that it still runs with its former number of brokers', async () => {
-    describeProject('shop', { port: 0 });
-    await run('shop', 'start -d');
-    describeProject('shop', { port: 0, brokers: 2 });
-
-    expect((await run('shop', 'start -d', 1)).stderr).to.include(
-      `a broker already runs in ${at('shop/data')}, but these differ: brokers in blumfeld.json`,
-    );
-    expect(existsSync(at('shop/cluster'))).to.equal(false);
-    await run('shop', 'stop');
   });
 
   it('keeps its data in the project, whatever KAFKA_LOG_DIRS says', async () => {

@@ -39,6 +39,8 @@ export interface DirectoryEntries {
 // The code that writes these files takes their names from here, so none goes unrecognized.
 export const LAST_START_FILE = 'blumfeld.last-start';
 export const SEEDS_FILE = 'blumfeld.seeds';
+export const APPLIED_FILE = 'blumfeld.applied';
+export const EDIT_REQUEST_FILE = 'blumfeld.edit';
 export const STATE_FILE = 'blumfeld.state';
 export const DETACHED_LOG_FILE = 'blumfeld.log';
 export const LAUNCH_LOCK_FILE = `${DETACHED_LOG_FILE}.lock`;
@@ -56,6 +58,8 @@ const BROKER_FILES = new Set([
   LEGACY_BOOTSTRAP_FILE,
   LAST_START_FILE,
   SEEDS_FILE,
+  APPLIED_FILE,
+  EDIT_REQUEST_FILE,
   ENFORCEMENT_MARKER_FILE,
   CA_FILE,
   CA_KEY_FILE,

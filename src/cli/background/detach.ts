@@ -2,7 +2,6 @@
  * `--detach`: runs the same command again in a process of its own, whose output goes to a log in the
  * data directory. This process follows that log and the state file until the broker is ready.
  */
-import { basename } from 'node:path';
 import { isFileManagerFile } from '../../basics/file-manager-files.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatVersionLine } from '../../library/version.ts';
@@ -21,39 +20,26 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 import { DETACHED_ARGS_VARIABLE } from '../client-commands.ts';
 import { onShutdownSignals } from '../framework/signals.ts';
 import { warn } from '../framework/warn.ts';
-import {
-  type Description,
-  formatShownFlag,
-  getDeclaration,
-} from '../../library/description/description.ts';
-import { compareTopics } from '../project/topic-comparison.ts';
-import {
-  formatReadyMessage,
-  type ReadyMessageInfo,
-  type ReadyNode,
-} from '../start/ready-message.ts';
-import {
-  findNodeStatuses,
-  formatDownNode,
-  listDownNodes,
-  type NodeStatus,
-} from './cluster-nodes.ts';
+import { formatShownFlag, getDeclaration } from '../../library/description/description.ts';
+import { formatReadyMessage, type ReadyMessageInfo } from '../start/ready-message.ts';
 import { hasBrokerData } from './deletion.ts';
 import { formatStopCommand } from './local-command.ts';
 import {
   describeOtherOccupant,
   findFirstOccupant,
-  findOccupant,
   getLaunchLockPath,
   getLogPath,
   hasLostDirectory,
   readState,
   waitForNextPoll,
 } from './occupant.ts';
-import type { OptionSummary } from './option-summary.ts';
-import { areProgramFilesReplaced } from './program-files.ts';
-import { listDefaultDataDirs } from './selection.ts';
-import type { ProcessState, ReadyState } from './state-file.ts';
+import {
+  compareWithRunning,
+  type DetachRequest,
+  reportRunning,
+  toRunningProcess,
+} from './running-process.ts';
+import type { ProcessState } from './state-file.ts';
 
 /**
  * The environment variable that gives the new process the path of its log, and so tells it that it
@@ -64,16 +50,8 @@ const MAX_LOG_BYTES = 5 * 1024 * 1024;
 const STARTUP_TEXT = 'starts in the background';
 /** This log line is not forwarded to the user, who gets the ready message instead. */
 const READY_LOG_PATTERN = /^\S+ info the \w+ is ready on .*\n/m;
-const DEFAULT_CONTROL_PORT = '9080';
 const STATE_CHECK_INTERVAL_MS = 2000;
 const SLOW_WAIT_MS = 3000;
-
-interface DetachRequest extends OptionSummary {
-  readonly kind: ProcessState['kind'];
-  /** The data directories of the broker or cluster. The log file is written to the first one. */
-  readonly dataDirs: readonly string[];
-  readonly description: Description;
-}
 
 const files = new NodeFiles();
 
@@ -98,29 +76,7 @@ export async function detach(request: DetachRequest): Promise<number | string> {
       throw new Error(`--detach does not work with ${origin.name}: ${conflict}`);
     }
   }
-  await refuseOtherKindOfProject(request);
   return startUnlessRunning(request);
-}
-
-/** A broker and a cluster have different default directories, so each would start beside the other. */
-async function refuseOtherKindOfProject({
-  kind,
-  dataDirs,
-  description,
-}: DetachRequest): Promise<void> {
-  const { project } = description;
-  if (project === undefined) return;
-  const defaultDirs = await listDefaultDataDirs(project.file);
-  if (!defaultDirs.some((path) => dataDirs.includes(path))) return;
-
-  for (const dataDir of defaultDirs.filter((path) => !dataDirs.includes(path))) {
-    const state = readState(dataDir) && (await findOccupant(dataDir))?.state;
-    if (state === undefined || state.kind === kind) continue;
-
-    throw new Error(
-      `a ${state.kind} already runs in ${dataDir}, but these differ: brokers in ${basename(project.file)}; stop it first: ${formatStopCommand(dataDir)}`,
-    );
-  }
 }
 
 /**
@@ -153,13 +109,21 @@ async function startUnlessRunning(request: DetachRequest): Promise<number> {
 
   for (;;) {
     const occupant = await findFirstOccupant(dataDirs);
-    if (occupant === undefined) {
-      const exitCode = await launchUnlessOtherDoes(request);
-      if (exitCode !== undefined) return exitCode;
-    } else if (occupant.state === undefined || occupant.localPid === undefined) {
+    if (
+      occupant !== undefined &&
+      (occupant.state === undefined || occupant.localPid === undefined)
+    ) {
       throw new Error(`${describeOtherOccupant(occupant)}; stop it, or name another --data-dir`);
-    } else if (occupant.state.phase === 'ready') {
-      return reportRunning(request, occupant.dataDir, occupant.state);
+    }
+
+    const running = occupant && toRunningProcess(occupant);
+    if (running !== undefined && request.loadProjectKafka === undefined) {
+      compareWithRunning(request, running);
+      return reportRunning(running);
+    }
+    if (occupant === undefined || running !== undefined) {
+      const exitCode = await withLaunchLock(dataDirs, () => launchOrUpdate(request));
+      if (exitCode !== undefined) return exitCode;
     }
 
     if (clock.monotonic() > noteAtMs) {
@@ -172,87 +136,31 @@ async function startUnlessRunning(request: DetachRequest): Promise<number> {
   }
 }
 
-async function reportRunning(
-  request: DetachRequest,
-  dataDir: string,
-  state: ProcessState,
-): Promise<number> {
-  const { kind, ready, version } = state;
-  const [requestedDir = ''] = request.dataDirs;
-  const isSelected = request.dataDirs.includes(dataDir);
-  const advice = `stop it first: ${formatStopCommand(isSelected ? dataDir : requestedDir)}`;
-  if (ready?.message === undefined || kind !== request.kind || !isSelected) {
-    throw new Error(`a ${kind} already runs in ${dataDir}; ${advice}`);
+/** Resolves to undefined if another process has taken the directory meanwhile. */
+async function launchOrUpdate(request: DetachRequest): Promise<number | undefined> {
+  const { dataDirs, description, loadProjectKafka } = request;
+  const occupant = await findFirstOccupant(dataDirs);
+  if (description.project === undefined || loadProjectKafka === undefined) {
+    return occupant === undefined ? launch(request) : undefined;
   }
 
-  if (areProgramFilesReplaced(state.programFiles)) {
-    throw new Error(
-      `a ${kind} already runs in ${dataDir}, but its program was replaced or removed since its start; ${advice}`,
-    );
+  const edits = await import('../project/edits/running-project.ts');
+  const running = occupant
+    ? toRunningProcess(occupant)
+    : await edits.findFormerProcess(request, description.project);
+  if (occupant !== undefined && running === undefined) return undefined;
+
+  const kafka = await loadProjectKafka();
+  if (running !== undefined) {
+    const differences = compareWithRunning(request, running);
+    if (differences.length === 0) {
+      return reportRunning(running, () => edits.applyEdits(kafka, running));
+    }
+    await edits.stopForRestart(request, kafka, running, differences);
   }
 
-  await compareTopics(request.description, dataDir, ready);
-
-  const differences = listDifferences(ready, request);
-  const hasOtherDirs =
-    state.dataDirs.length !== request.dataDirs.length ||
-    request.dataDirs.some((path) => readState(path)?.owner.pid !== state.owner.pid);
-  if (hasOtherDirs) differences.push(`--data-dir (running: ${state.dataDirs.join()})`);
-  if (differences.length > 0) {
-    throw new Error(
-      `a ${kind} already runs in ${dataDir}, but these differ: ${differences.join(', ')}; ${advice}`,
-    );
-  }
-
-  const nodes = await findNodeStatuses(dataDir, state);
-  const nodeLines = listDownNodes(nodes).map(formatDownNode);
-  if (nodeLines.length > 0) {
-    const problem = `a cluster already runs in ${dataDir}, but not all of its nodes do`;
-    throw new Error([problem, ...nodeLines, `To start all nodes again, ${advice}`].join('\n'));
-  }
-
-  const versionText = version === formatVersionLine() ? '' : `, but with ${version}`;
-  warn(`this ${kind} already runs, as process ${state.owner.pid}${versionText}`);
-  printReadyMessage(updateMessage(ready.message, state, nodes), state);
-  return 0;
-}
-
-/** Gives the message the present age of the process, and the present processes of its nodes. */
-function updateMessage(
-  message: ReadyMessageInfo,
-  { startTimeMs = 0 }: ProcessState,
-  nodes: readonly NodeStatus[],
-): ReadyMessageInfo {
-  const update = (node: ReadyNode): ReadyNode => nodes.find(({ id }) => id === node.id) ?? node;
-  return {
-    ...message,
-    startupMs: Math.max(0, Math.round(new NodeClock().now() - startTimeMs)),
-    brokers: message.brokers?.map(update),
-    controllers: message.controllers?.map(update),
-  };
-}
-
-function listDifferences(running: ReadyState, requested: OptionSummary): string[] {
-  const format = (value: string | number | undefined): string =>
-    typeof value === 'number' ? 'set' : (value ?? 'not set');
-
-  // A process that was started without `--control`, or with 0, has chosen its own port. That is no
-  // difference if it is the requested port.
-  const controlPort = /:(\d+)\//.exec(running.addresses.controlUrl ?? '')?.[1];
-  const hasControlPort = controlPort === (requested.options['--control'] ?? DEFAULT_CONTROL_PORT);
-
-  return Object.keys({ ...running.options, ...requested.options })
-    .filter((label) => running.options[label] !== requested.options[label])
-    .filter((label) => label !== '--control' || !hasControlPort)
-    .map((label) => {
-      const [runningText, requestedText] = [running, requested].map(({ options }) =>
-        format(options[label]),
-      );
-      const name = requested.variables?.[label] ?? running.variables?.[label] ?? label;
-      return runningText === requestedText
-        ? `${name} (another value)`
-        : `${name} (running: ${runningText}, now: ${requestedText})`;
-    });
+  // The process has named the edit that has failed, and runs without it.
+  return (await launch(request)) || Number(edits.hasUnappliedEdits(kafka));
 }
 
 function printReadyMessage(message: ReadyMessageInfo, { logFile, dataDirs }: ProcessState): void {
@@ -262,12 +170,13 @@ function printReadyMessage(message: ReadyMessageInfo, { logFile, dataDirs }: Pro
 }
 
 /**
- * Starts the detached process under the launch lock, and resolves to the exit code. Resolves to
- * undefined if another command is starting a process in the directory, or has just done so.
+ * Resolves to the exit code of `task`, or to undefined if another command is starting a process in
+ * the directory.
  */
-async function launchUnlessOtherDoes(request: DetachRequest): Promise<number | undefined> {
-  const { dataDirs } = request;
-  const [dataDir = ''] = dataDirs;
+async function withLaunchLock(
+  [dataDir = '']: readonly string[],
+  task: () => Promise<number | undefined>,
+): Promise<number | undefined> {
   const lockPath = getLaunchLockPath(dataDir);
   let isNew = false;
   let unlock: (() => void) | undefined;
@@ -287,11 +196,9 @@ async function launchUnlessOtherDoes(request: DetachRequest): Promise<number | u
   }
   if (unlock === undefined) return undefined;
 
-  let exitCode: number | undefined;
+  let exitCode: number | undefined = 1;
   try {
-    if ((await findFirstOccupant(dataDirs)) === undefined) {
-      exitCode = await launch(request, dataDir);
-    }
+    exitCode = await task();
     return exitCode;
   } finally {
     const hasLeftNoData = (exitCode ?? 0) !== 0 && !hasBrokerData(dataDir);
@@ -305,8 +212,8 @@ async function launchUnlessOtherDoes(request: DetachRequest): Promise<number | u
   }
 }
 
-async function launch({ kind, description }: DetachRequest, dataDir: string): Promise<number> {
-  const hadData = hasBrokerData(dataDir);
+async function launch({ kind, dataDirs, description }: DetachRequest): Promise<number> {
+  const [dataDir = ''] = dataDirs;
   const logFile = getLogPath(dataDir);
 
   // Every user can list the arguments of a process, but not its environment. So the arguments only
@@ -341,7 +248,6 @@ async function launch({ kind, description }: DetachRequest, dataDir: string): Pr
       state.owner.pid === child.pid
     ) {
       printReadyMessage(state.ready.message, state);
-      if (hadData) await compareTopics(description, dataDir, state.ready);
       return 0;
     }
     await waitForNextPoll();

@@ -27,6 +27,8 @@ export interface OptionSummary {
    * The environment variables and keys of `blumfeld.json` from which options came, by the same keys as `options`.
    */
   readonly variables?: Readonly<Record<string, string>>;
+  /** Only beside `blumfeld.json`: the keys of `options` that a flag or a variable gives. */
+  readonly givenLabels?: readonly string[];
 }
 
 export const DEFAULT_PORT = 9092;
@@ -62,7 +64,7 @@ function hasEffect(name: string): boolean {
 export const computeOptionChecksum = (value: unknown): number =>
   crc32c(Buffer.from(JSON.stringify(value)));
 
-function getLabel(option: OptionName, value: unknown): string {
+export function getLabel(option: OptionName, value: unknown): string {
   const { flag, variable = option, nameOf } = getDeclaration(option);
   const label = flag === undefined ? variable : `--${getFlagName(option)}`;
   return nameOf === undefined ? label : `${label} ${nameOf(value)}`;

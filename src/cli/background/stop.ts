@@ -113,7 +113,9 @@ async function stopOccupants(
     const occupant = findDisplacedOccupant(dataDirs) ?? (await findFirstOccupant(dataDirs));
     if (occupant !== undefined) {
       if (willDelete) for (const dataDir of dataDirs) announceDeletion(dataDir);
-      stoppedStates.push(await stopOccupant(occupant, willDelete));
+      const state = await stopOccupant(occupant, willDelete);
+      print(`Stopped ${describeProcess(occupant.dataDir, state)}`);
+      stoppedStates.push(state);
       continue;
     }
 
@@ -136,17 +138,20 @@ function findDisplacedOccupant(dataDirs: readonly string[]): Occupant | undefine
   return undefined;
 }
 
+const describeProcess = (dataDir: string, { kind, owner }: ProcessState): string =>
+  `the ${kind} in ${dataDir} (process ${owner.pid})`;
+
 /**
  * Asks the process to stop and waits for its end. Rejects unless the shutdown is clean, or the data
  * will be deleted. It never kills the process, because a slow shutdown may be saving data.
  */
-async function stopOccupant(occupant: Occupant, willDelete: boolean): Promise<ProcessState> {
+export async function stopOccupant(occupant: Occupant, willDelete: boolean): Promise<ProcessState> {
   const { dataDir, state, localPid: pid } = occupant;
   if (state === undefined || pid === undefined) {
     throw new Error(`${describeOtherOccupant(occupant)}; stop it where it was started`);
   }
 
-  const subject = `the ${state.kind} in ${dataDir} (process ${pid})`;
+  const subject = describeProcess(dataDir, state);
   const logAdvice = `see ${state.logFile ?? 'its output'}`;
   const hasState = (): boolean => readState(dataDir)?.owner.pid === pid;
   const clock = new NodeClock();
@@ -177,6 +182,5 @@ async function stopOccupant(occupant: Occupant, willDelete: boolean): Promise<Pr
   if (hasState() && !willDelete) {
     throw new Error(`${subject} has ended without a clean shutdown; ${logAdvice}`);
   }
-  print(`Stopped ${subject}`);
   return state;
 }

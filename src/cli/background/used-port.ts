@@ -73,7 +73,7 @@ function listMovingFlags(
   return ['port' as const, ...namedOptions].map((option) => `--${getFlagName(option)} 0`);
 }
 
-function listPorts(ready: ReadyState | undefined): Set<number> {
+export function listPorts(ready: ReadyState | undefined): Set<number> {
   const nodeAddresses = ready?.nodes?.map(({ address }) => address) ?? [];
   const addresses = [...Object.values(ready?.addresses ?? {}), ...nodeAddresses].join();
   return new Set(addresses.match(/(?<=:)\d+(?=[,/]|$)/g)?.map(Number));

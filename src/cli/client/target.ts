@@ -102,18 +102,6 @@ export function readCopySource(request: TargetRequest, environment: Environment)
   return buildTarget(readNames(request, visible, '--from-schema-registry'), {}, visible);
 }
 
-/** The target of a command that has a running broker's state at hand. */
-export async function buildTargetOfBroker(
-  broker: FolderBroker,
-  properties: ConnectionSources['properties'],
-): Promise<Target> {
-  return connectToBroker(
-    readNames({ servers: undefined, file: undefined, properties }, {}),
-    broker,
-    {},
-  );
-}
-
 function readNames(
   request: TargetRequest,
   environment: Environment,

@@ -6,6 +6,7 @@ import {
   listBrokerIds,
   listControllerIds,
 } from '../../library/cluster/cluster-settings.ts';
+import { deriveContainerPort, resolveContainerAddress } from '../../library/container-listener.ts';
 import type { ChosenPorts } from '../../library/description/last-start.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import { PortInUseError } from '../../config/port-in-use-error.ts';
@@ -45,6 +46,33 @@ interface ClusterAddresses {
   readonly chosenPorts: ChosenPorts;
 }
 
+const listPortsFrom = (firstPort: number, length: number): number[] =>
+  firstPort === 0 ? [] : Array.from({ length }, (_, index) => firstPort + index);
+
+const listFixedNodePorts = ({ port, brokers, controllers }: ClusterCommandOptions): number[] =>
+  listPortsFrom(port, brokers + controllers);
+
+function listFixedContainerPorts({
+  port,
+  brokers,
+  forContainers,
+}: ClusterCommandOptions): number[] {
+  if (forContainers === undefined) return [];
+
+  // Each broker's port for containers is its own port plus `distance`. Take the distance from the
+  // last broker, so that these ports all lie above or all below the brokers' ports, even near port
+  // 65535.
+  const lastPort = port + brokers - 1;
+  const distance = deriveContainerPort(lastPort) - lastPort;
+  const namedPort = resolveContainerAddress(forContainers).port;
+  return listPortsFrom(namedPort ?? (port === 0 ? 0 : port + distance), brokers);
+}
+
+export const listFixedPorts = (options: ClusterCommandOptions): number[] => [
+  ...listFixedNodePorts(options),
+  ...listFixedContainerPorts(options),
+];
+
 /**
  * Replaces each 0 with its port in `lastPorts` if that is free, and else with another one. Throws
  * SettingsError if a fixed port is in use.
@@ -53,22 +81,14 @@ export async function findFreeAddresses(
   options: ClusterCommandOptions,
   lastPorts: ChosenPorts = {},
 ): Promise<ClusterAddresses> {
-  const {
-    brokers,
-    controllers,
-    host,
-    port: firstPort,
-    schemaRegistry,
-    control,
-    forContainers,
-  } = options;
+  const { brokers, controllers, host, schemaRegistry, control, forContainers } = options;
   const network = new NodeNetwork();
   const sockets: ListeningSocket[] = [];
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
   const nodeIds = [...listBrokerIds(options), ...listControllerIds(options)];
 
   const httpPorts = [schemaRegistry?.port, control?.port];
-  const fixedNodePorts = firstPort === 0 ? [] : nodeIds.map((_id, index) => firstPort + index);
+  const fixedNodePorts = listFixedNodePorts(options);
   const freePorts = await selectFreePorts(lastPorts, host, [...fixedNodePorts, ...httpPorts]);
   const chosenPorts: Record<string, number> = {};
 
@@ -108,18 +128,9 @@ export async function findFreeAddresses(
 
     const containerPorts: number[] = [];
     if (forContainers) {
-      const { deriveContainerPort, resolveContainerAddress } = await import(
-        '../../library/container-listener.ts'
-      );
-      // Each broker's port for containers is its own port plus `distance`. Take the distance from
-      // the last broker, so that these ports all lie above or all below the brokers' ports, even
-      // near port 65535.
-      const lastPort = firstPort + brokers - 1;
-      const distance = deriveContainerPort(lastPort) - lastPort;
-      const firstContainerPort =
-        resolveContainerAddress(forContainers).port ?? (firstPort === 0 ? 0 : firstPort + distance);
+      const fixedContainerPorts = listFixedContainerPorts(options);
       for (const [i, id] of listBrokerIds(options).entries()) {
-        const port = firstContainerPort === 0 ? 0 : firstContainerPort + i;
+        const port = fixedContainerPorts[i] ?? 0;
         if (port > 65535 || nodePorts.includes(port)) {
           throw new SettingsError(
             `--for-containers needs port ${port}, which a node has or which does not exist; choose another --port, or another port for containers`,

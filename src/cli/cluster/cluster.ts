@@ -17,7 +17,6 @@ import { defineCommand } from '../framework/command.ts';
 import { IneffectiveFlag } from '../framework/ineffective-flags.ts';
 import { warn } from '../framework/warn.ts';
 import { formatDataDirAdvice } from '../project/location.ts';
-import { compareTopics } from '../project/topic-comparison.ts';
 import {
   type Description,
   findOrigin,
@@ -26,6 +25,7 @@ import {
   mergeSources,
 } from '../../library/description/description.ts';
 import {
+  type ChosenPorts,
   describeStart,
   recordStart,
   refuseLostProtections,
@@ -86,7 +86,9 @@ async function startCluster(
   }
 
   const options = await toClusterOptions(description);
-  const summary = summarizeOptions(options.compared);
+  const edits = description.project && (await import('../project/edits/cluster.ts'));
+  const plainSummary = summarizeOptions(options.compared);
+  const summary = edits?.summarizeProject(plainSummary, options.compared) ?? plainSummary;
   if (findOrigin(description, 'dataDir')?.kind !== 'flag') {
     const { project } = description;
     refuseForeignEntries(
@@ -103,6 +105,7 @@ async function startCluster(
     kind: 'cluster',
     dataDirs: [options.dataDir],
     description,
+    loadProjectKafka: edits && (async () => edits.describeCluster(options)),
     ...summary,
   });
   return typeof outcome === 'number' ? outcome : runCluster(options, summary, outcome);
@@ -137,16 +140,16 @@ async function runCluster(
   await watchStateFile(recorder, logFile !== undefined, stop);
 
   try {
-    processes = await recorder.recordStartup(
-      () => ClusterProcesses.start(options, lastStart?.ports),
+    const started = await recorder.recordStartup(
+      () => startProcesses(options, lastStart?.ports),
       options.dataDir,
     );
-    const startupOutcome = await Promise.race([processes.ready, stopRequested]);
+    ({ processes } = started);
+    const startupOutcome = await Promise.race([started.ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
       await recordStart(options.dataDir, { ...startRecord, ports: processes.chosenPorts }, warn);
       const ready = { ...(await reportReady(options, processes, project?.file)), ...summary };
       recorder.recordReady(ready, options.port !== 0);
-      if (logFile === undefined) await compareTopics(description, options.dataDir, ready);
     }
 
     const outcome = await Promise.race([processes.waitUntilAllNodesEnd(), stopRequested]);
@@ -160,6 +163,15 @@ async function runCluster(
     await processes?.stop();
     processes?.throwIfDirectoryGone();
   }
+}
+
+async function startProcesses(options: DescribedCluster, lastPorts: ChosenPorts | undefined) {
+  if (options.compared.description.project !== undefined) {
+    return (await import('../project/edits/cluster.ts')).startProjectCluster(options, lastPorts);
+  }
+
+  const processes = await ClusterProcesses.start(options, lastPorts);
+  return { processes, ready: processes.ready };
 }
 
 async function reportReady(

@@ -270,13 +270,14 @@ export class ClusterControl implements RestorableKafka {
 
   /** Registers the schemas of `--schema`. Called at the start and after each reset. */
   async registerSchemas(): Promise<void> {
-    const { schemas } = this.#options.schemaRegistry ?? {};
-    const registry = schemas && (await this.createRegistryClient());
-    if (schemas === undefined || registry === undefined) return;
+    const { schemas, registrar } = this.#options.schemaRegistry ?? {};
+    const registry = (registrar ?? schemas) && (await this.createRegistryClient());
+    if (registry === undefined) return;
 
+    this.#registerStartSchemas ??= registrar;
     if (this.#registerStartSchemas === undefined) {
       const { createSchemaRegistrar } = await import('../../library/registry/start-schemas.ts');
-      this.#registerStartSchemas = createSchemaRegistrar(schemas, new NodeFiles());
+      this.#registerStartSchemas = createSchemaRegistrar(schemas ?? {}, new NodeFiles());
     }
     await this.#registerStartSchemas(registry);
   }

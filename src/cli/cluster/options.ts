@@ -169,7 +169,7 @@ function resolveSingleDirectory(text: string): string {
  * Returns the path for a temporary data directory. When this process exits, it removes that
  * directory and the folders of its snapshots and forks.
  */
-function reserveTemporaryDirectory(): string {
+export function reserveTemporaryDirectory(): string {
   const name = `blumfeld-${new NodeRandom().bytes(8).toString('hex')}`;
   for (const suffix of ['.snapshots', '.forks']) reserveTemporaryPath(`${name}${suffix}`);
   return reserveTemporaryPath(name);

@@ -60,7 +60,11 @@ export interface ReadyMessageInfo extends OpenAccess, BrokerPlaces {
  * Formats the message for a terminal or for programs. In both forms, the line with the addresses
  * begins with `blumfeld is ready on`, because some programs run the command in a terminal.
  */
-export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean): string {
+export function formatReadyMessage(
+  info: ReadyMessageInfo,
+  isTerminal: boolean,
+  note?: string,
+): string {
   const {
     bootstrapServers,
     dataDirs,
@@ -103,6 +107,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
 
     const summary = `${readyText}, data in ${dataDirs.join(', ')}, ${startupMs} ms since the process began`;
     const details = [
+      note === undefined ? '' : `; ${note}`,
       ...processTexts.map((text) => `; processes ${text}`),
       developmentText,
       info.projectFile === undefined ? '' : `; project ${info.projectFile}`,
@@ -127,6 +132,16 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
       : []),
   ];
   return `${lines.join('\n')}\n${openAccessText}${worstCaseText}${instructions}`;
+}
+
+/** The one line for a process that already runs, whose user has seen the whole message before. */
+export function formatRunningLine(
+  info: ReadyMessageInfo,
+  note: string,
+  isTerminal: boolean,
+): string {
+  if (isTerminal) return `blumfeld is ready on ${info.bootstrapServers}, and ${note}\n`;
+  return formatReadyMessage({ ...info, hasKafkaDefaults: true, instructions: '' }, false, note);
 }
 
 const formatNodePids = (nodes: readonly ReadyNode[]): string =>

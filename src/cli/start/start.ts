@@ -46,12 +46,15 @@ import { listDataDirs } from '../../library/description/data-dirs.ts';
 import { refuseForeignEntries } from '../../broker/storage/foreign-entries.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
 import { waitForAbandonedPort } from '../background/abandoned-port.ts';
-import { getFirstPort, summarizeStartOptions } from '../background/option-summary.ts';
+import {
+  getFirstPort,
+  type OptionSummary,
+  summarizeStartOptions,
+} from '../background/option-summary.ts';
 import { type ReadyState, StateRecorder } from '../background/state-file.ts';
 import { type Description, findOrigin } from '../../library/description/description.ts';
 import type { Flags } from '../framework/flags.ts';
 import { formatDataDirAdvice } from '../project/location.ts';
-import { compareTopics } from '../project/topic-comparison.ts';
 import { describeCommand } from './described-command.ts';
 import { watchStateFile } from '../background/stop-sources.ts';
 
@@ -89,6 +92,16 @@ export const START_COMMAND = defineCommand({
     if (values.inContainer) shareNewDirectoriesWithGroup();
     await waitForAbandonedPort(getFirstPort(parsedOptions));
 
+    const brokerCountText =
+      parsedOptions.clusterNodePropertiesFile === undefined
+        ? process.env[BROKER_COUNT_ENV_VARIABLE]
+        : '0';
+    const edits = description.project && (await import('../project/edits/broker.ts'));
+    const summarize = (): OptionSummary => {
+      const summary = summarizeStartOptions(parsedOptions);
+      return edits?.summarizeProject(summary, parsedOptions) ?? summary;
+    };
+
     let logFile: string | undefined;
     if (values.detach) {
       const { detach } = await import('../background/detach.ts');
@@ -96,23 +109,17 @@ export const START_COMMAND = defineCommand({
         kind: 'broker',
         dataDirs: listDataDirs(parsedOptions.sources),
         description,
-        ...summarizeStartOptions(parsedOptions),
+        loadProjectKafka:
+          edits &&
+          (async () => edits.describeBroker(await loadProfile(parsedOptions), args.positionals[0])),
+        ...summarize(),
       });
       if (typeof outcome === 'number') return outcome;
       logFile = outcome;
     }
 
-    const brokerCountText =
-      parsedOptions.clusterNodePropertiesFile === undefined
-        ? process.env[BROKER_COUNT_ENV_VARIABLE]
-        : '0';
     const options = await (brokerCountText === undefined
-      ? withLoadedClusterProfile(
-          parsedOptions,
-          values.schemaRegistry === false
-            ? undefined
-            : { ...toOptionalRegistry(values), ...readRegistryLogin(process.env) },
-        )
+      ? loadProfile(parsedOptions)
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
     if (values.writeSettings !== undefined) {
@@ -167,9 +174,10 @@ export const START_COMMAND = defineCommand({
       signalFatalExit(1);
     };
 
+    const finalOptions = { ...optionsWithPorts, sources, onFatal, ownsProcess: true };
     const broker = await recorder
-      .recordStartup(() =>
-        Broker.startFrom({ ...optionsWithPorts, sources, onFatal, ownsProcess: true }),
+      .recordStartup(
+        () => edits?.startProjectBroker(finalOptions) ?? Broker.startFrom(finalOptions),
       )
       .catch(async (error: unknown) => {
         const { explainUsedPort } = await import('../background/used-port.ts');
@@ -185,17 +193,11 @@ export const START_COMMAND = defineCommand({
       // If `graceTimer` is set, the broker was told to stop or has failed during startup, so
       // clients must not be told to connect.
       if (graceTimer === undefined) {
-        const ready = {
-          ...(await reportReady(broker, options)),
-          ...summarizeStartOptions(parsedOptions),
-        };
+        const ready = { ...(await reportReady(broker, options)), ...summarize() };
         // A port note is a file that tells a later start which process has the port. A node of a
         // cluster writes none, because the cluster's process writes those for all nodes.
         const hasFixedPorts = options.port !== 0 && brokerCountText === undefined;
         recorder.recordReady(ready, hasFixedPorts);
-        if (logFile === undefined) {
-          await compareTopics(description, broker.dataDirs[0] ?? '', ready);
-        }
         returnFreedMemory();
       }
       return await Promise.race([fatalExit, stopRequested]);
@@ -208,6 +210,16 @@ export const START_COMMAND = defineCommand({
     }
   },
 });
+
+function loadProfile(options: StartOptions): Promise<StartOptions> {
+  const { values } = options.description;
+  return withLoadedClusterProfile(
+    options,
+    values.schemaRegistry === false
+      ? undefined
+      : { ...toOptionalRegistry(values), ...readRegistryLogin(process.env) },
+  );
+}
 
 /**
  * Removes a stale ready file even if the options are invalid. Otherwise, a script that waits for

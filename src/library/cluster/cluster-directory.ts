@@ -37,45 +37,16 @@ export async function inspectClusterDirectory(
   path: string,
   counts: NodeCounts,
 ): Promise<string | undefined> {
-  const { files, optionName } = context;
-  const { brokers } = counts;
-  const stat = files.stat(path);
-  if (stat === undefined) return undefined;
-  if (!stat.directory) {
-    throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
-  }
-  if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined) {
-    throw new SettingsError(
-      `${path} holds the data of a single broker, not of a cluster; name another directory`,
-    );
-  }
+  const { files } = context;
+  if (files.stat(path) === undefined) return undefined;
 
-  // FAULT_COUNTERS_FOLDER is no node's folder, and is skipped. The brokers count the requests for
-  // injected faults in it.
-  const folders = files
-    .list(path)
-    .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
-  const unexpectedFolder = folders.find(({ name }) => !NODE_FOLDER_PATTERN.test(name));
-  if (unexpectedFolder !== undefined) {
-    // Name the option only for the command line, whose user may have got the default directory
-    // without knowing `--data-dir`.
-    const option = optionName === '--data-dir' ? ` with ${optionName}` : '';
-    throw new SettingsError(
-      `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory${option}`,
-    );
-  }
-
-  for (const directoryPath of [path, ...folders.map(({ name }) => `${path}/${name}`)]) {
+  const folderNames = listNodeFolderNames(context, path);
+  for (const directoryPath of [path, ...folderNames.map((name) => `${path}/${name}`)]) {
     if (await isDirectoryLocked(files, directoryPath)) throw createInUseError(path);
   }
 
-  const nodeIds = folders.map(({ name }) => Number(name.split('-')[1] ?? FIRST_CONTROLLER_ID));
-  const storedBrokerCount = Math.max(0, ...nodeIds.filter((id) => !isController(id)));
-  if (storedBrokerCount > brokers) {
-    throw new SettingsError(
-      `${path} holds a cluster of ${storedBrokerCount} brokers, not of ${brokers}; start ${storedBrokerCount}, or name another directory`,
-    );
-  }
+  const nodeIds = folderNames.map(toNodeId);
+  refuseFewerBrokers(path, nodeIds, counts);
 
   const isFormatted = (id: number): boolean =>
     files.stat(`${path}/${getNodeFolderName(id)}/${META_PROPERTIES_FILE}`) !== undefined;
@@ -110,6 +81,62 @@ export async function inspectClusterDirectory(
   const formattedId = firstFormattedId ?? nodeIds.find(isFormatted);
   if (formattedId === undefined) return undefined;
   return readMetaProperties(files, `${path}/${getNodeFolderName(formattedId)}`)?.clusterId;
+}
+
+type LayoutContext = Pick<DirectoryCheckContext, 'files' | 'optionName'>;
+
+const toNodeId = (folderName: string): number =>
+  Number(folderName.split('-')[1] ?? FIRST_CONTROLLER_ID);
+
+/** Throws SettingsError unless a cluster of this size could start there, once the running one has stopped. */
+export function refuseUnfitClusterDirectory(
+  context: LayoutContext,
+  path: string,
+  counts: NodeCounts,
+): void {
+  if (context.files.stat(path) === undefined) return;
+  refuseFewerBrokers(path, listNodeFolderNames(context, path).map(toNodeId), counts);
+}
+
+/** Throws SettingsError if the directory is no cluster's. */
+function listNodeFolderNames({ files, optionName }: LayoutContext, path: string): string[] {
+  if (files.stat(path)?.directory !== true) {
+    throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
+  }
+  if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined) {
+    throw new SettingsError(
+      `${path} holds the data of a single broker, not of a cluster; name another directory`,
+    );
+  }
+
+  // FAULT_COUNTERS_FOLDER is no node's folder, and is skipped. The brokers count the requests for
+  // injected faults in it.
+  const folders = files
+    .list(path)
+    .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
+  const unexpectedFolder = folders.find(({ name }) => !NODE_FOLDER_PATTERN.test(name));
+  if (unexpectedFolder !== undefined) {
+    // Name the option only for the command line, whose user may have got the default directory
+    // without knowing `--data-dir`.
+    const option = optionName === '--data-dir' ? ` with ${optionName}` : '';
+    throw new SettingsError(
+      `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory${option}`,
+    );
+  }
+  return folders.map(({ name }) => name);
+}
+
+function refuseFewerBrokers(
+  path: string,
+  nodeIds: readonly number[],
+  { brokers }: NodeCounts,
+): void {
+  const storedBrokerCount = Math.max(0, ...nodeIds.filter((id) => !isController(id)));
+  if (storedBrokerCount > brokers) {
+    throw new SettingsError(
+      `${path} holds a cluster of ${storedBrokerCount} brokers, not of ${brokers}; start ${storedBrokerCount}, or name another directory`,
+    );
+  }
 }
 
 /** Whether a broker's folder has partitions, or metadata that a controller has sent. */

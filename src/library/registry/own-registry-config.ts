@@ -2,6 +2,8 @@
  * Configuration of the broker's own schema registry. The library's public types refer to this file,
  * so it imports no other package.
  */
+import type { SchemaRegistrar } from './start-schemas.ts';
+
 export interface OwnRegistryConfig {
   /** 0 selects a free port. */
   readonly port: number;
@@ -14,6 +16,8 @@ export interface OwnRegistryConfig {
   readonly names?: readonly string[];
   /** The files of schemas to register when the broker starts, by subject. */
   readonly schemas?: Readonly<Record<string, string>> | undefined;
+  /** @internal Registers the schemas in place of the broker, for a project whose file is edited. */
+  readonly registrar?: SchemaRegistrar;
   /** If true, the broker also starts if the port is in use, but then without a registry. */
   readonly isOptional?: boolean;
   /**

@@ -92,7 +92,9 @@ export async function openEmbeddedRegistry(
   };
 
   const schemaRegistrar =
-    schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+    config.registrar ??
+    (schemas &&
+      (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles()));
 
   let registryPromise: Promise<RunningRegistry> | undefined;
   const loadRegistryOnce = (): Promise<RunningRegistry> => {
@@ -152,7 +154,7 @@ export async function openEmbeddedRegistry(
 
     return { url, close, createClient, registerSchemas };
   } catch (error) {
-    if (!isOptional || schemaRegistrar !== undefined) throw error;
+    if (!isOptional || schemas !== undefined) throw error;
     context.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
     return undefined;
   }

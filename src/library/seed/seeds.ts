@@ -3,7 +3,7 @@
  * which topics are new, creates them, and writes the records. After a kill, the note is still there,
  * and the next start writes the rest. It deletes nothing, since clients may have written meanwhile.
  */
-import { createTopics } from '../../admin/topic-changes.ts';
+import { createTopics, deleteTopic } from '../../admin/topic-changes.ts';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -39,6 +39,8 @@ import {
 
 export interface SeedSources extends SchemaSources {
   readonly topics: readonly TopicToCreate[];
+  /** The topics of the brokers' start that `topics` lacks, or describes differently. */
+  readonly outdatedTopicNames?: readonly string[];
 }
 
 export interface SeedTarget {
@@ -191,6 +193,9 @@ export class Seeds {
 
   /** Writes all seeds after a reset, which knows only the topics of the brokers' start. */
   async rewrite(target: SeedTarget): Promise<void> {
+    for (const name of this.#sources.outdatedTopicNames ?? []) {
+      await deleteTopic(name, target.kafka);
+    }
     await this.#createAllBut(await fetchTopicNames(target.kafka), target.kafka);
     await this.#writeWhole(this.#seeds, target);
   }

@@ -1,0 +1,43 @@
+/** Adapts the summary that `--detach` compares to a project, whose file may be edited. */
+import { basename } from 'node:path';
+import { readTextFile } from '../../../basics/file-text.ts';
+import { tryOrUndefined } from '../../../basics/thrown.ts';
+import { isProfilePath } from '../../../library/like-option.ts';
+import type { DescribedSources } from '../../../library/options.ts';
+import { NodeFiles } from '../../../world/node/node-files.ts';
+import {
+  computeOptionChecksum,
+  getLabel,
+  type OptionSummary,
+} from '../../background/option-summary.ts';
+
+export function summarizeProject(
+  summary: OptionSummary,
+  { description, sources, topics }: Pick<DescribedSources, 'description' | 'sources' | 'topics'>,
+): OptionSummary {
+  const { entries, project } = description;
+  const options = { ...summary.options };
+  const givenLabels = new Set<string>();
+
+  for (const { option, value, origin } of entries) {
+    const label = getLabel(option, value);
+    if (origin.kind !== 'file') givenLabels.add(label);
+    // The running process applies these edits itself.
+    else if (option === 'topics' || option === 'schemas') Reflect.deleteProperty(options, label);
+    else if (option === 'like' && isProfilePath(value as string)) {
+      const text = tryOrUndefined(() => readTextFile(new NodeFiles(), value as string));
+      options[basename(value as string)] = computeOptionChecksum(text ?? '');
+    }
+  }
+
+  for (const { name, mayHaveFewerReplicas } of topics) {
+    if (mayHaveFewerReplicas) givenLabels.add(`--topic ${name}`);
+  }
+  for (const { origin, values } of sources) {
+    for (const name of values.keys()) {
+      if (origin === project?.file) givenLabels.delete(name);
+      else givenLabels.add(name);
+    }
+  }
+  return { ...summary, options, givenLabels: [...givenLabels] };
+}
