@@ -28,7 +28,12 @@ describe('a broker in the background', function () {
   const readState = (dataDir: string) =>
     JSON.parse(read(`${dataDir}/blumfeld.state`).split('\n')[0] ?? '') as { owner: { pid: number; startedAt: string | null } };
   const portOf = ({ stdout }: Ended): number => Number(/ready on \S+?:(\d+)/.exec(stdout)?.[1]);
-  const withoutAge = ({ stdout }: Ended): string => stdout.replace(/\d+ ms since/, '');
+  const withoutAge = ({ stdout }: Ended): string => stdout.replace(/\d+ ms since/, '').replace(/(?<=as process) \d+/, '');
+  const toRepeatedLine = (first: Ended): string =>
+    withoutAge(first).replace(/(?<=began)(?: \(development[^)]*\))?(.*\n)[^]*/, '; already runs as process$1');
+  /** The command that has started the process comes first. */
+  const startTwice = async (line: string) =>
+    (await Promise.all([run(line), run(line)])).sort((a, b) => +a.stdout.includes('already') - +b.stdout.includes('already'));
   const ageMsOf = ({ stdout }: Ended): number => Number(/(\d+) ms since/.exec(stdout)?.[1]);
 
   async function run(line: string, expectedCode = 0, variables = {}): Promise<Ended> {
@@ -60,16 +65,16 @@ describe('a broker in the background', function () {
 
   it('starts once for the same flags, shows its status, and stops cleanly', async () => {
     const start = `start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter2 --override num.partitions=3`;
-    const [first, second] = await Promise.all([run(start), run(start)]);
+    const [first, second] = await startTwice(start);
     expect(first.stdout).to.match(/^blumfeld is ready on 127.0.0.1:\d+, .*token=/);
-    expect(withoutAge(second)).to.equal(withoutAge(first));
+    expect(withoutAge(second)).to.equal(toRepeatedLine(first));
     expect(read('data/blumfeld.log').match(/starts in the background/g)).to.have.length(1);
     expect((await ask(portOf(first), '127.0.0.1', 'apiVersions', 0, {})).errorCode).to.equal(0);
 
     fs.symlinkSync('data', at('link'));
     const respelt = `start --topic=b --user ann --topic a:2 --detach --data-dir link ${LOCAL}`;
     const again = await run(respelt, 0, { KAFKA_NUM_PARTITIONS: '3', BLUMFELD_PASSWORD_ANN: 'hunter2' });
-    expect(withoutAge(again)).to.equal(withoutAge(first));
+    expect(withoutAge(again) + again.stderr).to.equal(toRepeatedLine(first));
     expect(ageMsOf(again)).to.be.above(ageMsOf(first));
 
     const { stderr } = await run(`start -d ${LOCAL} --topic a:2 --topic b --user ann:hunter3 --log-level info`, 1);
@@ -275,8 +280,8 @@ describe('a broker in the background', function () {
 
   it('may be a cluster, whose nodes `stop` also finds after a kill of their parent', async () => {
     const start = `cluster -d --brokers 1 ${LOCAL}`;
-    const [first, second] = await Promise.all([run(start), run(start)]);
-    expect(withoutAge(second)).to.equal(withoutAge(first));
+    const [first, second] = await startTwice(start);
+    expect(withoutAge(second)).to.equal(toRepeatedLine(first));
     expect((await run('status')).stdout).to.match(/^The cluster is ready, in the background\n/);
 
     const owners = ['broker-1', 'controller'].map((name) => readState(`cluster/${name}`).owner);
