@@ -1,6 +1,7 @@
 /**
  * Moves the handlers and codecs of APIs that a plain broker seldom serves into parts of their own. The first call loads such a
- * part synchronously, so requests keep their order, and the bundle behaves like the source code.
+ * part synchronously, so requests keep their order, and the bundle behaves like the source code. The same is done for the second
+ * pass over an unreadable request, whose result has to be known before the client sees its connection close.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -37,6 +38,12 @@ const TABLES = {
   codecs: fileURLToPath(new URL('../src/wire/generated/server-apis.js', import.meta.url)),
 };
 
+const SECOND_PASS = {
+  importer: fileURLToPath(new URL('../src/server/connection/failures.js', import.meta.url)),
+  id: fileURLToPath(new URL('../src/wire/unreadable-request.js', import.meta.url)),
+  import: "import { findUnreadableField } from '../../wire/unreadable-request.js';",
+};
+
 const IMPORT = /^import \{([^{}]+)\} from '\.\/([a-z-]+)\.js';/gm;
 
 export function deferredApis(): Plugin {
@@ -46,10 +53,27 @@ export function deferredApis(): Plugin {
     name: 'deferred-apis',
     buildStart() {
       for (const [kind, table] of Object.entries(TABLES)) deferImports(table, kind, codeByPath, this);
+      deferSecondPass(codeByPath, this);
     },
     resolveId: (id) => (codeByPath.has(id) ? id : undefined),
     load: (id) => codeByPath.get(id),
   };
+}
+
+/** Makes a module a part of its own, and returns the expression that loads it. */
+function emitPart(id: string, name: string, context: PluginContext): string {
+  const reference = context.emitFile({ type: 'chunk', id, name, preserveSignature: 'strict' });
+  return `require('./' + import.meta.ROLLUP_FILE_URL_${reference}.split('/').at(-1))`;
+}
+
+function deferSecondPass(codeByPath: Map<string, string>, context: PluginContext): void {
+  const text = readFileSync(SECOND_PASS.importer, 'utf8');
+  if (!text.includes(SECOND_PASS.import))
+    throw new Error(`${SECOND_PASS.importer} does not import the second pass; adapt packaging/deferred-apis.ts`);
+
+  const part = emitPart(SECOND_PASS.id, 'unreadable-request', context);
+  const stub = `const findUnreadableField = (frame) => ${part}.findUnreadableField(frame);`;
+  codeByPath.set(SECOND_PASS.importer, text.replace(SECOND_PASS.import, stub));
 }
 
 /** Adds the changed table, and a module for each feature, to `codeByPath`. */
@@ -73,9 +97,7 @@ function deferImports(table: string, kind: string, codeByPath: Map<string, strin
     const id = join(dirname(table), `${name}.deferred.js`);
     codeByPath.set(id, code);
 
-    const reference = context.emitFile({ type: 'chunk', id, name, preserveSignature: 'strict' });
-    const load = `require('./' + import.meta.ROLLUP_FILE_URL_${reference}.split('/').at(-1))`;
-    return `let ${feature}Loaded;\nconst ${feature}Part = () => (${feature}Loaded ??= ${load});\n`;
+    return `let ${feature}Loaded;\nconst ${feature}Part = () => (${feature}Loaded ??= ${emitPart(id, name, context)});\n`;
   });
 
   // Puts the loaders on the first line, so that the lines of the table keep their numbers in stack

@@ -12,6 +12,7 @@ import { Broker as BrokerClass } from '../src/library/broker.ts';
 import { findPart, PARTS, readPart } from './support/bundle-parts.ts';
 import { runCommand } from './support/child-broker.ts';
 import { address, PlainClient } from './support/plain-client.ts';
+import { requestFrame } from './support/requests.ts';
 import { TokenServer } from './support/token-server.ts';
 import { writeOnce } from './support/without-retries.ts';
 
@@ -53,6 +54,29 @@ describe('the parts of the package', function () {
     const filesWithText = files.filter((file) => readPart(file).includes('What happens to old records'));
     expect(filesWithText).to.not.have.length(0);
     expect(filesWithText.filter(isRead)).to.deep.equal([]);
+  });
+
+  it('load the names of fields only for an unreadable request', async () => {
+    const filesWithLayouts = files.filter((file) => readPart(file).includes('_tagged_fields'));
+    const isLoaded = (): boolean => filesWithLayouts.some((file) => resolve(PARTS, file) in load.cache);
+    const lines: string[] = [];
+    const note = (line: string): void => void lines.push(line);
+    const broker = await loadBundledBroker().start({
+      port: 0,
+      topics: { orders: 1 },
+      log: { error: note, warn: note, info: note, debug: note },
+    });
+    try {
+      await writeOnce(broker.bootstrapServers, 'orders');
+      expect(isLoaded()).to.equal(false);
+
+      const frame = requestFrame('heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' }).subarray(4, -1);
+      await new PlainClient(address(broker.bootstrapServers)).exchange(frame).catch(() => undefined);
+      expect(lines.join()).to.include('Heartbeat version 0 cannot be read at memberId');
+      expect(isLoaded()).to.equal(true);
+    } finally {
+      await broker.stop();
+    }
   });
 
   it('contain the code that the library and the command share only once', () => {

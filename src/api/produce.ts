@@ -17,9 +17,12 @@
  *   NOT_ENOUGH_REPLICAS, which clients retry.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
+import {
+  checkProducedRecords,
+  isIdempotent,
+  type ProduceRejection,
+} from '../wire/produced-records.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
-import { formatPartitionName } from '../wire/topic-name.ts';
 import {
   type RequestContext,
   type Handler,
@@ -38,7 +41,9 @@ import {
   buildProduceError,
   buildLogAppendError,
   buildTxnVerificationError,
+  explainRefusal,
   finishAcksZeroProduce,
+  logProduceWarning,
 } from './shared/produce-responses.ts';
 import { getTxnVerificationMode, readTransactionalBatch } from './shared/transactional-produce.ts';
 import {
@@ -56,15 +61,8 @@ const TOPIC_IDS_FROM_VERSION = 13;
 /** Only a client with this id may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client';
 const MULTIPLE_PRODUCERS_MESSAGE = 'Transactional records contained more than one producer ID';
-
-/**
- * Append errors that indicate malformed records. The broker logs their reason if the response has
- * no message.
- */
-const MALFORMED_RECORD_ERRORS: ReadonlySet<ErrorCode> = new Set([
-  ErrorCode.UNKNOWN_SERVER_ERROR,
-  ErrorCode.INVALID_RECORD,
-]);
+const MISSING_TRANSACTIONAL_ID_REASON =
+  "The batch's attributes state that it is transactional, but the request's transactionalId is null";
 
 type Topic = Request<'produce'>['topicData'][number];
 
@@ -72,6 +70,15 @@ type Topic = Request<'produce'>['topicData'][number];
 interface PartitionBatch extends QueuedBatch {
   readonly topic: Topic;
   verification: VerificationResult | undefined;
+}
+
+interface RequestError {
+  readonly error: ErrorCode;
+  readonly message: string | null;
+  /** The records that have caused the error, and what is wrong with them. */
+  readonly origin:
+    | { readonly topic: Topic; readonly index: number; readonly reason: string }
+    | undefined;
 }
 
 /** The state of one request, which the functions in `PRODUCE_STEPS` read and update. */
@@ -82,9 +89,9 @@ interface ProduceState {
   readonly topics: readonly Topic[];
   readonly batches: readonly PartitionBatch[];
   /** An error for the whole request, which skips the remaining steps. */
-  requestError: { readonly error: ErrorCode; readonly message: string | null } | undefined;
+  requestError: RequestError | undefined;
   /** The errors that `validateRecordSets` found in single record sets. */
-  errorsByPartitionData: Map<PartitionBatch['data'], ErrorCode> | undefined;
+  errorsByPartitionData: Map<PartitionBatch['data'], ProduceRejection> | undefined;
   /** The producer whose transaction contains the batches. */
   producer: ProducerIdentity | undefined;
   readonly acknowledgements: PendingAcknowledgements;
@@ -203,12 +210,12 @@ function validateRecordSets(produceState: ProduceState): void {
           rejection.failsWholeRequest &&
           (!isMalformed || partitionExists(topic, data.index, context));
         if (failsWholeRequest) {
-          if (isMalformed) logMalformedRecords(topic, data.index, rejection.reason, context);
-          return failWholeRequest(produceState, rejection.error, rejection.message);
+          const origin = { topic, index: data.index, reason: rejection.reason };
+          return failWholeRequest(produceState, rejection.error, rejection.message, origin);
         }
 
         produceState.errorsByPartitionData ??= new Map();
-        produceState.errorsByPartitionData.set(data, rejection.error);
+        produceState.errorsByPartitionData.set(data, rejection);
       }
 
       const header = readTransactionalBatch(data.records);
@@ -218,6 +225,7 @@ function validateRecordSets(produceState: ProduceState): void {
           produceState,
           ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
           null,
+          { topic, index: data.index, reason: MISSING_TRANSACTIONAL_ID_REASON },
         );
       }
 
@@ -319,7 +327,10 @@ function appendBatch(
 
   const rejection = produceState.errorsByPartitionData?.get(data);
   if (rejection !== undefined || records === null) {
-    return toCompletedAttempt(buildProduceError(index, rejection ?? ErrorCode.INVALID_RECORD));
+    const response = buildProduceError(index, rejection?.error ?? ErrorCode.INVALID_RECORD);
+    return toCompletedAttempt(
+      explainRefusal(response, rejection?.reason, partition.topic, context),
+    );
   }
   if (verification !== undefined && verification.error !== ErrorCode.NONE) {
     return toCompletedAttempt(
@@ -332,10 +343,18 @@ function appendBatch(
   }
 
   if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) {
-    return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS));
+    const reason = `The request states acks ${acks}, but only -1, 0 and 1 exist`;
+    return toCompletedAttempt({
+      ...buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS),
+      reason,
+    });
   }
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID) {
-    return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
+    const reason = 'Clients cannot write to an internal topic';
+    return toCompletedAttempt({
+      ...buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION),
+      reason,
+    });
   }
 
   const hasTooFewReplicas =
@@ -368,13 +387,13 @@ function appendBatch(
   }
 
   if (result.exceedsNonKafkaLimit === true) {
-    logWarning(`refused records of client ${context.clientId}: ${result.message}`, context);
+    logProduceWarning(
+      `refused records of client ${context.clientId}: ${result.message}`,
+      context.loggers,
+    );
     return toCompletedAttempt(buildProduceError(index, result.error, result.message));
   }
-  if (MALFORMED_RECORD_ERRORS.has(result.error) && result.message === null) {
-    logMalformedRecords(topic, index, result.reason, context);
-  }
-  return toCompletedAttempt(buildLogAppendError(index, partition, result));
+  return toCompletedAttempt(buildLogAppendError(index, partition, result, context));
 }
 
 /**
@@ -481,7 +500,7 @@ function buildProduceReply({
       const partitionResponse =
         requestError === undefined
           ? (batches[nextBatchIndex++]?.response as ProducePartitionResponse)
-          : buildProduceError(index, requestError.error, requestError.message);
+          : buildRequestErrorResponse(requestError, topic, index, context);
 
       if (partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER) {
         return partitionResponse;
@@ -502,12 +521,31 @@ function buildProduceReply({
     : { responses, nodeEndpoints: leaderHints.endpoints };
 }
 
+function buildRequestErrorResponse(
+  { error, message, origin }: RequestError,
+  topic: Topic,
+  index: number,
+  context: RequestContext,
+): ProducePartitionResponse {
+  const response = buildProduceError(index, error, message);
+  if (origin === undefined) return response;
+
+  const isOrigin =
+    origin.index === index &&
+    origin.topic.name === topic.name &&
+    origin.topic.topicId === topic.topicId;
+  return isOrigin
+    ? explainRefusal(response, origin.reason, resolveTopicName(topic, context), context)
+    : { ...response, reason: 'The batch of another partition has failed the whole request' };
+}
+
 function failWholeRequest(
   produceState: ProduceState,
   error: ErrorCode,
   message: string | null,
+  origin?: RequestError['origin'],
 ): void {
-  produceState.requestError = { error, message };
+  produceState.requestError = { error, message, origin };
 }
 
 const getPartitionIndex = ({ index }: PartitionBatch['data']): number => index;
@@ -540,22 +578,4 @@ function getMissingPartitionError(topic: Topic, index: number, context: RequestC
   return partitionExists(topic, index, context)
     ? ErrorCode.NOT_LEADER_OR_FOLLOWER
     : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-}
-
-/** The response has no message, so the broker logs why it refused the batch. */
-function logMalformedRecords(
-  topic: Topic,
-  index: number,
-  reason: string | undefined,
-  context: RequestContext,
-): void {
-  const partitionName = formatPartitionName(resolveTopicName(topic, context), index);
-  logWarning(
-    `refused records of client ${context.clientId} for ${partitionName}: ${reason}`,
-    context,
-  );
-}
-
-function logWarning(message: string, { loggers }: RequestContext): void {
-  loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager').warn(message);
 }

@@ -90,6 +90,10 @@ export interface ClientConnection extends MutableConnection {
   readonly api: ApiName | undefined;
   /** When the connection was opened, by the monotonic clock. */
   readonly openedAtMs: number;
+  /** Whether bytes have arrived whose request has not started. */
+  readonly hasQueuedRequests: boolean;
+  /** When bytes last arrived or left, by the monotonic clock. */
+  readonly lastActiveMs: number;
   /** The remaining time for which a quota mutes the connection. */
   readonly remainingThrottleMs: number;
   endThrottling(): void;

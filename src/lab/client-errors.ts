@@ -76,6 +76,8 @@ export interface ErrorDetails extends ErrorLocation {
    * for a message.
    */
   readonly reason?: string | undefined;
+  /** For an unreadable request or a malformed batch: a text that is equal for equal mistakes. */
+  readonly mistake?: string | undefined;
   /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
   readonly isResponseSuppressed?: boolean;
   /** Whether a fault has caused the error. */
@@ -241,10 +243,11 @@ export class ClientErrors {
     clientId: string,
     closeReason: ConnectionCloseReason,
     reason: string,
+    mistake?: string,
   ): void {
     const isInjected = getConnectionActivity(peer).injectedErrors?.hasClosedConnection;
     this.#add(
-      { closeReason, reason: truncateToLimitMemory(reason), isInjected },
+      { closeReason, reason: truncateToLimitMemory(reason), mistake, isInjected },
       describeClient(peer, clientId),
     );
   }
@@ -294,6 +297,7 @@ export class ClientErrors {
       details.isInjected === true,
       details.api,
       details.closeReason,
+      details.mistake,
       ...clientKeyParts,
     ]);
 
@@ -390,7 +394,8 @@ function visitErrors(
   if (errorCode !== ErrorCode.NONE) {
     const recordErrorMessage = toStructArray(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
     const reason = toOptionalText(recordErrorMessage ?? struct['reason'] ?? struct['errorMessage']);
-    const shouldContinue = onError({ ...location, errorCode, reason });
+    const mistake = toOptionalText(struct['mistake']);
+    const shouldContinue = onError({ ...location, errorCode, reason, mistake });
     if (!shouldContinue) return false;
   }
 

@@ -86,8 +86,9 @@ export class Interception implements Interceptor {
     clientId: string,
     closeReason: ConnectionCloseReason,
     reason: string,
+    mistake?: string,
   ): void {
-    this.clientErrors.recordRefusedConnection(peer, clientId, closeReason, reason);
+    this.clientErrors.recordRefusedConnection(peer, clientId, closeReason, reason, mistake);
   }
 
   onConnectionClosed(

@@ -10,6 +10,7 @@ import { isError, getErrorMessage } from '../basics/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Facts, Logger } from './logger.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
+import type { UnreadableRequest } from '../wire/unreadable-request.ts';
 
 /** After a warning, the same client, API and reason cause no further warning for this long. */
 const WARNING_INTERVAL_MS = 10 * 60 * 1000;
@@ -125,6 +126,17 @@ export class ClosedConnectionLogger {
       const level = isFirstWarning ? 'error' : 'info';
       this.#log[level](`closing a connection: ${requestLabel} failed`, { ...logFields, error });
     }
+  }
+
+  /** Each mistake of a client gets a warning of its own. */
+  logUnreadable(
+    { mistake, message }: UnreadableRequest,
+    remoteHost: string,
+    logFields: Facts & { readonly clientId: string },
+  ): void {
+    const clientId = logFields.clientId.slice(0, MAX_KEY_PART_LENGTH);
+    const isFirstWarning = this.#shouldWarn(JSON.stringify([remoteHost, clientId, mistake]));
+    this.#log[isFirstWarning ? 'warn' : 'info'](`closing a connection: ${message}`, logFields);
   }
 
   /**

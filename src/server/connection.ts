@@ -333,11 +333,12 @@ export class ClientConnection implements SaslSessionConnection {
     else this.#scheduleSteps();
   }
 
-  fail(error: unknown, request?: ReceivedRequest): void {
+  /** Pass `frame` if the error is that of a frame which has not become a request. */
+  fail(error: unknown, request?: ReceivedRequest, frame = request?.header.body.buffer): void {
     if (this.closed) return;
 
     const isFirstFrame = !this.#reader.hasReceivedFrame;
-    reportFailure(this.#options, this, { error, header: request?.header, isFirstFrame });
+    reportFailure(this.#options, this, { error, header: request?.header, frame, isFirstFrame });
     this.#machine.fail(request);
     this.#runSteps();
   }
@@ -483,15 +484,16 @@ export class ClientConnection implements SaslSessionConnection {
   }
 
   #readRequest(): void {
+    let frame: Buffer | undefined;
     try {
-      const frame = this.readNextFrame();
+      frame = this.readNextFrame();
       if (frame === undefined) return;
 
       const header = parseRequestHeader(frame, this.#options.apis);
       const isLate = this.#shutdown?.isFrameLate(this.#reader.frames.bufferedBytes) ?? false;
       this.#machine.receiveRequest(header, frame.length, isLate);
     } catch (error) {
-      this.fail(error);
+      this.fail(error, undefined, frame);
     }
   }
 

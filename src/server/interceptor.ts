@@ -9,11 +9,19 @@ import type { Requester } from '../wire/requester.ts';
 
 /**
  * Why the broker closed a connection. `noLogin`: the client sent a request instead of logging in.
- * `request`: the request was unreadable or unsupported.
+ * `request`: the request was unsupported, or has failed. `unreadable`: it has a malformed field.
  * `newerRequest`: only a later release of Kafka has the request or its version.
  */
 export type ConnectionCloseReason =
-  'login' | 'noLogin' | 'tls' | 'protocol' | 'size' | 'request' | 'newerRequest' | 'limit';
+  | 'login'
+  | 'noLogin'
+  | 'tls'
+  | 'protocol'
+  | 'size'
+  | 'request'
+  | 'newerRequest'
+  | 'unreadable'
+  | 'limit';
 
 /** What is known of a client. A connection that fails early has only an address. */
 export interface Peer extends Partial<ConnectionInfo> {
@@ -43,11 +51,13 @@ export interface Interceptor {
     response: object,
     isResponseUnsent: boolean,
   ): void;
+  /** `mistake` is the part of `reason` that tells this mistake from the client's other ones. */
   onConnectionRejected(
     peer: Peer,
     clientId: string,
     closeReason: ConnectionCloseReason,
     reason: string,
+    mistake?: string,
   ): void;
   /**
    * Called when a connection has closed. `isClosedByClient` is false if the broker has closed it.

@@ -22,8 +22,8 @@ export interface SaslSessionConnection extends MutableConnection {
   serve(principal: Principal, dispatch: Dispatch): void;
   readNextFrame(): Buffer | undefined;
   send(response: ResponseChunks): void;
-  /** Closes the connection, and logs the error. */
-  fail(error: unknown): void;
+  /** Closes the connection, and logs the error. `frame` is the one that has caused it. */
+  fail(error: unknown, request?: undefined, frame?: Buffer): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */
   refuse(reason: string): void;
   /** Closes the connection, because its session has ended. */
@@ -73,7 +73,11 @@ export class SaslSession {
     const frame = this.#readNextFrame();
     if (frame === undefined) return false;
 
-    this.#processFrame(this.#authenticator, frame);
+    try {
+      this.#processFrame(this.#authenticator, frame);
+    } catch (error) {
+      this.#options.client.fail(error, undefined, frame);
+    }
     return true;
   }
 

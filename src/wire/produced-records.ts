@@ -6,6 +6,10 @@ import { ZSTD } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { ErrorCode } from './generated/errors.ts';
 import {
+  describeBatchLength,
+  LENGTH_POSITION,
+  LOG_OVERHEAD,
+  MIN_BATCH_LENGTH,
   MAGIC_POSITION,
   PRODUCER_ID_POSITION,
   RecordBatch,
@@ -43,31 +47,25 @@ export function checkProducedRecords(
   try {
     const size = records === null ? undefined : readCompleteBatchSize(records, 0);
     if (records === null || size === undefined) {
-      return buildRejection(
-        apiVersion,
-        ErrorCode.INVALID_RECORD,
-        'must have at least one record batch per partition',
-      );
+      return buildRejection(ErrorCode.INVALID_RECORD, describeMissingBatch(records));
     }
 
     const batch = new RecordBatch(records);
     if (batch.magic !== 2) {
       return buildRejection(
-        apiVersion,
         ErrorCode.INVALID_RECORD,
-        'are only allowed to contain record batches with magic version 2',
+        `The batch states the magic ${batch.magic}, but Produce version ${apiVersion} requires 2`,
       );
     }
     if (size < BATCH_HEADER_BYTES) {
       return buildRejection(
-        apiVersion,
         ErrorCode.CORRUPT_MESSAGE,
-        `hold a batch of ${size} bytes, less than its header`,
+        `${describeBatchLength(records)}, and the rest of its header needs ${BATCH_HEADER_BYTES - LOG_OVERHEAD}`,
       );
     }
 
     if (apiVersion < 7 && batch.codec > ZSTD) {
-      const reason = `compression type ${batch.codec} does not exist`;
+      const reason = `The batch states the compression type ${batch.codec}, but only 0 to ${ZSTD} exist`;
       return {
         error: ErrorCode.UNKNOWN_SERVER_ERROR,
         message: null,
@@ -77,18 +75,16 @@ export function checkProducedRecords(
     }
     if (apiVersion < 7 && batch.codec === ZSTD) {
       return buildRejection(
-        apiVersion,
         ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
-        'are not allowed to use ZStandard compression',
+        `The batch is compressed with zstd, which requires Produce version 7, but the request has version ${apiVersion}`,
       );
     }
 
     isFirstBatch = false;
     if (readCompleteBatchSize(records, size) === undefined) return undefined;
     return buildRejection(
-      apiVersion,
       ErrorCode.INVALID_RECORD,
-      'are only allowed to contain exactly one record batch per partition',
+      `A second batch begins at byte ${size} of ${records.length}, but a request may have only one for each partition`,
     );
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
@@ -98,22 +94,29 @@ export function checkProducedRecords(
       error: ErrorCode.CORRUPT_MESSAGE,
       message: isFirstBatch ? message : null,
       failsWholeRequest: isFirstBatch,
-      reason: message,
+      reason: describeInvalidStart(records as Buffer, isFirstBatch),
     };
   }
 }
 
-function buildRejection(
-  apiVersion: number,
-  error: ErrorCode,
-  requirement: string,
-): ProduceRejection {
-  return {
-    error,
-    message: null,
-    failsWholeRequest: false,
-    reason: `Produce requests with version ${apiVersion} ${requirement}`,
-  };
+function buildRejection(error: ErrorCode, reason: string): ProduceRejection {
+  return { error, message: null, failsWholeRequest: false, reason };
+}
+
+/** For records in which `readCompleteBatchSize` has refused the length or the magic of a batch. */
+function describeInvalidStart(records: Buffer, isFirstBatch: boolean): string {
+  if (!isFirstBatch) return `${describeBatchLength(records)}, and the rest is no batch`;
+  return records.readInt32BE(LENGTH_POSITION) < MIN_BATCH_LENGTH
+    ? describeBatchLength(records)
+    : `The batch states the magic ${records.readInt8(MAGIC_POSITION)} at byte ${MAGIC_POSITION}, but the present format has 2`;
+}
+
+function describeMissingBatch(records: Buffer | null): string {
+  if (records === null) return 'The records are null, but must be one batch';
+  if (records.length < LOG_OVERHEAD) {
+    return `The records have ${records.length} bytes, but the header of a batch has ${BATCH_HEADER_BYTES}`;
+  }
+  return describeBatchLength(records);
 }
 
 /**

@@ -266,6 +266,28 @@ export function readCompleteBatchSize(
   return size <= end - position ? size : undefined;
 }
 
+/** Compares the length field of the batch at `position` with the bytes that follow that field. */
+export const describeBatchLength = (bytes: Buffer, position = 0): string =>
+  `The batch states the length ${bytes.readInt32BE(position + LENGTH_POSITION)}, but ${bytes.length - position - LOG_OVERHEAD} bytes follow that field`;
+
+/** Says what is wrong with a batch for which `isValid` is false. */
+export function describeWrongChecksum(batch: RecordBatch): string {
+  const { buffer, position, sizeInBytes, crc, magic } = batch;
+  if (magic >= 2 && sizeInBytes < BATCH_HEADER_BYTES) return describeBatchLength(buffer, position);
+
+  const comparison = `states the checksum ${crc}, but its ${magic < 2 ? 'CRC-32' : 'CRC-32C'} is ${batch.computeCrc()}`;
+  if (magic < 2) return `The message ${comparison}`;
+
+  const end = position + sizeInBytes;
+  if (crc === loadNodeZlib().crc32(buffer.subarray(position + ATTRIBUTES_POSITION, end))) {
+    return `The batch ${comparison}. It states its CRC-32, which has another polynomial`;
+  }
+  if (crc === crc32c(buffer, position + ATTRIBUTES_POSITION, buffer.length)) {
+    return describeBatchLength(buffer, position);
+  }
+  return `The batch ${comparison}, from the attributes to the end`;
+}
+
 /** For magic 0 and 1, the header includes the lengths of the key and the value. */
 function getHeaderBytes(magic: number): number {
   if (magic === 2) return BATCH_HEADER_BYTES;

@@ -45,7 +45,7 @@ describe('Produce of a damaged batch with a valid checksum', function () {
   const cases = [
     ['a small batch that is no gzip', 9, 10, noGzip, UNKNOWN_SERVER_ERROR, /Failed to decompress/],
     ['a large batch that is no gzip', 9, 900_000, noGzip, UNKNOWN_SERVER_ERROR, /Failed to decompress/],
-    ['an unknown codec', 9, 10, noCodec, UNKNOWN_SERVER_ERROR, /compression type id: 7/],
+    ['an unknown codec', 9, 10, noCodec, UNKNOWN_SERVER_ERROR, /compression type 7/],
     ['an unknown codec before version 7', 6, 10, noCodec, UNKNOWN_SERVER_ERROR, /compression type 7/],
     ['a missing record', 9, 10, tooFew, INVALID_RECORD, /record/],
   ] as const;

@@ -381,7 +381,7 @@ describe('Produce', () => {
     const withoutLength = (): Buffer => plain().fill(0, 8, 12);
 
     for (const [what, batches, errors, warningCount] of [
-      ['no batch', () => [plain(), Buffer.alloc(0)], [NONE, INVALID_RECORD], 0],
+      ['no batch', () => [plain(), Buffer.alloc(0)], [NONE, INVALID_RECORD], 1],
       ['an unknown codec', () => [plain(), withUnknownCodec()], [UNKNOWN_SERVER_ERROR, UNKNOWN_SERVER_ERROR], 1],
       [
         'an unknown codec for an unknown partition',
@@ -393,7 +393,7 @@ describe('Produce', () => {
         'an impossible length for an unknown partition',
         () => [plain(), plain(), withoutLength()],
         [CORRUPT_MESSAGE, CORRUPT_MESSAGE, CORRUPT_MESSAGE],
-        0,
+        1,
       ],
     ] as const) {
       it(`returns the errors ${errors.join()} if the last has ${what}`, async () => {
@@ -445,8 +445,8 @@ describe('Produce', () => {
     }
 
     for (const [refusal, warningCount] of [
-      [{ error: INVALID_RECORD, message: null }, 1],
-      [{ error: INVALID_RECORD, message: 'no key' }, 0],
+      [{ error: INVALID_RECORD, message: null, reason: 'no records' }, 1],
+      [{ error: INVALID_RECORD, message: 'no key', recordErrors: [{ batchIndex: 0, message: 'no key' }] }, 0],
       [{ error: ErrorCode.MESSAGE_TOO_LARGE, message: 'expands too far', exceedsNonKafkaLimit: true }, 1],
     ] as const) {
       it(`logs ${warningCount} warnings for ${JSON.stringify(refusal)}`, async () => {

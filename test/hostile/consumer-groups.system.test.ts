@@ -101,8 +101,8 @@ describe('a consumer group member with an extreme subscription', function () {
   });
 
   it('can use texts of the maximum length, and is disconnected for longer ones', async () => {
-    // The broker logs only the first of these connections.
-    expectedLog = /^\S+ warn closing a connection: ConsumerGroupHeartbeat version 1 cannot be read: .*\n$/;
+    // The broker logs one connection for each field.
+    expectedLog = /^(?:\S+ warn closing a connection: ConsumerGroupHeartbeat version 1 cannot be read at .*\n)+$/;
 
     expect(await joined({ memberId: 'm'.repeat(LONGEST), subscribedTopicNames: ['there'] })).to.equal(ErrorCode.NONE);
     for (const field of ['memberId', 'subscribedTopicRegex'] as const) {

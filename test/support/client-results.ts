@@ -44,6 +44,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   possibilities: 'field(default_factory=list)',
   delay: 'None',
   race: 'None',
+  reason: 'None',
 };
 const LONG = /offset|watermark|bytes$|^id$|connectionId/i;
 

@@ -26,6 +26,8 @@ export const NODE_ID = 1;
 /** Returns a topic id that begins with the topic name, so that test failures are readable. */
 export const idOf = (topic: string): string => `${topic}AAAAAAAAAAAAAAAAAAAAAA`.slice(0, 21) + 'A';
 
+const SILENT_LOGGERS = { getLogger: () => ({ warn: () => undefined }) } as unknown as RequestContext['loggers'];
+
 export class SmallBroker {
   readonly files = new FilesInMemory();
   readonly turns: (() => void)[] = [];
@@ -155,6 +157,7 @@ export class SmallBroker {
       partitions,
       fetchSessions,
       schemas: {},
+      loggers: SILENT_LOGGERS,
       connection,
       requester: ANONYMOUS_REQUESTER,
       apiVersion,

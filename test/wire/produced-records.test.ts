@@ -21,13 +21,13 @@ describe('record sets of Produce requests', () => {
     };
     expect(checkProducedRecords(produced(), 3)).to.equal(undefined);
     expect(checkProducedRecords(Buffer.concat([produced(), Buffer.from([1, 2, 3])]), 9)).to.equal(undefined);
-    invalid(null, /must have at least one record batch per partition/);
-    invalid(Buffer.alloc(0), /must have at least one record batch per partition/);
-    invalid(produced().subarray(0, -1), /must have at least one record batch per partition/);
-    invalid(Buffer.concat([produced(), produced()]), /only allowed to contain exactly one record batch per partition/);
+    invalid(null, /are null/);
+    invalid(Buffer.alloc(0), /have 0 bytes/);
+    invalid(produced().subarray(0, -1), /states the length 58, but 57 bytes follow/);
+    invalid(Buffer.concat([produced(), produced()]), /second batch begins at byte 70 of 140/);
     const old = produced();
     old[16] = 1;
-    invalid(old, /only allowed to contain record batches with magic version 2/);
+    invalid(old, /states the magic 1, but Produce version 9 requires 2/);
   });
 
   it('fail the whole request when the first batch has an invalid size or magic', () => {

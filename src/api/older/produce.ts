@@ -7,6 +7,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { checkProducedRecords } from '../../wire/produced-records.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { readCompleteBatchSize } from '../../wire/record-batch.ts';
+import type { ConversionResult } from '../../wire/record/conversion.ts';
 import { upConvertMessageSet } from '../../wire/record/up-conversion.ts';
 import {
   type RequestContext,
@@ -18,7 +19,11 @@ import {
 } from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
-import { finishAcksZeroProduce } from '../shared/produce-responses.ts';
+import {
+  explainRefusal,
+  finishAcksZeroProduce,
+  logProduceWarning,
+} from '../shared/produce-responses.ts';
 
 type Topic = Request<'produce'>['topicData'][number];
 type TopicResponse = Response<'produce'>['responses'][number];
@@ -34,7 +39,10 @@ export function handleOlderProduce(
   currentHandler: Handler<'produce'>,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', ({ index }) => index);
-  if (hasUnreadableMessage(topics, context)) return buildCorruptMessageReply(topics, request.acks);
+  const unreadableReason = findUnreadableMessage(topics, context);
+  if (unreadableReason !== undefined) {
+    return buildCorruptMessageReply(topics, request.acks, unreadableReason, context);
+  }
 
   /**
    * The responses for partitions whose records are refused or empty, and so are not passed to
@@ -44,9 +52,11 @@ export function handleOlderProduce(
   const topicData = topics.map((topic) => ({
     ...topic,
     partitionData: topic.partitionData.flatMap((data) => {
-      const { error, records } = upConvertRecords(topic.name, data, request.acks, context);
+      const { error, records, reason } = upConvertRecords(topic.name, data, request.acks, context);
       if (error === ErrorCode.NONE && records.length > 0) return { ...data, records };
-      earlyResponsesByPartition.set(data, { index: data.index, errorCode: error, baseOffset: -1 });
+
+      const response = { index: data.index, errorCode: error, baseOffset: -1 };
+      earlyResponsesByPartition.set(data, explainRefusal(response, reason, topic.name, context));
       return [];
     }),
   }));
@@ -79,50 +89,67 @@ export function handleOlderProduce(
 }
 
 /**
- * Whether the request has a malformed message among those that the imitated release reads before it
- * appends any: none, the first of each partition, or all.
+ * Says what is wrong with the first malformed message among those that the imitated release reads
+ * before it appends any: none, the first of each partition, or all.
  */
-function hasUnreadableMessage(topics: readonly Topic[], context: RequestContext): boolean {
+function findUnreadableMessage(
+  topics: readonly Topic[],
+  context: RequestContext,
+): string | undefined {
   const { readsFirstMessage = true, readsAllMessages = false } =
     context.olderRelease?.behaviourFlags ?? {};
-  if (!readsFirstMessage) return false;
+  if (!readsFirstMessage) return undefined;
 
-  return topics.some(({ name, partitionData }) =>
-    partitionData.some(({ index, records }) => {
+  for (const { name, partitionData } of topics) {
+    for (const { index, records } of partitionData) {
       const shouldCheckAllMessages =
         readsAllMessages && context.image.partition(name ?? '', index) !== undefined;
-      return isUnreadable(records ?? EMPTY_BUFFER, shouldCheckAllMessages);
-    }),
-  );
+      const reason = findInvalidStart(records ?? EMPTY_BUFFER, shouldCheckAllMessages);
+      if (reason !== undefined) return reason;
+    }
+  }
+  return undefined;
 }
 
 /**
- * Whether a message has an invalid size or magic. Checks only the first one unless
+ * Finds a message with an invalid size or magic. Checks only the first one unless
  * `shouldCheckAllMessages` is set. From Kafka 2.1 on, such a message fails the whole request.
  */
-function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
+function findInvalidStart(records: Buffer, shouldCheckAllMessages: boolean): string | undefined {
   try {
     let position = 0;
     let size = readCompleteBatchSize(records, position);
-    if (!shouldCheckAllMessages) return false;
+    if (!shouldCheckAllMessages) return undefined;
 
     while (size !== undefined) {
       position += size;
       size = readCompleteBatchSize(records, position);
     }
-    return false;
+    return undefined;
   } catch (error) {
-    if (error instanceof DecodeError) return true;
+    if (error instanceof DecodeError) return error.reason;
     throw error;
   }
 }
 
-function buildCorruptMessageReply(topics: readonly Topic[], acks: number): Reply<'produce'> {
+function buildCorruptMessageReply(
+  topics: readonly Topic[],
+  acks: number,
+  reason: string,
+  context: RequestContext,
+): Reply<'produce'> {
+  logProduceWarning(`refused records of client ${context.clientId}: ${reason}`, context.loggers);
+
   const errorCode = ErrorCode.CORRUPT_MESSAGE;
   const responses = topics.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
-    partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })),
+    partitionResponses: partitionData.map(({ index }) => ({
+      index,
+      errorCode,
+      baseOffset: -1,
+      reason,
+    })),
   }));
   return acks === 0 ? finishAcksZeroProduce(responses) : { responses };
 }
@@ -188,7 +215,7 @@ function upConvertRecords(
   { index, records }: Topic['partitionData'][number],
   acks: number,
   context: RequestContext,
-) {
+): ConversionResult {
   const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { error: partition, records: EMPTY_BUFFER };
   if (!VALID_ACKS.includes(acks)) {

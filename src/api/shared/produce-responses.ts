@@ -1,4 +1,5 @@
 /** What a Produce response says about one partition. */
+import { maskNumbers } from '../../basics/masked-numbers.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -6,6 +7,7 @@ import {
   type AppendResult,
   NO_REPLY,
   type Partition,
+  type RequestContext,
   type Response,
   type ClientTransactionSupport,
 } from '../context.ts';
@@ -20,10 +22,12 @@ export type ProducePartitionResponse =
      */
     errorCode: ErrorCode;
     /**
-     * Why the log has refused the records. It is not sent to the client, and is set even if
+     * Why the broker has refused the records. It is not sent to the client, and is set even if
      * `errorMessage` is null.
      */
-    readonly reason?: string | null;
+    readonly reason?: string | null | undefined;
+    /** For malformed records: the error and `reason` without values. Equal for equal mistakes. */
+    readonly mistake?: string | undefined;
   };
 
 const VERIFICATION_FAILED_PREFIX =
@@ -38,6 +42,13 @@ const ERRORS_WITHOUT_LOG_START_OFFSET: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.CORRUPT_MESSAGE,
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
+
+const MALFORMED_RECORD_ERRORS: readonly ErrorCode[] = [
+  ErrorCode.UNKNOWN_SERVER_ERROR,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+];
 
 export function buildProduceSuccess(
   index: number,
@@ -69,6 +80,34 @@ export function buildProduceError(
 }
 
 /**
+ * Adds the reason to the response for refused records. The protocol has no place for the reason of
+ * malformed records, so it is logged, too.
+ */
+export function explainRefusal(
+  response: ProducePartitionResponse,
+  reason: string | null | undefined,
+  topic: string,
+  { clientId, loggers }: RequestContext,
+): ProducePartitionResponse {
+  const { index, errorCode, recordErrors = [] } = response;
+  const isMalformed = MALFORMED_RECORD_ERRORS.includes(errorCode) && recordErrors.length === 0;
+  if (!isMalformed || !reason) return { ...response, reason };
+
+  const partitionName = formatPartitionName(topic, index);
+  logProduceWarning(
+    `refused records of client ${clientId} for ${partitionName}: ${reason}`,
+    loggers,
+  );
+
+  const pattern = maskNumbers(reason.replaceAll(partitionName, ''));
+  return { ...response, reason, mistake: `${ERROR_NAMES.get(errorCode)}: ${pattern}` };
+}
+
+export function logProduceWarning(message: string, loggers: RequestContext['loggers']): void {
+  loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager').warn(message);
+}
+
+/**
  * Builds the response for records that the log has refused. It has a message only if single records
  * are invalid, and no log start offset for `ERRORS_WITHOUT_LOG_START_OFFSET`.
  */
@@ -76,11 +115,11 @@ export function buildLogAppendError(
   index: number,
   partition: Partition,
   result: AppendResult & { ok: false },
+  context: RequestContext,
 ): ProducePartitionResponse {
   const errorMessage = result.recordErrors.length > 0 ? result.message : null;
-  return {
+  const response = {
     ...buildProduceError(index, result.error, errorMessage),
-    reason: result.reason ?? result.message,
     logStartOffset: ERRORS_WITHOUT_LOG_START_OFFSET.has(result.error)
       ? -1
       : partition.log.logStartOffset,
@@ -89,6 +128,7 @@ export function buildLogAppendError(
       batchIndexErrorMessage: message,
     })),
   };
+  return explainRefusal(response, result.reason ?? result.message, partition.topic, context);
 }
 
 /**

@@ -17,7 +17,8 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
     useRequestDetailsApiPath(id),
     NO_POLLING_INTERVAL_MS,
   );
-  const advice = details && findAdvice(details);
+  const isUnreadable = details?.reason !== undefined && details.request === null;
+  const advice = isUnreadable ? undefined : details && findAdvice(details);
 
   return (
     <DetailPanel
@@ -37,6 +38,12 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
               <span class="warn">Worst case</span> {details.race}
             </p>
           )}
+          {details.reason !== undefined && (
+            <p class="bad">
+              <bdi>{details.reason}</bdi>
+            </p>
+          )}
+          {isUnreadable && <p>The broker has closed the connection without a response.</p>}
           {advice !== undefined && details.race === undefined && (
             <p>
               <span class={hasRequestFailed(details) ? 'bad' : undefined}>{details.error}</span>{' '}
@@ -48,6 +55,7 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
           )}
           {details.error !== undefined &&
             hasRequestFailed(details) &&
+            !isUnreadable &&
             details.responseBytes === 0 && (
               <p>With acks=0, the producer gets no error: the broker only closes the connection.</p>
             )}

@@ -52,6 +52,9 @@ const REQUEST_SUMMARY_PROPERTIES = {
       description: 'In the worst case: what the delay did to the request, and the remedy',
     }),
   ),
+  reason: Type.Optional(
+    Type.String({ description: 'Why its records were refused, or which field is unreadable' }),
+  ),
 };
 
 export type RequestSummary = Static<typeof RequestSummary>;
@@ -242,6 +245,7 @@ function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
     responseBytes,
     durationMs,
     error,
+    reason,
     delay,
     race,
     annotations: { cutOffBy, errorSource },
@@ -265,6 +269,7 @@ function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
     ...(durationMs === undefined ? {} : { durationMs }),
     ...(error === undefined ? {} : { error }),
     ...(errorSource === 'fault' ? { isInjected: true } : {}),
+    ...(reason === undefined ? {} : { reason }),
     ...(cutOffBy === undefined ? {} : { cutOffBy }),
     ...(delay === undefined || race === undefined ? {} : { delay, race }),
   };

@@ -40,7 +40,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   CORRUPT_MESSAGE: [
     'The broker refuses a batch as damaged',
-    'Give each record a key if the topic is compacted. Otherwise update the client, or try another compression.type',
+    "Correct what the broker's reason names, which is also in its log. If the client is not your own, update it",
   ],
   UNKNOWN_TOPIC_OR_PARTITION: [
     'A client uses a topic or partition that does not exist',
@@ -344,7 +344,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   INVALID_RECORD: [
     'The broker refuses records as invalid',
-    'Correct what the message names. A compacted topic needs keys, and a topic that validates schemas needs registered schema ids',
+    "Correct what the error's message names, or the reason in the broker's log",
   ],
   UNSTABLE_OFFSET_COMMIT: [
     'A consumer waits for its offsets, which an open transaction is about to commit',
@@ -504,6 +504,16 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   CONTROLLER_ID_NOT_REGISTERED: ['The cluster does not know this controller', CHECK_VOTERS_REMEDY],
 };
+
+export const MISSING_KEY_REMEDY =
+  'Give each record a key, or set cleanup.policy=delete for the topic';
+
+/**
+ * Other invalid records get the same error code. Only Apache Kafka's wording in the response tells
+ * them apart.
+ */
+export const isMissingKeyReason = (reason: string | undefined): boolean =>
+  reason?.includes('without key') === true;
 
 /** Returns undefined for NONE, and for a text that is not the name of an error. */
 export function getErrorAdvice(

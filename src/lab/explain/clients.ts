@@ -757,7 +757,7 @@ export function findThrottlingCauses(
   );
   if (throttledConnection === undefined) return [];
 
-  const { clientId, requester, remainingThrottleMs } = throttledConnection;
+  const { clientId, requester, remainingThrottleMs, hasQueuedRequests } = throttledConnection;
   const client = { user: requester.principal.name, clientId };
   const limits = Object.entries({
     consumer_byte_rate: quotas.fetch,
@@ -768,11 +768,14 @@ export function findThrottlingCauses(
   });
 
   const limitsText = formatNameList(limits.map(({ name, limit }) => `${name}=${limit}`));
+  const queueNote = hasQueuedRequests
+    ? '. It has sent a further request before that time has passed, which the broker does not read yet'
+    : '';
   return [
     {
       basis: 'seen',
       cause: `A quota slows ${clientId || client.user} down`,
-      evidence: `Its connection is throttled for another ${Math.ceil(remainingThrottleMs)} ms because of ${limitsText}`,
+      evidence: `Its connection is throttled for another ${Math.ceil(remainingThrottleMs)} ms because of ${limitsText}${queueNote}`,
       remedy: 'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
       ...(limits[0] && { action: buildRemoveQuotaAction(limits[0]) }),
     },

@@ -17,7 +17,7 @@ const PROTOCOL_MISMATCH_REMEDY =
   "Set the client's security.protocol to that of the listener, or connect to another listener";
 
 const ADVICE_BY_CLOSE_REASON: {
-  readonly [R in Exclude<ConnectionCloseReason, 'noLogin'>]: Advice;
+  readonly [R in Exclude<ConnectionCloseReason, 'noLogin' | 'unreadable'>]: Advice;
 } = {
   login: {
     cause: 'A client fails to log in',
@@ -53,8 +53,15 @@ const ADVICE_BY_CLOSE_REASON: {
 
 export function getRefusedConnectionAdvice(
   closeReason: ConnectionCloseReason,
-  { listenerName }: ClientError,
+  { listenerName, mistake }: ClientError,
 ): Advice {
+  if (closeReason === 'unreadable') {
+    return {
+      cause: `A client's ${mistake}`,
+      remedy:
+        "Compare this field, and those before it, with that version in Kafka's protocol guide. If the client is not your own, update its library",
+    };
+  }
   if (closeReason !== 'noLogin') return ADVICE_BY_CLOSE_REASON[closeReason];
   return {
     cause: `A client does not log in, although the listener ${listenerName} requires SASL`,

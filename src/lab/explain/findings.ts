@@ -4,6 +4,7 @@
  */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
+import { isMissingKeyReason, MISSING_KEY_REMEDY } from '../../inspect/explain/errors.ts';
 import { buildConnectionFlags } from '../../inspect/explain/tool-command.ts';
 import { explainMissingTopic } from '../../inspect/explain/topic.ts';
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
@@ -246,16 +247,14 @@ function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroke
 }
 
 function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
-  // Other invalid records get the same error code. Only Apache Kafka's wording in the response
-  // tells them apart.
-  if (error.reason?.includes('without key') !== true) return {};
+  if (!isMissingKeyReason(error.reason)) return {};
 
   const cleanupPolicy = findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy;
   if (cleanupPolicy?.includes('compact') === false) return RESOLVED_DIAGNOSIS;
 
   return {
     cause: `${error.topic} is compacted, and refuses records without a key`,
-    remedy: 'Give each record a key, or set cleanup.policy=delete for the topic',
+    remedy: MISSING_KEY_REMEDY,
   };
 }
 

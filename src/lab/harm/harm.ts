@@ -32,6 +32,8 @@ export interface Harm {
   readonly transactionalIds: readonly string[];
   readonly api?: string | undefined;
   readonly error?: string | undefined;
+  /** For a mistake in a client's code: a text that is equal for equal mistakes. */
+  readonly mistake?: string | undefined;
   readonly cause: string;
   readonly evidence: string;
   readonly remedy: string;
@@ -126,6 +128,7 @@ const buildEqualityKey = ({
   isCertain,
   api,
   error,
+  mistake,
   delays,
   setting,
   cause,
@@ -138,6 +141,7 @@ const buildEqualityKey = ({
     isCertain,
     api,
     error,
+    mistake,
     delays.toSorted(),
     setting,
     hasOnlyEmptyTopics === true,

@@ -1,6 +1,7 @@
 /** Concludes which writes were lost, and which clients gave up. */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
+import { isMissingKeyReason, MISSING_KEY_REMEDY } from '../../inspect/explain/errors.ts';
 import { createHarm, formatClient, type Harm, toList } from './harm.ts';
 import type { LastError, ObservedPeriod, UnstoredWrite } from './observations.ts';
 import { formatReason } from './refusals.ts';
@@ -36,8 +37,36 @@ export function findLostWrites(
     const mayBeStored =
       storedRecords.some(({ unhashedWriteAtMs }) => unhashedWriteAtMs > write.monotonicMs) ||
       (lostCount === undefined && laterBatches.length > 0);
-    return describeLostWrite(write, lostCount ?? write.recordCount, !mayBeStored && !write.isHeld);
+    const isCertain = !mayBeStored && !write.isHeld;
+    const harm = describeLostWrite(write, lostCount ?? write.recordCount, isCertain);
+    return hasRetriedWithoutMetadata(write, concurrentPeriods)
+      ? {
+          ...harm,
+          mistake: 'a retry without metadata',
+          evidence: `${harm.evidence}. The client sent it ${write.notLeaderAttempts?.count} times to this broker, and did not ask for metadata in between`,
+          remedy:
+            'After this error, a producer has to ask for metadata, and send the batch to the leader that it names',
+        }
+      : harm;
   });
+}
+
+function hasRetriedWithoutMetadata(
+  { clientId, lastError, notLeaderAttempts }: UnstoredWrite,
+  concurrentPeriods: readonly ObservedPeriod[],
+): boolean {
+  if (lastError !== 'NOT_LEADER_OR_FOLLOWER') return false;
+  if (notLeaderAttempts === undefined || notLeaderAttempts.count < 2) return false;
+
+  const { firstAtMs, lastAtMs } = notLeaderAttempts;
+  return !concurrentPeriods
+    .flatMap(({ metadataRequests }) => metadataRequests)
+    .some(
+      (requests) =>
+        requests.clientId === clientId &&
+        (requests.droppedAtMs > firstAtMs ||
+          requests.timesAtMs.some((atMs) => firstAtMs < atMs && atMs < lastAtMs)),
+    );
 }
 
 function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: boolean): Harm {
@@ -68,6 +97,7 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
     kind: 'lost-write',
     isCertain,
     error: lastError,
+    mistake: write.mistake,
     delays: toList(cause.worstCaseDelayName),
     ...(write.isInjected && { isInjected: true }),
     cause: `${formatClient(clientId)} ${isCertain ? 'lost' : 'may have lost'} ${recordsText} for ${partitionName}`,
@@ -95,12 +125,13 @@ function describeRefusal({
 
 function chooseWriteRemedy({
   error,
+  reason,
   worstCaseDelayName,
   isInjected,
   isUnacknowledged,
 }: UnstoredWrite): string {
   if (error !== undefined && worstCaseDelayName === undefined && !isInjected) {
-    return getErrorRemedy(error);
+    return isMissingKeyReason(reason) ? MISSING_KEY_REMEDY : getErrorRemedy(error);
   }
   if (isUnacknowledged) return 'Set acks=all, so that the producer can retry';
   return 'Leave retries on, and wait for the result of each send or call flush(). If the producer does both, allow it more retries';

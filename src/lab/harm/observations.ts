@@ -165,6 +165,24 @@ export interface UnstoredWrite extends FailureOrigin {
   readonly error: string | undefined;
   readonly lastError: string | undefined;
   readonly reason: string | undefined;
+  /** Set if the batch is malformed. It is equal for equal mistakes. */
+  readonly mistake: string | undefined;
+  /** The times of the first and the latest attempt that got NOT_LEADER_OR_FOLLOWER. */
+  readonly notLeaderAttempts: Attempts | undefined;
+}
+
+export interface Attempts {
+  readonly count: number;
+  readonly firstAtMs: number;
+  readonly lastAtMs: number;
+}
+
+/** When a client has sent its latest Metadata requests. */
+export interface MetadataRequests {
+  readonly clientId: string;
+  readonly timesAtMs: number[];
+  /** The time of the latest request that was dropped from `timesAtMs`. */
+  droppedAtMs: number;
 }
 
 /** The hashes of the records that a topic has stored, by which a retry is recognised. */
@@ -240,6 +258,7 @@ export interface ObservedPeriod {
   readonly gaps: readonly string[];
   readonly unstoredWrites: readonly UnstoredWrite[];
   readonly storedRecords: readonly StoredRecords[];
+  readonly metadataRequests: readonly MetadataRequests[];
   readonly lastErrors: readonly LastError[];
   /**
    * For each key of a client, API and resource: the time of the latest request. It shows whether an

@@ -4,7 +4,6 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
-import type { ClientConnection } from '../broker-access.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import { listEndLookupPartitions } from '../requests/consumer-positions.ts';
 import {
@@ -19,6 +18,7 @@ import { createHarm, formatClient, type Harm } from './harm.ts';
 import { MemberTracker } from './member-tracker.ts';
 import type { FailedTest, ObservedPeriod } from './observations.ts';
 import type { ObservedRequest, ResponseListener, TrackerContext } from './observed-request.ts';
+import { ThrottleTracker } from './throttle-tracker.ts';
 import { canStillBeStored, WriteTracker } from './write-tracker.ts';
 
 /** The longest time that a client is assumed to wait before a retry. */
@@ -35,6 +35,7 @@ export class PeriodTracker {
   readonly failedTests: FailedTest[] = [];
   readonly #fetches: FetchTracker;
   readonly #errors: ErrorTracker;
+  readonly #throttles: ThrottleTracker;
   readonly #harmByKey = new Map<string, Harm>();
   readonly #context: TrackerContext;
   readonly #startAtMs: number;
@@ -54,6 +55,7 @@ export class PeriodTracker {
       previousTracker && previousTracker.#fetches,
     );
     this.#errors = new ErrorTracker(context);
+    this.#throttles = new ThrottleTracker(context);
   }
 
   get observationCount(): number {
@@ -61,7 +63,8 @@ export class PeriodTracker {
       this.writes.observationCount +
       this.members.observationCount +
       this.#fetches.observationCount +
-      this.#errors.observationCount
+      this.#errors.observationCount +
+      this.#throttles.observationCount
     );
   }
 
@@ -70,6 +73,7 @@ export class PeriodTracker {
     const retriedErrors = this.#errors.recordAttempt(request);
     const onResponse =
       api === 'fetch' ? this.#fetches.observeFetch(request) : this.members.observe(request);
+    if (api === 'metadata') this.writes.recordMetadataRequest(request);
     if (api === 'deleteTopics') this.#errors.recordDeletion(request);
 
     return () => {
@@ -77,7 +81,7 @@ export class PeriodTracker {
       if (api === 'listOffsets') this.#fetches.recordListOffsets(request);
       if (annotations.race !== undefined) this.#recordDelayedResponse(request);
       else if (api === 'listOffsets') this.#recordMissingMarkers(request);
-      if (this.#context.services.quotas.hasAnyQuota) this.#recordThrottling(request);
+      if (this.#context.services.quotas.hasAnyQuota) this.#throttles.recordResponse(request);
 
       const hasFailed = request.failedResponse !== undefined;
       if (hasFailed) this.#errors.recordErrors(request, retriedErrors, wasConnectedBeforeReset);
@@ -165,25 +169,6 @@ export class PeriodTracker {
     }
   }
 
-  #recordThrottling({ connection, clientId }: ObservedRequest): void {
-    const { remainingThrottleMs = 0 } = connection as Partial<ClientConnection>;
-    if (remainingThrottleMs <= 0) return;
-
-    this.#countHarm(
-      createHarm(
-        { clientId, timeMs: this.#context.services.clock.now() },
-        {
-          kind: 'refusal',
-          isCertain: true,
-          cause: 'A quota slows a client down',
-          evidence: `${formatClient(clientId)} was throttled for ${Math.ceil(remainingThrottleMs)} ms`,
-          remedy:
-            'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
-        },
-      ),
-    );
-  }
-
   #countHarm(harm: Harm): void {
     const key = JSON.stringify([harm.delays, harm.api, harm.clientIds, harm.topics, harm.groups]);
     const count = (this.#harmByKey.get(key)?.count ?? 0) + 1;
@@ -222,7 +207,7 @@ export class PeriodTracker {
       ...this.#fetches.collect(),
       ...errorObservations,
       emptyTopics: [...topics].filter((topic) => this.#isTopicEmpty(topic)),
-      harms: [...this.#harmByKey.values()],
+      harms: [...this.#harmByKey.values(), ...this.#throttles.collect()],
       startAtMs: this.#startAtMs,
       endAtMs: this.#context.readMonotonicMs(),
     };

@@ -11,7 +11,14 @@ import { BATCH_HEADER_BYTES, RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import { isErrorOfResource, truncateToLimitMemory } from '../client-errors.ts';
-import type { ObservedPeriod, StoredBatch, StoredRecords, UnstoredWrite } from './observations.ts';
+import type {
+  Attempts,
+  MetadataRequests,
+  ObservedPeriod,
+  StoredBatch,
+  StoredRecords,
+  UnstoredWrite,
+} from './observations.ts';
 import type { ObservedRequest, TrackerContext } from './observed-request.ts';
 import { WorkBudget } from './work-budget.ts';
 
@@ -35,6 +42,7 @@ const BUDGET_BYTES_PER_SECOND = 200_000;
 /** This many hashes add 1 to `observationCount`, which limits the memory of the tracker. */
 const HASHES_PER_OBSERVATION = 20;
 const MAX_HASHED_BATCHES_PER_TOPIC = 100;
+const MAX_METADATA_REQUESTS_PER_CLIENT = 20;
 
 /** The log has the batch in spite of these errors. */
 const ERRORS_AFTER_APPEND: ReadonlySet<number | undefined> = new Set([
@@ -52,6 +60,7 @@ export class WriteTracker {
   readonly #unstoredWrites = new Map<string, Map<number, UnstoredWrite>>();
   readonly #storedRecordsByTopic = new Map<string, StoredRecords>();
   readonly #writtenTopics = new Set<string>();
+  readonly #metadataRequestsByClient = new Map<string, MetadataRequests>();
   readonly #budget = new WorkBudget(BUDGET_BYTES, BUDGET_BYTES_PER_SECOND);
 
   constructor(context: TrackerContext) {
@@ -60,6 +69,20 @@ export class WriteTracker {
 
   listRecentBatches(partition: Partition | undefined): readonly RecentBatch[] {
     return (partition && this.#recentBatchesByPartition.get(partition)) ?? [];
+  }
+
+  /** On a single broker, only requests after an unstored write matter. */
+  recordMetadataRequest({ clientId, monotonicMs }: ObservedRequest): void {
+    if (!this.#context.isInCluster && this.#unstoredWrites.size === 0) return;
+
+    const requests = getOrAdd(this.#metadataRequestsByClient, clientId, () => {
+      this.observationCount++;
+      return { clientId, timesAtMs: [], droppedAtMs: 0 };
+    });
+    requests.timesAtMs.push(monotonicMs);
+    if (requests.timesAtMs.length > MAX_METADATA_REQUESTS_PER_CLIENT) {
+      requests.droppedAtMs = requests.timesAtMs.shift() ?? 0;
+    }
   }
 
   recordAppend(
@@ -161,22 +184,30 @@ export class WriteTracker {
       if (topic === '') continue;
 
       for (const { index, records } of partitionData) {
-        if (records === null || records.length < BATCH_HEADER_BYTES) continue;
+        if (records === null || records.length === 0) continue;
 
         const failure = errors.find((error) =>
           isErrorOfResource(error, { topic, topicId, partition: index }),
         );
         if (errors.length > 0 && failure === undefined) continue;
+        const mistake = failure?.mistake;
+        const hasHeader = records.length >= BATCH_HEADER_BYTES;
+        if (!hasHeader && mistake === undefined) continue;
 
         const error = ERROR_NAMES.get(failure?.errorCode ?? NaN);
         const origin = request.findFailureOrigin(error);
         if (!origin.isInjected && ERRORS_AFTER_APPEND.has(failure?.errorCode)) continue;
 
-        const batch = new RecordBatch(records);
+        const batch = new RecordBatch(
+          hasHeader ? records : Buffer.concat([records], BATCH_HEADER_BYTES),
+        );
         const recentBatches = this.listRecentBatches(partitions.find(topic, index));
         if (recentBatches.some(({ crc }) => crc === batch.crc)) continue;
 
-        const recordHashes = this.#hashRecords(batch, request.monotonicMs);
+        const { monotonicMs } = request;
+        const hashes = this.#hashRecords(batch, monotonicMs);
+        // A batch that states no records would otherwise seem to have lost nothing.
+        const recordHashes = hashes?.length === 0 ? undefined : hashes;
         this.#addWrite(batch.crc, {
           ...origin,
           clientId: request.clientId,
@@ -184,14 +215,21 @@ export class WriteTracker {
           partitionName: formatPartitionName(topic, index),
           transactionalId: transactionalId ? truncateToLimitMemory(transactionalId) : undefined,
           timeMs: clock.now(),
-          monotonicMs: request.monotonicMs,
-          recordCount: recordHashes?.length ?? Math.max(1, batch.count),
+          monotonicMs,
+          // The count that a malformed batch states may be any number.
+          recordCount:
+            recordHashes?.length ?? (mistake === undefined ? Math.max(1, batch.count) : 1),
           recordHashes,
           isUnacknowledged: acks === 0,
           isHeld: error === undefined && isHeldByFault(request),
           error,
           lastError: error,
           reason: failure?.reason,
+          mistake,
+          notLeaderAttempts:
+            error === 'NOT_LEADER_OR_FOLLOWER'
+              ? { count: 1, firstAtMs: monotonicMs, lastAtMs: monotonicMs }
+              : undefined,
         });
       }
     }
@@ -199,13 +237,20 @@ export class WriteTracker {
 
   /**
    * Adds an unstored write. A retry that fails again is merged with the earlier write, whose first
-   * error remains the cause.
+   * error remains the cause. The same records with another mistake are no retry.
    */
-  #addWrite(crc: number, write: UnstoredWrite): void {
-    const { topic, recordHashes, lastError, reason, timeMs } = write;
+  #addWrite(batchCrc: number, write: UnstoredWrite): void {
+    const { topic, recordHashes, lastError, reason, mistake, timeMs } = write;
     const writes = [...(this.#unstoredWrites.get(topic) ?? [])];
+    const hasOtherMistake = (earlierWrite: UnstoredWrite | undefined): boolean =>
+      mistake !== undefined && (earlierWrite?.mistake ?? mistake) !== mistake;
+    // The checksum covers neither the length nor the magic, so two mistakes may have the same one.
+    const crc = hasOtherMistake(this.#unstoredWrites.get(topic)?.get(batchCrc))
+      ? batchCrc ^ crc32c(Buffer.from(mistake ?? ''))
+      : batchCrc;
     const isRetryOf = (earlierWrite: UnstoredWrite): boolean =>
       !write.isUnacknowledged &&
+      !hasOtherMistake(earlierWrite) &&
       recordHashes !== undefined &&
       earlierWrite.recordHashes?.length === recordHashes.length &&
       earlierWrite.recordHashes.every((hash, index) => hash === recordHashes[index]);
@@ -223,7 +268,14 @@ export class WriteTracker {
     const mergedWrite =
       firstAttempt?.error === undefined
         ? write
-        : { ...firstAttempt, timeMs, reason, lastError: lastError ?? firstAttempt.lastError };
+        : {
+            ...firstAttempt,
+            timeMs,
+            reason,
+            mistake,
+            lastError: lastError ?? firstAttempt.lastError,
+            notLeaderAttempts: addAttempts(firstAttempt.notLeaderAttempts, write.notLeaderAttempts),
+          };
     getOrAdd(this.#unstoredWrites, topic, () => new Map()).set(crc, mergedWrite);
     this.observationCount += countObservations(mergedWrite);
   }
@@ -246,13 +298,25 @@ export class WriteTracker {
     }
   }
 
-  collect(): Pick<ObservedPeriod, 'unstoredWrites' | 'storedRecords' | 'writtenTopics'> {
+  collect(): Pick<
+    ObservedPeriod,
+    'unstoredWrites' | 'storedRecords' | 'writtenTopics' | 'metadataRequests'
+  > {
     return {
+      metadataRequests: [...this.#metadataRequestsByClient.values()],
       writtenTopics: [...this.#writtenTopics],
       unstoredWrites: [...this.#unstoredWrites.values()].flatMap((writes) => [...writes.values()]),
       storedRecords: [...this.#storedRecordsByTopic.values()],
     };
   }
+}
+
+function addAttempts(
+  earlier: Attempts | undefined,
+  later: Attempts | undefined,
+): Attempts | undefined {
+  if (earlier === undefined || later === undefined) return earlier ?? later;
+  return { ...later, count: earlier.count + later.count, firstAtMs: earlier.firstAtMs };
 }
 
 const countObservations = ({ recordCount }: UnstoredWrite): number =>

@@ -3,10 +3,15 @@ import { MAGIC_POSITION } from '../../wire/record-batch.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { APIS, type ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
-import { getResponseBodyPosition, type ParsedRequestHeader } from '../../wire/header.ts';
+import {
+  getResponseBodyPosition,
+  getResponseIfHasError,
+  type ParsedRequestHeader,
+} from '../../wire/header.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
+import { extractResponseErrors } from '../client-errors.ts';
 import type { Struct } from '../decoding.ts';
 import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/redacted-json.ts';
 import { summarizeProduceRequest } from '../needs-and-risks/produce-summary.ts';
@@ -59,6 +64,8 @@ export class RecordedRequest {
   responseBytes = 0;
   /** Undefined until the request is answered. */
   durationMs: number | undefined = undefined;
+  /** Why the broker has refused the records, or at which field it could not read the request. */
+  reason: string | undefined = undefined;
   /** Approximate size in memory. */
   keptBytes: number;
   readonly #apiName: ApiName;
@@ -68,7 +75,7 @@ export class RecordedRequest {
   #response: StoredMessage;
   #error: string | undefined;
 
-  /** @internal */
+  /** @internal For an unreadable request, `request` is the reason. */
   constructor(
     identity: {
       readonly id: number;
@@ -78,7 +85,7 @@ export class RecordedRequest {
     },
     header: ParsedRequestHeader,
     connection: MutableConnection,
-    request: Struct,
+    request: Struct | string,
   ) {
     const { servedApi, body } = header;
     this.id = identity.id;
@@ -100,13 +107,15 @@ export class RecordedRequest {
     this.requestBytes = SIZE_PREFIX_BYTES + body.end;
     this.#apiName = servedApi.name;
     this.#annotations = createRequestAnnotations(connection, header.correlationId);
-    if (servedApi.name === 'produce') {
+    if (servedApi.name === 'produce' && typeof request !== 'string') {
       this.#annotations.produceSummary = summarizeProduceRequest(request);
     }
 
     // Produce requests are kept only as redacted JSON, because their frames are too large. So are
     // requests with secrets.
-    if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
+    if (typeof request === 'string') {
+      this.reason = request;
+    } else if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
       this.#request = { message: toRedactedJson(servedApi.name, request) };
     } else if (body.remaining <= MAX_STORED_MESSAGE_BYTES) {
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
@@ -114,7 +123,7 @@ export class RecordedRequest {
     this.keptBytes = OBJECT_OVERHEAD_BYTES + measureStoredBytes(this.#request);
   }
 
-  /** The decoded request; undefined if it was too large to keep. */
+  /** The decoded request; undefined if it was unreadable, or too large to keep. */
   get request(): Shown | undefined {
     return this.#decodeMessage(this.#request, 0, (reader) =>
       APIS[this.#apiName].readRequest(reader, this.apiVersion),
@@ -131,7 +140,7 @@ export class RecordedRequest {
 
   /**
    * The top-level error of the response, or else the first other one, or `NONE`. With acks=0, the
-   * error that the producer was not told. Undefined until the request is answered.
+   * error that the producer was not told. `INVALID_REQUEST` if it was unreadable. Undefined until the request is answered.
    */
   get error(): string | undefined {
     if (this.#error === undefined && this.durationMs !== undefined) {
@@ -174,6 +183,12 @@ export class RecordedRequest {
     this.durationMs = durationMs;
     if (unsentResponse !== undefined) {
       this.#error = findFirstErrorName(toRedactedJson(this.#apiName, unsentResponse));
+    }
+
+    const failedResponse = unsentResponse ?? (response && getResponseIfHasError(response));
+    if (this.#apiName === 'produce' && failedResponse !== undefined) {
+      const errors = extractResponseErrors(failedResponse as Struct, {});
+      this.reason ??= (errors.find(({ mistake }) => mistake !== undefined) ?? errors[0])?.reason;
     }
 
     this.responseBytes = response?.reduce((sum, { length }) => sum + length, 0) ?? 0;

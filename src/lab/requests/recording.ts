@@ -1,9 +1,12 @@
 /** Records requests, and keeps the latest ones. */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
+import { findUnreadableField } from '../../wire/unreadable-request.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { expandIncrementalFetch } from '../faults/fetches.ts';
 import { isInterBrokerRequest } from '../inter-broker-request.ts';
@@ -26,11 +29,14 @@ export function createRecordedRequest(
     apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
   if (!isVersionSupported || servedApi.name === 'writeTxnMarkers') return undefined;
 
-  const request = decodeRequestBody(header);
-  if (isInterBrokerRequest(header, request)) return undefined;
+  const request = decodeOrDescribeRequest(header);
+  const isReadable = typeof request !== 'string';
+  if (isReadable && isInterBrokerRequest(header, request)) return undefined;
 
   const { nodeId } = services;
-  const topicIdByName = extractTopics(request, header, services);
+  const topicIdByName = isReadable
+    ? extractTopics(request, header, services)
+    : new Map<string, undefined>();
   return new RecordedRequest(
     { id: allocateId(), timeMs, nodeId, topicIdByName },
     header,
@@ -39,9 +45,20 @@ export function createRecordedRequest(
   );
 }
 
+/** Returns the request, or the reason why it cannot be read. */
+function decodeOrDescribeRequest(header: ParsedRequestHeader): Struct | string {
+  try {
+    return decodeRequestBody(header);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return findUnreadableField(header.body.buffer)?.message ?? error.message;
+  }
+}
+
 /**
  * Runs `forward`, and calls `onOutcome` before the client learns the outcome. A producer with acks=0
- * gets no response: `unsentResponse` then has the errors of the records that were refused.
+ * gets no response: `unsentResponse` then has the errors of the records that were refused. An
+ * unreadable request gets no response either.
  */
 export function tapOutcome(
   forward: () => ResponseChunks | Promise<ResponseChunks>,
@@ -49,6 +66,9 @@ export function tapOutcome(
 ): ResponseChunks | Promise<ResponseChunks> {
   const notifyAndRethrow = (error: unknown): never => {
     if (error instanceof UnreportedError) onOutcome(undefined, error.response);
+    if (error instanceof DecodeError) {
+      onOutcome(undefined, { errorCode: ErrorCode.INVALID_REQUEST });
+    }
     throw error;
   };
 

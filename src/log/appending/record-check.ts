@@ -33,6 +33,8 @@ import {
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 /** The validation of a batch ends with this many errors, since the batch is refused anyway. */
 const MAX_RECORD_ERRORS = 3;
+/** Bounds the counting of records that a batch does not declare, for which no work was planned. */
+const MAX_SURPLUS_RECORDS = 10_000;
 
 const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
   batch.buffer.readBigInt64BE(batch.position + fieldPosition);
@@ -80,26 +82,42 @@ export function checkRecords(
     if (fastPathResult !== undefined) return fastPathResult;
   }
 
+  // Apache Kafka ignores the declared record sizes of a compressed batch that it stores without
+  // recompression, so this broker does, too.
+  const readMode = isCompressed && isAppendedInPlace ? 'ignoreDeclaredSize' : 'enforceDeclaredSize';
   const cursor = new RecordCursor();
-  if (isCompressed) {
-    // Apache Kafka ignores the declared record sizes of a compressed batch that it stores without
-    // recompression, so this broker does, too.
-    const readMode = isAppendedInPlace ? 'ignoreDeclaredSize' : 'enforceDeclaredSize';
-    cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
-  } else {
-    cursor.open(uncompressedBytes, startPosition, endPosition);
-  }
+  const openCursor = (): void =>
+    cursor.open(
+      uncompressedBytes,
+      startPosition,
+      endPosition,
+      readMode,
+      isCompressed ? maxRecordBytes : undefined,
+    );
 
   try {
+    openCursor();
     return validateEachRecord(batch, cursor, uncompressedBytes, options);
   } catch (error) {
-    if (error instanceof DecodeError) {
-      throw new Rejected(
-        ErrorCode.INVALID_RECORD,
-        `${error.message} of the records for ${options.topicPartition}`,
-      );
-    }
-    throw error;
+    if (!(error instanceof DecodeError)) throw error;
+
+    openCursor();
+    throw new Rejected(ErrorCode.INVALID_RECORD, describeUnreadableRecords(batch, cursor));
+  }
+}
+
+/** Reads the records again, to name the first unreadable one, or else their true number. */
+function describeUnreadableRecords({ count }: RecordBatch, cursor: RecordCursor): string {
+  let index = 0;
+  try {
+    for (; !cursor.isAtEnd && index < count + MAX_SURPLUS_RECORDS; index++) cursor.next();
+    const trueCount = cursor.isAtEnd ? index : `more than ${index}`;
+    return `The batch states ${count} as its number of records, but has ${trueCount}`;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return index < count
+      ? `records[${index}] of the batch cannot be read: ${error.reason}`
+      : `The batch states ${count} as its number of records, but bytes that are no record follow them`;
   }
 }
 

@@ -2,13 +2,18 @@
  * Validates the batch headers of a record set: the records of one partition in a request. A client
  * sends one batch per record set; a replicated record set may have many batches.
  *
- * Invariants: nothing is changed; a torn batch at the end is ignored. The checks, their order and
- * their messages are those of Apache Kafka's UnifiedLog.analyzeAndValidateRecords.
+ * Invariants: nothing is changed; a torn batch at the end is ignored. The checks and their order
+ * are those of Apache Kafka's UnifiedLog.analyzeAndValidateRecords.
  */
 import { ZSTD } from '../../wire/compression/codec.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { NO_TIMESTAMP, RecordBatch, readCompleteBatchSize } from '../../wire/record-batch.ts';
+import {
+  describeWrongChecksum,
+  NO_TIMESTAMP,
+  RecordBatch,
+  readCompleteBatchSize,
+} from '../../wire/record-batch.ts';
 import { type AppendOrigin, Rejected, type ValidationOptions } from './validator-contract.ts';
 
 /**
@@ -100,16 +105,13 @@ function checkHeader(batch: RecordBatch, size: number, options: ValidationOption
   }
 
   if (!batch.isValid) {
-    throw new Rejected(
-      ErrorCode.CORRUPT_MESSAGE,
-      `Record is corrupt (stored crc = ${batch.crc}) in topic partition ${options.topicPartition}.`,
-    );
+    throw new Rejected(ErrorCode.CORRUPT_MESSAGE, describeWrongChecksum(batch));
   }
 
   if (batch.codec > ZSTD) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
-      `Unknown compression type id: ${batch.codec}`,
+      `The batch states the compression type ${batch.codec}, but only 0 to ${ZSTD} exist`,
     );
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { ConnectionInfo } from '../../api/context.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
 import {
   type ParsedRequestHeader,
   parseRequestHeader,
@@ -15,6 +16,7 @@ import {
   ProtocolViolation,
   UnreportedError,
 } from '../../wire/protocol-violation.ts';
+import { findUnreadableField } from '../../wire/unreadable-request.ts';
 import { type ClosedConnectionLogger, describeNonKafkaPeer } from '../closed-clients.ts';
 import type { ConnectionCloseReason, Interceptor } from '../interceptor.ts';
 import type { Logger } from '../logger.ts';
@@ -35,6 +37,8 @@ interface Failure {
    * login.
    */
   readonly header: ParsedRequestHeader | undefined;
+  /** The bytes of the failed request, if they have arrived. */
+  readonly frame: Buffer | undefined;
   readonly isFirstFrame: boolean;
 }
 
@@ -63,17 +67,31 @@ export function reportRejection(
 
 export function reportFailure(observers: FailureObservers, client: Client, failure: Failure): void {
   const { closedConnectionLogger } = observers;
-  const { error, header, isFirstFrame } = failure;
+  const { error, header, frame, isFirstFrame } = failure;
   const clientId = header?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : '');
+  if (clientId !== '') client.clientId = clientId;
 
   const logFields = { ...toLogFields(client), clientId };
+  const unreadable = error instanceof DecodeError ? frame && findUnreadableField(frame) : undefined;
+  if (unreadable !== undefined) {
+    const { message, mistake } = unreadable;
+    closedConnectionLogger.logUnreadable(unreadable, client.remoteHost, logFields);
+    observers.interceptor?.onConnectionRejected(
+      client,
+      client.clientId,
+      'unreadable',
+      message,
+      mistake,
+    );
+    return;
+  }
+
   if (error instanceof ImpossibleSize) {
     closedConnectionLogger.logInvalidSize(error, isFirstFrame, client.remoteHost, logFields);
   } else {
     closedConnectionLogger.log(error, header, client.remoteHost, logFields);
   }
 
-  if (clientId !== '') client.clientId = clientId;
   if (error instanceof UnreportedError && header !== undefined) {
     reportErrorResponse(observers, client, header, error.response, true);
   } else {

@@ -6,6 +6,8 @@ export interface ConversionResult {
   readonly error: ErrorCode;
   /** Empty if there is an error. */
   readonly records: Buffer;
+  /** Why a client's records are refused. */
+  readonly reason?: string;
 }
 
 /**
@@ -44,10 +46,12 @@ export const NO_RECORDS: Buffer = Buffer.alloc(0);
 /** Thrown to end a conversion with an error code. `runConversion` turns it into the result. */
 export class Refused extends Error {
   readonly error: ErrorCode;
+  readonly reason: string | undefined;
 
-  constructor(error: ErrorCode) {
+  constructor(error: ErrorCode, reason?: string) {
     super(`records refused with error ${error}`);
     this.error = error;
+    this.reason = reason;
   }
 }
 
@@ -55,8 +59,10 @@ export function runConversion(convert: () => Buffer): ConversionResult {
   try {
     return { error: ErrorCode.NONE, records: convert() };
   } catch (cause) {
-    if (cause instanceof Refused) return { error: cause.error, records: NO_RECORDS };
-    throw cause;
+    if (!(cause instanceof Refused)) throw cause;
+
+    const { error, reason } = cause;
+    return { error, records: NO_RECORDS, ...(reason !== undefined && { reason }) };
   }
 }
 
@@ -65,8 +71,10 @@ export function decodeOrFailConversion<T>(error: ErrorCode, decode: () => T): T 
   try {
     return decode();
   } catch (cause) {
-    if (cause instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
-    if (cause instanceof DecodeError) throw new Refused(error);
+    if (cause instanceof ExpansionError) {
+      throw new Refused(ErrorCode.MESSAGE_TOO_LARGE, cause.reason);
+    }
+    if (cause instanceof DecodeError) throw new Refused(error, cause.reason);
     throw cause;
   }
 }

@@ -21,6 +21,7 @@ import {
 import { ErrorCode } from '../generated/errors.ts';
 import { readLegacyKeyAndValue } from '../legacy-message-set.ts';
 import {
+  describeWrongChecksum,
   LENGTH_POSITION,
   LOG_OVERHEAD,
   MIN_BATCH_LENGTH,
@@ -69,7 +70,12 @@ export function upConvertMessageSet(
       (sourceCodec !== 0 && messages.length > 1);
     if (isMixed) {
       const canConvert = rules.allowsMixedSets && messages.every(({ magic }) => magic < 2);
-      if (!canConvert) throw new Refused(ErrorCode.INVALID_RECORD);
+      if (!canConvert) {
+        throw new Refused(
+          ErrorCode.INVALID_RECORD,
+          'The messages have different magics, or a compressed one is not alone',
+        );
+      }
     }
 
     const records = messages.flatMap((message) =>
@@ -105,9 +111,21 @@ function parseOuterMessages(
     if (size === undefined) return messages;
 
     const message = new RecordBatch(messageSet, position);
-    if (size > maxMessageBytes) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
-    if (!message.isValid) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
-    if (message.codec > maxCodec) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
+    if (size > maxMessageBytes) {
+      throw new Refused(
+        ErrorCode.MESSAGE_TOO_LARGE,
+        `The message is ${size} bytes, but max.message.bytes is ${maxMessageBytes}`,
+      );
+    }
+    if (!message.isValid) {
+      throw new Refused(ErrorCode.CORRUPT_MESSAGE, describeWrongChecksum(message));
+    }
+    if (message.codec > maxCodec) {
+      throw new Refused(
+        ErrorCode.UNKNOWN_SERVER_ERROR,
+        `The message states the compression type ${message.codec}, but only 0 to ${maxCodec} exist`,
+      );
+    }
 
     messages.push(message);
     position += size;
@@ -124,7 +142,12 @@ function toRecordDraft(
   topic: UpConversionTopicConfig,
   rules: ConversionRules,
 ): RecordDraft {
-  if (message.magic !== outerMessage.magic) throw new Refused(ErrorCode.INVALID_RECORD);
+  if (message.magic !== outerMessage.magic) {
+    throw new Refused(
+      ErrorCode.INVALID_RECORD,
+      `A message states the magic ${message.magic}, but its wrapper has ${outerMessage.magic}`,
+    );
+  }
   const { key, value } = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     readLegacyKeyAndValue(message),
   );
@@ -135,13 +158,28 @@ function toRecordDraft(
   if (isAppendTime) {
     const isAllowed =
       !isClientTimestampIgnored && timestamp !== NO_TIMESTAMP && rules.allowsAppendTime;
-    if (!isAllowed) throw new Refused(ErrorCode.INVALID_TIMESTAMP);
+    if (!isAllowed) {
+      throw new Refused(
+        ErrorCode.INVALID_TIMESTAMP,
+        'The message states LogAppendTime, which only a broker may set',
+      );
+    }
   }
 
-  if (timestamp < NO_TIMESTAMP) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
+  if (timestamp < NO_TIMESTAMP) {
+    throw new Refused(
+      ErrorCode.UNKNOWN_SERVER_ERROR,
+      `The message states the timestamp ${timestamp}, but the lowest is -1`,
+    );
+  }
   if (Number.isSafeInteger(timestamp)) return { key, value, timestamp };
   // The log cannot store a timestamp beyond 2^53.
-  if (!isClientTimestampIgnored) throw new Refused(ErrorCode.INVALID_TIMESTAMP);
+  if (!isClientTimestampIgnored) {
+    throw new Refused(
+      ErrorCode.INVALID_TIMESTAMP,
+      `The message states the timestamp ${timestamp}, which is beyond 2^53`,
+    );
+  }
   return { key, value, timestamp: NO_TIMESTAMP };
 }
 
@@ -154,7 +192,14 @@ function decodeCompressedMessage(
   const { value } = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     readLegacyKeyAndValue(wrapper),
   );
-  if (wrapper.codec === ZSTD || value === null) throw new Refused(ErrorCode.INVALID_RECORD);
+  if (wrapper.codec === ZSTD || value === null) {
+    throw new Refused(
+      ErrorCode.INVALID_RECORD,
+      value === null
+        ? 'The value of a compressed message is null'
+        : `zstd requires the magic 2, but the message has ${wrapper.magic}`,
+    );
+  }
 
   const ignoreHeaderChecksum = wrapper.codec === LZ4 && wrapper.magic === 0;
   const innerMessages = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
@@ -164,16 +209,28 @@ function decodeCompressedMessage(
   );
 
   const lastMessage = innerMessages.at(-1);
-  if (lastMessage === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
+  if (lastMessage === undefined) {
+    throw new Refused(ErrorCode.INVALID_RECORD, 'A compressed message contains no whole message');
+  }
   // The wrapper's offset must not be below that of its last message. 0 is allowed, because some
   // versions of librdkafka leave it at 0.
   const hasInvalidOffset = wrapper.baseOffset !== 0 && wrapper.baseOffset < lastMessage.baseOffset;
-  if (wrapper.magic === 1 && hasInvalidOffset) throw new Refused(ErrorCode.INVALID_RECORD);
+  if (wrapper.magic === 1 && hasInvalidOffset) {
+    throw new Refused(
+      ErrorCode.INVALID_RECORD,
+      `The wrapper states the offset ${wrapper.baseOffset}, but its last message has ${lastMessage.baseOffset}`,
+    );
+  }
 
   return innerMessages.map((message) => {
-    if (message.codec !== 0) throw new Refused(ErrorCode.INVALID_RECORD);
+    if (message.codec !== 0) {
+      throw new Refused(
+        ErrorCode.INVALID_RECORD,
+        'A compressed message contains another compressed one',
+      );
+    }
     if (message.magic === wrapper.magic && !message.isValid) {
-      throw new Refused(ErrorCode.CORRUPT_MESSAGE);
+      throw new Refused(ErrorCode.CORRUPT_MESSAGE, describeWrongChecksum(message));
     }
     return toRecordDraft(message, wrapper, topic, rules);
   });
@@ -183,7 +240,12 @@ function parseInnerMessages(bytes: Buffer): RecordBatch[] {
   const messages: RecordBatch[] = [];
   for (let position = 0; bytes.length - position >= LOG_OVERHEAD;) {
     const length = bytes.readInt32BE(position + LENGTH_POSITION);
-    if (length < MIN_BATCH_LENGTH) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
+    if (length < MIN_BATCH_LENGTH) {
+      throw new Refused(
+        ErrorCode.CORRUPT_MESSAGE,
+        `An inner message states the length ${length}, but the least is ${MIN_BATCH_LENGTH}`,
+      );
+    }
     if (length > bytes.length - position - LOG_OVERHEAD) break;
 
     messages.push(new RecordBatch(bytes, position));

@@ -42,8 +42,8 @@ describe('Validating records', () => {
 
     it(`refuses fewer or more records than the header declares (${CODEC_NAMES[codec]})`, () => {
       for (const [count, reason] of [
-        [4, /record/],
-        [2, /bytes left after the 2 records/],
+        [4, /states 4 as its number of records, but has 3/],
+        [2, /states 2 as its number of records, but has 3/],
       ] as const) {
         const change = (b: Buffer): void => {
           b.writeInt32BE(count, 57);

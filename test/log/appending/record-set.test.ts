@@ -12,7 +12,7 @@ describe('A record set', () => {
     broken[70] = (broken[70] as number) ^ 1;
     withError(
       ErrorCode.CORRUPT_MESSAGE,
-      `Record is corrupt (stored crc = ${new RecordBatch(broken).crc}) in topic partition orders-3.`,
+      new RegExp(`^The batch states the checksum ${new RecordBatch(broken).crc}, but its CRC-32C is \\d+`),
     )(refused(broken));
     const size = produced().length;
     withError(
@@ -28,7 +28,7 @@ describe('A record set', () => {
     withError(ErrorCode.CORRUPT_MESSAGE, /Invalid magic found in record: 3/)(refused(unknown));
     withError(
       ErrorCode.UNKNOWN_SERVER_ERROR,
-      'Unknown compression type id: 6',
+      'The batch states the compression type 6, but only 0 to 4 exist',
     )(refused(altered(produced(), (b) => b.writeInt16BE(6, 21))));
   });
 

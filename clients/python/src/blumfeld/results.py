@@ -223,6 +223,8 @@ class RecordedRequest:
     delay: str | None = None
     #: In the worst case: what the delay did to the request, and the remedy
     race: str | None = None
+    #: Why its records were refused, or which field is unreadable
+    reason: str | None = None
 
     @classmethod
     def _of(cls, data: dict[str, Any]) -> RecordedRequest:
@@ -246,6 +248,7 @@ class RecordedRequest:
             cut_off_by=data.get("cutOffBy"),
             delay=data.get("delay"),
             race=data.get("race"),
+            reason=data.get("reason"),
         )
 
 

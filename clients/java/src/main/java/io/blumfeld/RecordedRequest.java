@@ -93,4 +93,9 @@ abstract class RecordedRequest extends Answer {
     public @Nullable String race() {
         return textOrNull("race");
     }
+
+    /** Why its records were refused, or which field is unreadable. */
+    public @Nullable String reason() {
+        return textOrNull("reason");
+    }
 }
