@@ -38,7 +38,8 @@ export interface BrokerOptions {
   readonly port?: number | string;
   /**
    * Topics to create before the broker is ready: `{ orders: 3 }` or `{ orders: { partitions: 3,
-   * configs: { 'cleanup.policy': 'compact' } } }`. Existing topics stay unchanged.
+   * configs: { 'cleanup.policy': 'compact' } } }`. `seed` names a file with [a topic's first
+   * records](project.md#seeds). Existing topics stay unchanged.
    */
   readonly topics?: Readonly<Record<string, TopicOptions>>;
   /**

@@ -11,7 +11,7 @@ export const SNAPSHOT_OPERATIONS = [
     path: 'reset',
     summary: 'Reset the broker between two tests',
     description:
-      'Deletes everything, and recreates the topics that were set at startup, empty and with new ids. ' +
+      'Deletes everything, and recreates the topics that were set at startup, with new ids and only their seeds. ' +
       'Clients stay connected.',
     isMutating: true,
     responseSchema: EmptyResponse,

@@ -88,7 +88,7 @@ export class Snapshots implements SnapshotStore {
   /**
    * Returns to the topics, configs, ACLs and users from startup, without records. Resolves when the
    * running brokers have the new topics; stopped ones get them when they start. `fill` writes the
-   * first data, which another reset in between would halve or double.
+   * first data before the next operation, since a second reset would halve or double it.
    */
   reset(fill?: () => Promise<void>): Promise<void> {
     return this.#runExclusively(async () => {

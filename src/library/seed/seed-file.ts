@@ -55,7 +55,7 @@ export function readSeedFile(topic: SeededTopic): SeedFile {
 
 const describeFile = ({ name, seed }: SeededTopic): string => `The file ${seed} (seed of ${name})`;
 
-export const describeLine = ({ name, seed }: SeededTopic, lineNumber: number): string =>
+const describeLine = ({ name, seed }: SeededTopic, lineNumber: number): string =>
   `Line ${lineNumber} of ${seed} (seed of ${name})`;
 
 /** Throws SettingsError for the first wrong line. */

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { SettingsError } from '../../../src/config/settings-error.ts';
 import { Broker, type BrokerOptions } from '../../../src/library/broker.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
+import { fixtureOn, startServer } from '../../support/other-kafka.ts';
 import { useProjectFolder } from '../../support/project-folder.ts';
 
 const PRICE_SCHEMA = JSON.stringify({ type: 'record', name: 'Price', fields: [{ name: 'cents', type: 'int' }] });
@@ -109,7 +110,7 @@ describe('the seed of a topic', function () {
 
   it('is refused with the file and the number of a wrong line, before anything is written', async () => {
     const good = { key: 'k', value: { cents: 1 } };
-    const cases: [line: object | string, problem: string, options?: BrokerOptions][] = [
+    const cases: [line: object | string, problem: string][] = [
       ['{"value":', 'is not valid JSON'],
       [{ valeu: 'a' }, 'has the unknown member "valeu"; did you mean "value"?'],
       [{ key: 'k', value: { cents: 'many' } }, 'does not match the schema of prices-value: '],
@@ -149,6 +150,65 @@ describe('the seed of a topic', function () {
 
     await broker.reset();
     expect(await readValues(broker)).to.deep.equal(['a', 'b']);
+  });
+
+  it("gets the id of the file's schema, and not that of a client's later version or of an id in a header", async () => {
+    const seed = writeSeed({
+      value: { base64: 'Ag==' },
+      headers: [['__value_schema_id', { base64: 'AAAAAAc=' }]],
+      decoded: { value: { cents: 1 } },
+    });
+    const schemas = declareSchema();
+    {
+      await using broker = await Broker.start({ port: 0, dataDir: at('data'), schemas });
+      const schema = PRICE_SCHEMA.replace('[', '[{"name":"tax","type":"int","default":0},');
+      const response = await fetch(`${broker.schemaRegistryUrl}/subjects/prices-value/versions`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ schema }),
+      });
+      expect(await response.json()).to.include({ id: 2 });
+    }
+
+    await using broker = await Broker.start({ port: 0, dataDir: at('data'), schemas, topics: { prices: { seed } } });
+    const [message] = await broker.messages('prices');
+    expect([message?.valueBytes?.toString('hex'), message?.headerBytes]).to.deep.equal(['000000000102', []]);
+  });
+
+  it("takes the partitions and the schema of a profile, with the profile's id", async () => {
+    const subjects = { 'prices-value': { versions: [{ version: 4, id: 9, schema: PRICE_SCHEMA }] } };
+    write('profile.json', JSON.stringify({ topics: { prices: 2 }, schemas: { subjects } }));
+    const seed = writeSeed({ value: { cents: 1 } }, { value: { cents: 1 } });
+    await using broker = await Broker.start({ port: 0, like: at('profile.json'), topics: { prices: { seed } } });
+
+    for (let round = 0; round < 2; round++) {
+      const messages = await broker.messages('prices');
+      expect(messages.map(({ partition, valueBytes }) => `${partition} ${valueBytes?.toString('hex')}`)).to.have.members([
+        '0 000000000902',
+        '1 000000000902',
+      ]);
+      await broker.reset();
+    }
+  });
+
+  it('is written to the Kafka of BLUMFELD_KAFKA, too', async () => {
+    await using server = await startServer();
+    const topics = { prices: { seed: writeSeed({ value: { cents: 1 } }) } };
+    await using fixture = await fixtureOn(server.bootstrapServers, { topics, schemas: declareSchema(), logLevel: 'error' });
+    await fixture.produce('prices', 'of a test');
+
+    await fixture.reset();
+    expect(await readValues(fixture)).to.deep.equal(['\0\0\0\0\x01\x02']);
+  });
+
+  it('follows the state as it was first stored, and refuses a damaged one', async () => {
+    const seed = writeSeed({ value: 'a' });
+    await startAgain(undefined);
+    write('data/blumfeld.seeds', '{"topics":[{"topic":"prices","isPending":true,"digest":"0f","partitionCount":1}]}\n');
+    expect(await startAgain(seed)).to.deep.equal({ values: ['a'], warnings: [] });
+
+    write('data/blumfeld.seeds', '{"topics":[{"top');
+    expect(await findRefusal({ topics: { prices: { seed } } })).to.contain('blumfeld.seeds is damaged');
   });
 
   it('is refused by createTopic, which no reset would repeat', async () => {
