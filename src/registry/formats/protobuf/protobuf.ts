@@ -17,6 +17,7 @@ import { parseProtoFile } from './parser.ts';
 import { printProtoFile } from './printer.ts';
 import { TypeScope } from './scope.ts';
 import { encodeDescriptor } from './to-descriptor.ts';
+import { validateProtoFile } from './validation.ts';
 import { withoutExtensions } from './without-extensions.ts';
 
 /**
@@ -82,10 +83,11 @@ function parseReference(name: string, text: string): ProtoFile {
 
 export const protobufFormat: SchemaFormat = {
   type: 'PROTOBUF',
-  parse(text, referencedSchemas, { isRegistered = false } = {}) {
+  parse(text, referencedSchemas, { isNew = false, isRegistered = false } = {}) {
     const schema = new ProtobufSchema(text, referencedSchemas);
     // Normalizes only to validate the schema: `toNormalizedText` throws if a type does not exist.
     if (!isRegistered) schema.toNormalizedText();
+    if (isNew && !isRegistered) validateProtoFile(schema.file);
     return schema;
   },
   findIncompatibilities: (reader: ParsedSchema, writer: ParsedSchema, options: ComparisonOptions) =>
