@@ -49,6 +49,8 @@ export interface HttpClientRequest {
 export type HttpClient = (request: HttpClientRequest) => Promise<{
   readonly status: number;
   readonly contentType: string;
+  /** The header `Retry-After`: a number of seconds, or a date. */
+  readonly retryAfter?: string | undefined;
   /** The text, in pieces as they arrive. */
   readonly body: AsyncIterable<string>;
 }>;

@@ -19,6 +19,7 @@ import { createHttpClient } from '../../world/node/node-http-caller.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import { loadClientTlsSettings } from './client-config.ts';
 import { createConfigFailure, type Properties } from './client-file.ts';
+import { warn } from '../framework/warn.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import type { Given, Origin } from './origin.ts';
 
@@ -85,6 +86,7 @@ export function findNamedRegistry(sources: RegistrySources): NamedRegistry | und
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
   const client = new SchemaRegistry(address.url, createHttpClient(ca), {
     retries,
+    warn,
     login: login?.text,
     loginAdvice: login?.advice ?? formatLoginAdvice(address.url, place),
   });

@@ -18,6 +18,7 @@ export function createInProcessHttpCaller(handle: HttpHandler): HttpClient {
     return {
       status: response.status,
       contentType: response.headers['content-type'] ?? '',
+      retryAfter: response.headers['retry-after'],
       body: typeof text === 'string' ? toAsyncChunks(text) : text,
     };
   };

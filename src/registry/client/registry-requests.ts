@@ -1,8 +1,8 @@
 /** Sends requests to a schema registry, repeats them if it is busy, and explains its errors. */
+import { getAbortHandlers } from '../../basics/abort-handlers.ts';
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { tryParseJson } from '../../basics/json.ts';
 import { decodePathSegment } from '../../basics/router.ts';
-import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { HttpClient } from '../../world/http.ts';
@@ -30,9 +30,11 @@ export interface RegistryRequestOptions {
    * retries, so without this option each request is sent once.
    */
   readonly retries?: {
-    readonly clock: Pick<Clock, 'after'>;
+    readonly clock: Pick<Clock, 'after' | 'now'>;
     readonly random: Pick<Random, 'below'>;
   };
+  /** Is told if a list may be incomplete. */
+  readonly warn?: (message: string) => void;
 }
 
 export interface RegistryRequest {
@@ -47,6 +49,8 @@ export interface RegistryRequest {
 interface RawResponse {
   readonly status: number;
   readonly text: string;
+  /** The pause that the header `Retry-After` asks for. */
+  readonly retryAfterMs: number | undefined;
 }
 
 /**
@@ -61,6 +65,8 @@ const TIMEOUT_MS = 5000;
 const RETRIABLE_STATUSES = new Set([408, 429, 500, 502, 503, 504]);
 const MAX_RETRIES = 3;
 const INITIAL_BACKOFF_MS = 1000;
+/** For all pauses of one request that the registry has asked for. */
+const MAX_REQUESTED_WAIT_MS = 60_000;
 
 export class RegistryHttpClient {
   /** The URL without user and password. */
@@ -99,7 +105,7 @@ export class RegistryHttpClient {
   }
 
   async request<T>(request: RegistryRequest): Promise<T> {
-    const { status, text } = await this.#sendWithRetries(request);
+    const { status, text, retryAfterMs } = await this.#sendWithRetries(request);
     if (status >= 200 && status < 300) {
       return parseBody<T>(text) ?? this.throwUnexpectedResponse('something other than JSON');
     }
@@ -121,9 +127,10 @@ export class RegistryHttpClient {
 
     if (RETRIABLE_STATUSES.has(status)) {
       const reason = describeStatus(status, message);
+      const time = retryAfterMs === undefined ? 'later' : `in ${Math.ceil(retryAfterMs / 1000)} s`;
       throw new RegistryRefusal(
         'unavailable',
-        `the schema registry at ${this.address} responded with ${reason}; try again later`,
+        `the schema registry at ${this.address} responded with ${reason}; try again ${time}`,
       );
     }
 
@@ -161,12 +168,22 @@ export class RegistryHttpClient {
     if (this.#retries === undefined) return this.#sendWithTimeout(request);
 
     const { clock, random } = this.#retries;
-    for (let retry = 0; retry < MAX_RETRIES; retry++) {
+    let remainingWaitMs = MAX_REQUESTED_WAIT_MS;
+    for (let retry = 0; retry < MAX_RETRIES;) {
       const response = await this.#sendWithTimeout(request).catch(ignoreLostConnection);
       if (response !== undefined && !RETRIABLE_STATUSES.has(response.status)) return response;
 
       // A random pause keeps clients from returning at the same time.
-      await sleep(clock, 1 + random.below(computeBackoffMs(INITIAL_BACKOFF_MS, retry)));
+      let pauseMs = 1 + random.below(computeBackoffMs(INITIAL_BACKOFF_MS, retry));
+      if (response?.retryAfterMs === undefined) {
+        retry++;
+      } else {
+        pauseMs += response.retryAfterMs;
+        remainingWaitMs -= pauseMs;
+        if (remainingWaitMs < 0) return response;
+      }
+      await sleepUnlessAborted(clock, pauseMs, request.signal);
+      if (request.signal.aborted) break;
     }
 
     return this.#sendWithTimeout(request);
@@ -211,7 +228,18 @@ export class RegistryHttpClient {
       if (text.length > MAX_RESPONSE_LENGTH) break;
     }
 
-    return { status: response.status, text };
+    return {
+      status: response.status,
+      text,
+      retryAfterMs: this.#parseRetryAfter(response.retryAfter),
+    };
+  }
+
+  #parseRetryAfter(header = ''): number | undefined {
+    const pauseMs = /^\d+$/.test(header)
+      ? Number(header) * 1000
+      : Date.parse(header) - (this.#retries?.clock.now() ?? Number.NaN);
+    return Number.isNaN(pauseMs) ? undefined : Math.max(0, pauseMs);
   }
 
   #toRegistryError(error: unknown): RegistryRefusal {
@@ -233,6 +261,23 @@ export class RegistryHttpClient {
         : `cannot connect to the schema registry at ${this.address}; start it, or check its address`,
     );
   }
+}
+
+/** A long pause must not keep a stopped broker's process alive. */
+async function sleepUnlessAborted(
+  clock: Pick<Clock, 'after'>,
+  delayMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  if (signal.aborted) return;
+
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const timer = clock.after(delayMs, resolve);
+  const abortHandlers = getAbortHandlers(signal).add(resolve);
+  await promise;
+
+  timer.cancel();
+  abortHandlers.delete(resolve);
 }
 
 function parseUrlContext(url: string): string | undefined {

@@ -83,6 +83,9 @@ interface SubjectLevel {
   readonly isDefault: boolean;
 }
 
+/** The most subjects that Apicurio lists by default. */
+const USUAL_PAGE_SIZE = 1000;
+
 /** Number of requests that are sent to the registry at the same time. */
 const MAX_CONCURRENT_REQUESTS = 8;
 
@@ -105,9 +108,11 @@ export async function mapInBatches<T, R>(
 
 export class SchemaRegistry {
   readonly #http: RegistryHttpClient;
+  readonly #warn: RegistryRequestOptions['warn'];
 
   constructor(url: string, callHttp: HttpClient, options: RegistryRequestOptions = {}) {
     this.#http = new RegistryHttpClient(url, callHttp, options);
+    this.#warn = options.warn;
   }
 
   /** The URL without user and password. */
@@ -232,18 +237,47 @@ export class SchemaRegistry {
     { includesDeleted }: { readonly includesDeleted: boolean },
     signal: AbortSignal,
   ): Promise<readonly Subject[]> {
-    const request = { resourceLabel: 'subjects', signal };
-    const [liveSubjects, allSubjects] = await Promise.all([
-      this.#http.request<readonly string[]>({ ...request, path: '/subjects' }),
-      includesDeleted
-        ? this.#http.request<readonly string[]>({ ...request, path: '/subjects?deleted=true' })
-        : undefined,
+    const [live, all = live] = await Promise.all([
+      this.#fetchSubjectPages({}, signal),
+      includesDeleted ? this.#fetchSubjectPages({ deleted: 'true' }, signal) : undefined,
     ]);
+    if (all.mayLackPages) {
+      this.#warn?.(
+        `The schema registry at ${this.address} may have more than the ${all.names.size} subjects that it lists, and gives no further pages; raise its limit, such as max-subjects in Apicurio`,
+      );
+    }
 
-    const liveNames = new Set(liveSubjects);
-    return (allSubjects ?? liveSubjects)
+    return [...all.names]
       .toSorted()
-      .map((subject) => ({ subject, isDeleted: !liveNames.has(subject) }));
+      .map((subject) => ({ subject, isDeleted: !live.names.has(subject) }));
+  }
+
+  /** No response says whether it is the last page, so this asks until no new subject comes. */
+  async #fetchSubjectPages(
+    parameters: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<{ readonly names: ReadonlySet<string>; readonly mayLackPages: boolean }> {
+    const names = new Set<string>();
+    for (let offset = 0; ;) {
+      const query = new URLSearchParams({
+        ...parameters,
+        ...(offset > 0 && { offset: String(offset) }),
+      });
+      const path = query.size === 0 ? '/subjects' : `/subjects?${query.toString()}`;
+      const page = await this.#http.request<readonly string[]>({
+        path,
+        resourceLabel: 'subjects',
+        signal,
+      });
+
+      const knownCount = names.size;
+      for (const name of page) names.add(name);
+      // A registry that does not know `offset` repeats its first page, which may be all or not.
+      if (names.size === knownCount) {
+        return { names, mayLackPages: page.length === USUAL_PAGE_SIZE };
+      }
+      offset += page.length;
+    }
   }
 
   /** Lists the versions of a subject in ascending order, including soft-deleted ones. */

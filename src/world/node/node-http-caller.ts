@@ -25,6 +25,7 @@ export const createHttpClient =
     return {
       status: response.statusCode ?? 0,
       contentType: response.headers['content-type'] ?? '',
+      retryAfter: response.headers['retry-after'],
       body: response,
     };
   };

@@ -97,9 +97,10 @@ describe('the client for a schema registry', () => {
   });
 
   /** A registry that responds with these statuses, and then with a schema. Status 0 closes the connection. */
-  function busyRegistry(statuses: number[]) {
+  function busyRegistry(statuses: number[], headers = {}) {
     const pausesMs: number[] = [];
     const clock = {
+      now: () => Date.parse('2026-01-31T12:00:00Z'),
       after(delayMs: number, run: () => void) {
         pausesMs.push(delayMs);
         queueMicrotask(run);
@@ -109,7 +110,7 @@ describe('the client for a schema registry', () => {
     const call = createInProcessHttpCaller(() => {
       const status = statuses.shift() ?? 200;
       if (status === 0) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
-      return Promise.resolve({ status, headers: {}, body: status === 200 ? '{"schema":"1"}' : '{"message":"busy"}' });
+      return Promise.resolve({ status, headers, body: status === 200 ? '{"schema":"1"}' : '{"message":"busy"}' });
     });
     const registry = new SchemaRegistry('http://localhost', call, {
       retries: { clock, random: { below: (bound) => bound - 1 } },
@@ -128,6 +129,45 @@ describe('the client for a schema registry', () => {
       expect(await refusal(schema)).to.include('the schema registry');
       expect(pausesMs).to.deep.equal([]);
     }
+  });
+
+  it('waits as long as Retry-After says, up to a minute in all', async () => {
+    const statuses = (): number[] => Array.from({ length: 5 }, () => 429);
+    for (const retryAfter of ['10', 'Sat, 31 Jan 2026 12:00:10 GMT']) {
+      const { pausesMs, schema } = busyRegistry(statuses(), { 'retry-after': retryAfter });
+      expect([(await schema).schema, pausesMs]).to.deep.equal(['1', statuses().map(() => 11_000)]);
+    }
+
+    const { pausesMs, schema } = busyRegistry(statuses(), { 'retry-after': '25' });
+    expect(await refusal(schema)).to.include('status 429 (busy); try again in 25 s');
+    expect(pausesMs).to.have.length(2);
+  });
+
+  describe('that has many subjects', () => {
+    async function listSubjects(count: number, knowsOffset: boolean, pageSize: number) {
+      const subjects = Array.from({ length: count }, (_unused, index) => `s${index}`);
+      const call = createInProcessHttpCaller(({ target }) => {
+        const offset = knowsOffset ? Number(/offset=(\d+)/.exec(target)?.[1] ?? 0) : 0;
+        return Promise.resolve({ status: 200, headers: {}, body: JSON.stringify(subjects.slice(offset, offset + pageSize)) });
+      });
+      const warnings: string[] = [];
+      const registry = new SchemaRegistry('http://localhost', call, { warn: (text) => warnings.push(text) });
+      const listed = await registry.listSubjects({ includesDeleted: true }, new AbortController().signal);
+      return { count: listed.filter(({ isDeleted }) => !isDeleted).length, warnings };
+    }
+
+    it('reads all pages', async () => {
+      for (const count of [0, 999, 1000, 1001, 2500])
+        expect(await listSubjects(count, true, 1000)).to.deep.equal({ count, warnings: [] });
+      expect(await listSubjects(250, true, 100)).to.deep.equal({ count: 250, warnings: [] });
+      expect(await listSubjects(2500, false, Infinity)).to.deep.equal({ count: 2500, warnings: [] });
+    });
+
+    it('warns if the registry gives only its first page', async () => {
+      const { count, warnings } = await listSubjects(2500, false, 1000);
+      expect([count, warnings.length]).to.deep.equal([1000, 1]);
+      expect(warnings[0]).to.include('may have more than the 1000 subjects that it lists');
+    });
   });
 
   it('times out if the registry does not respond, even after garbage collection', async () => {
