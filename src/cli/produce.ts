@@ -362,7 +362,7 @@ async function produce(
   } catch (error) {
     // Close standard input, or a pending read keeps the process running.
     process.stdin.destroy();
-    throw error;
+    throw sender.addStoredLinesTo(error);
   } finally {
     await sender.close();
   }

@@ -48,6 +48,33 @@ describe('blumfeld produce, after a failure,', function () {
     expect((await broker.messages('orders')).map(({ value }) => value)).to.deep.equal(['a', 'b']);
   });
 
+  it('names the lines that were stored before one that it refuses', async () => {
+    await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    const input = '{"value":"a"}\n{"value":"b"}\n{"valeu":"c"}\n{"value":"d"}\n';
+    const { code, stderr } = await runClient(broker.bootstrapServers, ['produce', 'orders', '--json'], input);
+    expect([code, ...stderr.split('\n')]).to.deep.equal([
+      1,
+      'blumfeld: Line 3 has the unknown member "valeu"; did you mean "value"?',
+      'Not stored: any input after line 2',
+      'Stored: all other lines (2)',
+      '',
+    ]);
+    expect((await broker.messages('orders')).map(({ value }) => value)).to.deep.equal(['a', 'b']);
+  });
+
+  it('names the limit that a record exceeds, and its config, as the library does', async () => {
+    await using broker = await Broker.start({ port: 0, topics: { orders: 1 }, settings: { 'message.max.bytes': '1000' } });
+    const value = 'x'.repeat(2000);
+    const limit = 'max.message.bytes of topic orders is 1000; raise it, or write smaller records';
+
+    for (const acks of ['all', '0'])
+      expect((await runClient(broker.bootstrapServers, ['produce', 'orders', '--acks', acks, value])).stderr).to.include(limit);
+    // The header of a batch has 61 bytes, and the record 9 besides its value.
+    expect(await broker.produce('orders', value).catch(String)).to.include(
+      `MESSAGE_TOO_LARGE for a batch of 2070 bytes: ${limit}`,
+    );
+  });
+
   it('names the lines without an answer at delivery.timeout.ms', async () => {
     await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
     broker.faults.on('Produce').after().silence().everyTime();

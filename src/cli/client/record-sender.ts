@@ -1,18 +1,22 @@
 /**
  * Writes the input of a command to a topic. After a failure, it tells which records were stored.
  */
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { ZSTD } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import {
   type DeliveryFailure,
+  getRefusalErrorCode,
   isRecordLevelError,
+  isTooLargeError,
   type DeliveryOutcome,
 } from '../../client/writer/outcome.ts';
 import type { OutcomeListener } from '../../client/writer/batch-records.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
+import { explainSizeLimit } from '../../client/writer/size-limits.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
-import { EXIT_CODE, exitCodeOf, Failure } from './failure.ts';
+import { EXIT_CODE, exitCodeOf, Failure, toCommandFailure } from './failure.ts';
 import { adaptHeapToRecords } from './heap-growth.ts';
 import { warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createConfigReader } from './java-configs.ts';
@@ -59,6 +63,7 @@ export interface SenderOptions extends WriterOptions {
 export type RawRecordBatches = Iterable<readonly Buffer[]> | AsyncIterable<readonly Buffer[]>;
 
 export class RecordSender {
+  readonly #client: KafkaClient;
   readonly #writer: RecordWriter;
   readonly #options: SenderOptions;
   readonly #retentionCheck: RetentionCheck;
@@ -71,6 +76,7 @@ export class RecordSender {
   #interruptInputWait = (): void => undefined;
 
   private constructor(client: KafkaClient, writer: RecordWriter, options: SenderOptions) {
+    this.#client = client;
     this.#writer = writer;
     this.#options = options;
     const topics = [options.topic, ...(options.furtherTopics ?? [])];
@@ -180,6 +186,25 @@ export class RecordSender {
         ),
       );
     }
+  }
+
+  /**
+   * Adds the stored lines to an error with which the input has ended `sendAll`. The error of a
+   * record that was sent has them already.
+   */
+  addStoredLinesTo(error: unknown): unknown {
+    if (this.#firstFailure !== undefined || this.#storedCount === 0) return error;
+
+    const failure = toCommandFailure(error);
+    const report = formatUnacknowledgedLines(
+      this.#unconfirmedNumbers,
+      this.#storedCount,
+      this.#lastRecordNumber,
+    );
+    return new Failure(
+      `${getErrorMessage(failure)}\n${report}`,
+      failure instanceof Failure ? failure.exitCode : EXIT_CODE.failed,
+    );
   }
 
   /**
@@ -293,12 +318,16 @@ export class RecordSender {
     await this.#writer.flush();
     if (this.#firstFailure === undefined) return;
 
-    const { kind, error } = this.#firstFailure.refusal;
-    const isTopicDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    const exitCode = exitCodeOf(isTopicDeleted ? 'missing' : kind);
-    throw new Failure(
-      `Topic ${this.#firstFailure.topic}: ${this.#firstFailure.refusal.message}\n${formatReport()}`,
-      exitCode,
-    );
+    const { topic, refusal } = this.#firstFailure;
+    const errorCode = getRefusalErrorCode(refusal);
+    const isTopicDeleted = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const exitCode = exitCodeOf(isTopicDeleted ? 'missing' : refusal.kind);
+
+    // A record is `invalid` if it exceeds the writer's own limit, which its message names.
+    const exceedsTopicLimit = isTooLargeError(refusal) && refusal.kind !== 'invalid';
+    const limit = exceedsTopicLimit
+      ? `: ${await explainSizeLimit(this.#client, topic, errorCode)}`
+      : '';
+    throw new Failure(`Topic ${topic}: ${refusal.message}${limit}\n${formatReport()}`, exitCode);
   }
 }

@@ -28,7 +28,7 @@ export interface DeliveryFailure {
 
 export type DeliveryOutcome = DeliverySuccess | DeliveryFailure;
 
-const TOO_LARGE_ERROR_CODES: readonly number[] = [
+export const TOO_LARGE_ERROR_CODES: readonly number[] = [
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
 ];

@@ -2,13 +2,15 @@
  * Sends record batches to the leader of their partitions. Nothing is retried here, except with
  * `retriesUntilLeaderIsReady`.
  */
-import { ErrorCode } from '../../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { buildBatch } from '../../wire/record-batch-builder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
 import type { Kafka, RequestOptions } from '../kafka.ts';
 import { groupByTopic, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import { throwOnErrorCode } from '../protocol-errors.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
+import { TOO_LARGE_ERROR_CODES } from './outcome.ts';
+import { explainSizeLimit } from './size-limits.ts';
 
 export interface NewRecord {
   readonly key: Buffer | null;
@@ -143,10 +145,13 @@ export async function produceBatch(
   );
 
   const { errorCode, errorMessage, baseOffset } = getPartitionResult({ topic, partition });
+  const reason = TOO_LARGE_ERROR_CODES.includes(errorCode)
+    ? `${ERROR_NAMES.get(errorCode)} for a batch of ${batch.length} bytes: ${await explainSizeLimit(kafka, topic, errorCode)}`
+    : errorMessage;
   if (records.length === 1) {
-    throwOnErrorCode('the record', 'was not written', errorCode, errorMessage);
+    throwOnErrorCode('the record', 'was not written', errorCode, reason);
   } else {
-    throwOnErrorCode('the records', 'were not written', errorCode, errorMessage);
+    throwOnErrorCode('the records', 'were not written', errorCode, reason);
   }
   return Number(baseOffset);
 }

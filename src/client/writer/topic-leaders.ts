@@ -110,12 +110,12 @@ const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segm
 
 /**
  * Reads from the topic's configs how large a batch may be, and whether the topic stores records
- * uncompressed. The size is Infinity if the configs cannot be read.
+ * uncompressed. If the configs cannot be read, the size is Infinity, and no config limits it.
  */
 export async function fetchTopicLimits(
   kafka: Kafka,
   topic: string,
-): Promise<{ maxBatchBytes: number; isUncompressed: boolean }> {
+): Promise<{ maxBatchBytes: number; limitingConfig: string | undefined; isUncompressed: boolean }> {
   const names = [...SIZE_LIMIT_CONFIGS, 'compression.type'];
   const configs = await fetchConfigs(
     kafka.sendToAnyBroker,
@@ -127,7 +127,14 @@ export async function fetchTopicLimits(
   const maxBatchBytes = Math.min(
     ...SIZE_LIMIT_CONFIGS.map((name) => Number(configs?.get(name) ?? Infinity)),
   );
-  return { maxBatchBytes, isUncompressed: configs?.get('compression.type') === 'uncompressed' };
+  const limitingConfig = SIZE_LIMIT_CONFIGS.find(
+    (name) => Number(configs?.get(name)) === maxBatchBytes,
+  );
+  return {
+    maxBatchBytes,
+    limitingConfig,
+    isUncompressed: configs?.get('compression.type') === 'uncompressed',
+  };
 }
 
 async function fetchConfigs(
