@@ -48,6 +48,9 @@ describe('an expression on times', () => {
     ['2026-01-31T23:30:00-0530', '>= "2026-02-01"', true],
     ['1969-12-31T23:59:59.5Z', '> "1969-12-31T23:59:59Z"', true],
     ['2026-01-31T12:02:00Z', '> "2026-01"', true],
+    ['2026-01-31T14:00:00.000Z', '>= 1769868000000', true],
+    ['2026-01-31T14:00:00.000Z', '> 1769868000000', false],
+    ['2026-01-31T15:00:00+01:00', '== 1769868000000', true],
     ['2026-13-01', '== "2026-14-01"', false],
   ] as const)
     it(`finds that ${time} ${comparison} is ${expected}`, () => {
@@ -59,6 +62,25 @@ describe('an expression on times', () => {
     expect(where('value.time < timestamp', at('2023-11-14T22:13:19.999Z'))).to.equal(true);
     expect(where('timestamp > "2023-11-14T22:13:20Z"')).to.equal(false);
   });
+});
+
+describe('an expression on numbers', () => {
+  for (const [json, comparison, expected] of [
+    ['0.30000000000000001', '== 0.3', false],
+    ['0.30000000000000001', '> 0.3', true],
+    ['0.3', '== 0.30000000000000001', false],
+    ['0.30000000000000000000', '== 3e-1', true],
+    ['"0.30000000000000001"', '== 0.3', false],
+    ['"12345678901234567.89"', '< 12345678901234567.9', true],
+    ['1e400', '> 9e399', true],
+    ['1e21', '== 1000000000000000000000', true],
+    ['0.30000000000000001', '== true', false],
+    ['"9.99"', '< "10.00"', true],
+    ['["\\u00001", 1234567890123456]', '== 1', false],
+  ] as const)
+    it(`finds that ${json} ${comparison} is ${expected}`, () => {
+      expect(where(`value.x ${comparison}`, { ...MESSAGE, value: `{"x":${json}}` })).to.equal(expected);
+    });
 });
 
 describe('an expression on the fields of a message', () => {

@@ -16,8 +16,12 @@ import {
   toMessageFields,
 } from '../../inspect/filter/message-filter.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
-import type { FieldAndJsonNamePairs, RecordCodec } from '../../registry/records/codec.ts';
-import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
+import type {
+  DecodeOptions,
+  FieldAndJsonNamePairs,
+  RecordCodec,
+} from '../../registry/records/codec.ts';
+import { type DataFormat, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { findRecordSchemaId, type RecordPart } from '../../registry/records/schema-id.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -32,9 +36,11 @@ interface DecodedPart {
   readonly jsonNames?: FieldAndJsonNamePairs | undefined;
   /** Why the part cannot be decoded. */
   readonly problem?: string;
+  decodeWithNumericTimes?(): DecodedPart;
 }
 
 const READABLE_FORM = { isReadable: true };
+const NUMERIC_TIMES_FORM = { isReadable: true, hasNumericTimes: true };
 
 export class ConsumeFilter {
   readonly #formats: ByRecordPart<LoadedFormat>;
@@ -126,8 +132,7 @@ export class ConsumeFilter {
     if (loadedFormat !== undefined) {
       const { codec, format, flag } = loadedFormat;
       try {
-        const text = jsonToDisplayText(format, codec.decode(bytes, READABLE_FORM));
-        return { text, jsonNames: this.#getJsonNames(codec) };
+        return this.#decodeWith(codec, bytes, format);
       } catch (error) {
         return { problem: `its ${part} does not fit ${flag}: ${getErrorMessage(error)}` };
       }
@@ -156,8 +161,7 @@ export class ConsumeFilter {
       }
 
       try {
-        const text = schema.codec.decode(data, READABLE_FORM);
-        return { text, jsonNames: this.#getJsonNames(schema.codec) };
+        return this.#decodeWith(schema.codec, data);
       } catch (error) {
         return describeFailure(error);
       }
@@ -167,8 +171,18 @@ export class ConsumeFilter {
     return lookup instanceof Promise ? lookup.then(decode, describeFailure) : decode(lookup);
   }
 
-  #getJsonNames(codec: RecordCodec): FieldAndJsonNamePairs {
-    return getOrAdd(this.#jsonNamesByCodec, codec, () => codec.listJsonNames?.() ?? []);
+  #decodeWith(codec: RecordCodec, data: Uint8Array, format?: DataFormat): DecodedPart {
+    const jsonNames = getOrAdd(this.#jsonNamesByCodec, codec, () => codec.listJsonNames?.() ?? []);
+    const decode = (options: DecodeOptions): string => {
+      const json = codec.decode(data, options);
+      return format === undefined ? json : jsonToDisplayText(format, json);
+    };
+
+    return {
+      text: decode(READABLE_FORM),
+      jsonNames,
+      decodeWithNumericTimes: () => ({ text: decode(NUMERIC_TIMES_FORM), jsonNames }),
+    };
   }
 }
 
@@ -179,16 +193,17 @@ class DecodedMessage implements FilterableMessage {
   readonly offset: number;
   readonly timestamp: number;
   readonly jsonNames: FilterableMessage['jsonNames'];
-  readonly #headers: TopicRecord['record']['headers'];
+  readonly #topicRecord: TopicRecord;
   readonly #key: DecodedPart;
   readonly #value: DecodedPart;
 
-  constructor({ partition, record }: TopicRecord, key: DecodedPart, value: DecodedPart) {
+  constructor(topicRecord: TopicRecord, key: DecodedPart, value: DecodedPart) {
+    const { partition, record } = topicRecord;
     this.partition = partition;
     this.offset = record.offset;
     this.timestamp = record.timestamp;
     this.jsonNames = { key: key.jsonNames, value: value.jsonNames };
-    this.#headers = record.headers;
+    this.#topicRecord = topicRecord;
     this.#key = key;
     this.#value = value;
   }
@@ -202,10 +217,16 @@ class DecodedMessage implements FilterableMessage {
   }
 
   get headers(): FilterableMessage['headers'] {
-    return this.#headers.map(({ key: name, value: bytes }) => ({
+    return this.#topicRecord.record.headers.map(({ key: name, value: bytes }) => ({
       key: name,
       value: bytes && (decodeNumericHeader(name, bytes) ?? bytes.toString()),
     }));
+  }
+
+  get withNumericTimes(): FilterableMessage {
+    const key = this.#key.decodeWithNumericTimes?.() ?? this.#key;
+    const value = this.#value.decodeWithNumericTimes?.() ?? this.#value;
+    return new DecodedMessage(this.#topicRecord, key, value);
   }
 
   #readText({ text, problem }: DecodedPart): string | null {

@@ -8,8 +8,17 @@
  *     field:      `key`, `value`, `headers`, `partition`, `offset` or `timestamp`, and members: `.total`, `[0]`, `["a b"]`
  *
  * A comparison of an array, or of a path through an array, is true if it is true for any item. `!=`
- * is true if no item is equal. Times in ISO 8601 are compared as times.
+ * is true if no item is equal. Times in ISO 8601 are compared as times. Beside a number, a time is
+ * the number that its schema stores, or else its Unix milliseconds.
  */
+import { compareStrings } from '../../basics/compare-texts.ts';
+import {
+  compareExactNumbers,
+  type ExactNumber,
+  isExactNumber,
+  parseExactNumber,
+  toExactNumber,
+} from './exact-numbers.ts';
 import {
   resolveFieldPath,
   type FieldPath,
@@ -19,7 +28,7 @@ import {
   FIELD_ROOTS,
   ArrayItemValues,
 } from './field-paths.ts';
-import { convertTimeToUnixMs, parseTimeNs } from './times.ts';
+import { parseTimeNs, parseUnixMs } from './times.ts';
 
 /** An error in an expression. Its message is written for the user who typed the expression. */
 export class InvalidExpression extends Error {}
@@ -148,20 +157,21 @@ class Parser {
 
   #parseComparison(): Evaluator {
     const initialPathCount = this.paths.length;
-    const left = this.#parseOperand();
+    const isLeftNumber = this.#nextToken.kind === 'number';
+    const leftOperand = this.#parseOperand();
     const { text, kind } = this.#nextToken;
-    const comparison = kind === 'text' ? undefined : COMPARISONS.get(text);
-    if (comparison === undefined) return left;
+    const compare = kind === 'text' ? undefined : COMPARISONS.get(text);
+    if (compare === undefined) return leftOperand;
 
     this.#index++;
-    const right = this.#parseOperand();
-    const paths = this.paths.slice(initialPathCount);
-    // Only the record's timestamp is a number with a known unit, so only it is compared with times.
-    const compare: Comparison = paths.some(({ root }) => root === 'timestamp')
-      ? (a, b) => comparison(convertTimeToUnixMs(a), convertTimeToUnixMs(b))
-      : comparison;
+    const isRightNumber = this.#nextToken.kind === 'number';
+    const rightOperand = this.#parseOperand();
+    const isNumeric = text !== 'contains';
+    const left = isNumeric && isRightNumber ? preferNumericTimes(leftOperand) : leftOperand;
+    const right = isNumeric && isLeftNumber ? preferNumericTimes(rightOperand) : rightOperand;
 
-    if (paths.length < 2) return (fields) => compare(left(fields), right(fields));
+    const pathCount = this.paths.length - initialPathCount;
+    if (pathCount < 2) return (fields) => compare(left(fields), right(fields));
     return (fields) => compare(enforceItemLimit(left(fields)), enforceItemLimit(right(fields)));
   }
 
@@ -240,6 +250,15 @@ function createConstant(value: unknown): Evaluator {
   return () => value;
 }
 
+/** A number is the same in both forms, and spares the record a second decoding. */
+const preferNumericTimes =
+  (evaluate: Evaluator): Evaluator =>
+  (fields) => {
+    const value = evaluate(fields);
+    if (isMissing(value) || toExactNumber(value) !== undefined) return value;
+    return evaluate(fields.withNumericTimes ?? fields);
+  };
+
 const CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r' };
 
 function unquote(text: string): string {
@@ -253,7 +272,6 @@ function unquote(text: string): string {
 const isTruthy = (value: unknown): boolean =>
   value instanceof ArrayItemValues ? value.values.some(Boolean) : Boolean(value);
 
-type NumericValue = number | bigint;
 type Comparison = (left: unknown, right: unknown) => boolean;
 
 const toValueList = (value: unknown): readonly unknown[] =>
@@ -298,10 +316,10 @@ const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   ['===', isAnyEqual],
   ['!=', isNoneEqual],
   ['!==', isNoneEqual],
-  ['<', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a < b))],
-  ['<=', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a <= b))],
-  ['>', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a > b))],
-  ['>=', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a >= b))],
+  ['<', matchAnyArrayItem((left, right) => compareOrdered(left, right) < 0)],
+  ['<=', matchAnyArrayItem((left, right) => compareOrdered(left, right) <= 0)],
+  ['>', matchAnyArrayItem((left, right) => compareOrdered(left, right) > 0)],
+  ['>=', matchAnyArrayItem((left, right) => compareOrdered(left, right) >= 0)],
   ['contains', matchAnyValue(contains)],
 ]);
 
@@ -313,20 +331,10 @@ function areLooselyEqual(left: unknown, right: unknown): boolean {
   const times = parseBothAsTimes(left, right);
   if (times !== undefined) return times[0] === times[1];
 
-  if (typeof left === typeof right || isMissing(left) || isMissing(right)) {
-    return (left ?? null) === (right ?? null);
-  }
-  if (typeof left === 'boolean' || typeof right === 'boolean') {
-    return String(left) === String(right);
-  }
+  if (isExactNumber(left) || isExactNumber(right)) return compareOrdered(left, right) === 0;
 
-  const leftNumber = toNumericValue(left);
-  const rightNumber = toNumericValue(right);
-  return (
-    leftNumber !== undefined &&
-    rightNumber !== undefined &&
-    String(leftNumber) === String(rightNumber)
-  );
+  const hasBoolean = typeof left === 'boolean' || typeof right === 'boolean';
+  return hasBoolean ? String(left) === String(right) : (left ?? null) === (right ?? null);
 }
 
 const isMissing = (value: unknown): boolean => value === undefined || value === null;
@@ -339,19 +347,24 @@ function parseBothAsTimes(left: unknown, right: unknown): [bigint, bigint] | und
   return leftNs === undefined ? undefined : [leftNs, rightNs];
 }
 
-function compareOrdered(
-  left: unknown,
-  right: unknown,
-  compare: (a: NumericValue | string, b: NumericValue | string) => boolean,
-): boolean {
+/** Negative if `left` is less, and 0 if both are equal. NaN if they have no order. */
+function compareOrdered(left: unknown, right: unknown): number {
   const times = parseBothAsTimes(left, right);
-  if (times !== undefined) return compare(...times);
+  if (times !== undefined) return Number(times[0] - times[1]);
 
-  if (typeof left === 'string' && typeof right === 'string') return compare(left, right);
-  const leftNumber = toNumericValue(left);
-  const rightNumber = toNumericValue(right);
-  return leftNumber !== undefined && rightNumber !== undefined && compare(leftNumber, rightNumber);
+  // Two texts are no number and time: in `value.at > "2026"`, the second begins the first.
+  const areTexts = typeof left === 'string' && typeof right === 'string';
+  const toNumber = areTexts ? toExactNumber : toNumberOrUnixMs;
+  const leftNumber = toNumber(left);
+  const rightNumber = toNumber(right);
+  if (leftNumber !== undefined && rightNumber !== undefined) {
+    return compareExactNumbers(leftNumber, rightNumber);
+  }
+  return areTexts ? compareStrings(left, right) : Number.NaN;
 }
+
+const toNumberOrUnixMs = (value: unknown): ExactNumber | undefined =>
+  toExactNumber(value) ?? parseUnixMs(value);
 
 function contains(haystack: unknown, needle: unknown): boolean {
   if (Array.isArray(haystack)) return haystack.some((item) => areLooselyEqual(item, needle));
@@ -360,24 +373,4 @@ function contains(haystack: unknown, needle: unknown): boolean {
 }
 
 const toText = (value: unknown): string =>
-  typeof value === 'object' ? toJson(value) : String(value);
-
-const toJson = (value: unknown): string =>
-  JSON.stringify(value, (_, memberValue: unknown) =>
-    typeof memberValue === 'bigint' ? String(memberValue) : memberValue,
-  );
-
-const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
-
-function toNumericValue(value: unknown): NumericValue | undefined {
-  if (typeof value === 'number' || typeof value === 'bigint') return value;
-  return typeof value === 'string' && NUMBER_PATTERN.test(value)
-    ? parseExactNumber(value)
-    : undefined;
-}
-
-/** Integers beyond 2^53 keep all their digits. */
-export function parseExactNumber(text: string): NumericValue {
-  const number = Number(text);
-  return Number.isSafeInteger(number) || !/^-?\d+$/.test(text) ? number : BigInt(text);
-}
+  typeof value === 'object' && !isExactNumber(value) ? JSON.stringify(value) : String(value);

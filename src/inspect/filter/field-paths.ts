@@ -17,6 +17,8 @@ export type JsonNamesByRecordPart = {
 
 export type MessageFields = { readonly [Root in (typeof FIELD_ROOTS)[number]]?: unknown } & {
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
+  /** The same fields, with the numbers that a schema stores for its dates and times. */
+  readonly withNumericTimes?: MessageFields | undefined;
 };
 
 export interface FieldPath {

@@ -2,8 +2,8 @@
  * Decides which messages match the filters. The broker uses this file, and the console uses it for
  * messages that only the console can decode.
  */
-import { replaceLongIntegers } from '../../basics/json-text.ts';
-import { compileExpression, parseExactNumber } from './expression.ts';
+import { parseJsonWithExactNumbers } from './exact-numbers.ts';
+import { compileExpression } from './expression.ts';
 import {
   MissingFieldTracker,
   type FieldPath,
@@ -33,6 +33,8 @@ export interface FilterableMessage {
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
   /** The names of Protobuf fields with their names in JSON, where the two differ. */
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
+  /** The same message, with the numbers that a schema stores for its dates and times. */
+  readonly withNumericTimes?: FilterableMessage | undefined;
 }
 
 export const hasFilter = ({
@@ -141,6 +143,7 @@ class DecodedFields implements MessageFields {
   readonly #message: FilterableMessage;
   #key: unknown;
   #value: unknown;
+  #withNumericTimes: MessageFields | undefined;
 
   constructor(message: FilterableMessage) {
     this.#message = message;
@@ -179,27 +182,22 @@ class DecodedFields implements MessageFields {
   get jsonNames(): JsonNamesByRecordPart | undefined {
     return this.#message.jsonNames;
   }
-}
 
-const LONG_INTEGER_PATTERN = /\d{16}/;
-/**
- * Integers too long for a JavaScript number are turned into strings with this prefix before
- * `JSON.parse`, so that the reviver can restore all their digits.
- */
-const LONG_INTEGER_MARKER = '\u0000';
+  get withNumericTimes(): MessageFields {
+    if (this.#withNumericTimes === undefined) {
+      const message = this.#message.withNumericTimes;
+      this.#withNumericTimes = message === undefined ? this : new DecodedFields(message);
+    }
+    return this.#withNumericTimes;
+  }
+}
 
 /** Returns objects, lists and quoted texts as values, and anything else as text. */
 function parseJsonOrText(text: string | null): unknown {
   if (text === null || !/^\s*[[{"]/.test(text)) return text;
 
   try {
-    if (!LONG_INTEGER_PATTERN.test(text)) return JSON.parse(text);
-    const markedJson = replaceLongIntegers(text, (digits) => `"\\u0000${digits}"`);
-    return JSON.parse(markedJson, (_, value: unknown) =>
-      typeof value === 'string' && value.startsWith(LONG_INTEGER_MARKER)
-        ? parseExactNumber(value.slice(1))
-        : value,
-    );
+    return parseJsonWithExactNumbers(text);
   } catch {
     return text;
   }

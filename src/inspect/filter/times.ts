@@ -24,8 +24,7 @@ export function parseTimeNs(value: unknown): bigint | undefined {
   return BigInt(wholeSecondMs) * NANOSECONDS_PER_MS + BigInt(fraction.padEnd(9, '0'));
 }
 
-/** Converts a time to Unix milliseconds, and returns any other value unchanged. */
-export function convertTimeToUnixMs(value: unknown): unknown {
+export function parseUnixMs(value: unknown): number | undefined {
   const timeNs = parseTimeNs(value);
-  return timeNs === undefined ? value : Number(timeNs / NANOSECONDS_PER_MS);
+  return timeNs === undefined ? undefined : Number(timeNs / NANOSECONDS_PER_MS);
 }
