@@ -1,5 +1,6 @@
 /** Pretty-prints schemas, and compares two of them line by line. */
 import { diffArrays } from 'diff';
+import type { SchemaReference } from './entities.ts';
 import type { SchemaType } from './formats/format.ts';
 import {
   isArray,
@@ -96,6 +97,29 @@ function layOutJson(json: Json, indent: string, usedColumns: number): string {
 export interface DiffLine {
   readonly text: string;
   readonly change?: 'added' | 'removed';
+}
+
+export interface ComparedSchema {
+  readonly schemaType: SchemaType;
+  readonly schema: string;
+  readonly references: readonly SchemaReference[];
+}
+
+/** Compares all that gives a schema its meaning: its type, its text and its references. */
+export function diffSchemas(
+  oldSchema: ComparedSchema,
+  newSchema: ComparedSchema,
+): readonly DiffLine[] {
+  const print = ({ schemaType, schema, references }: ComparedSchema): string =>
+    [
+      ...(oldSchema.schemaType === newSchema.schemaType ? [] : [`type ${schemaType}`]),
+      prettyPrintSchema(schemaType, schema, newSchema.schema),
+      ...references
+        .map(({ name, subject, version }) => `reference ${name}: ${subject}, version ${version}`)
+        .toSorted(),
+    ].join('\n');
+
+  return diffLines(print(oldSchema), print(newSchema));
 }
 
 /**

@@ -64,6 +64,18 @@ describe('blumfeld schema', function () {
     );
   });
 
+  it('compares references, unless a file comes without them', async () => {
+    const list = fileWith('list.avsc', '{"type":"array","items":"Order"}');
+    for (const fields of [[], [{ ...TOTAL, default: 0 }]]) {
+      await schema('register', 'order', fileWith('order.avsc', orderWith(...fields)));
+      await schema('register', 'list', list, '--reference', 'Order=order');
+    }
+
+    expect(await schema('diff', 'list')).to.include('- reference Order: order, version 1\n+ reference Order: order, version 2\n');
+    expect(await schema('diff', 'list', list, '--reference', 'Order=order:1')).to.include('+ reference Order: order, version 1');
+    expect(await schema('diff', 'list', list)).to.include('no differences');
+  });
+
   it('reads files and records as editors on Windows save them', async () => {
     const text = `\ufeff${orderWith()}\r\n`;
     const utf16 = join(folder, 'utf16.avsc');

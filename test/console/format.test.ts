@@ -39,8 +39,17 @@ describe('the bytes of a message', () => {
     expect(schemaOf([0, 0, 0, 0, 7])).to.deep.equal({ id: 7, data: Uint8Array.of(0x61) });
   });
 
-  it('are text even if the last character is truncated', () => {
-    expect(formatOf([...Buffer.from('price: 5 €').subarray(0, -1)])).to.equal('text');
+  it('are text with an incomplete last character only if they were truncated', () => {
+    const base64 = Buffer.from('price: 5 €').subarray(0, -1).toString('base64');
+    expect(detectFormat(base64, undefined, true)).to.include({ format: 'text', text: 'price: 5 ' });
+    expect(formatOf([...Buffer.from('café', 'latin1')])).to.equal('binary');
+  });
+
+  it('can be empty, and still have a schema in a header', () => {
+    expect(detectFormat('', bytesToBase64(Uint8Array.of(0, 0, 0, 0, 7, 0))).schema).to.deep.equal({
+      id: 7,
+      data: Uint8Array.of(0),
+    });
   });
 
   it('are decoded from base64 without changes, even if they are long', () => {

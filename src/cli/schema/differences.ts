@@ -1,6 +1,6 @@
 /** `blumfeld schema diff`: compares versions of a subject, or a version and a file. */
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
-import { diffLines, type DiffLine, prettyPrintSchema } from '../../registry/schema-text.ts';
+import { type DiffLine, diffSchemas } from '../../registry/schema-text.ts';
 import { Failure } from '../client/failure.ts';
 import type { RegistrySession } from '../client/registry.ts';
 import { type SchemaFileFlagValues, readSchemaFile } from '../client/schema-file.ts';
@@ -10,7 +10,9 @@ const CONTEXT_LINES = 3;
 
 interface DiffSide {
   readonly name: string;
-  readonly schema: Pick<NewSchema, 'schemaType' | 'schema'>;
+  readonly schema: NewSchema;
+  /** True for a file without `--reference`, which says nothing about its references. */
+  readonly lacksReferences?: boolean;
 }
 
 /**
@@ -26,7 +28,8 @@ export async function printSchemaDiff(
 
   const loadSide = async (text: string): Promise<DiffSide> => {
     if (!/^(?:\d+|latest)$/.test(text)) {
-      return { name: text, schema: await readSchemaFile(text, values, session) };
+      const schema = await readSchemaFile(text, values, session);
+      return { name: text, schema, lacksReferences: schema.references.length === 0 };
     }
     const version = text === 'latest' ? text : Number(text);
     const schema = await registry.getVersion(subject, version, signal);
@@ -39,11 +42,10 @@ export async function printSchemaDiff(
     throw new Failure(`${subject} has only one version; name a file to compare it with`);
   }
 
-  const { schemaType, schema } = newSide.schema;
-  // The old schema is printed with its members in the order of the new one.
-  const lines = diffLines(
-    prettyPrintSchema(oldSide.schema.schemaType, oldSide.schema.schema, schema),
-    prettyPrintSchema(schemaType, schema),
+  const ignoredParts = oldSide.lacksReferences || newSide.lacksReferences ? { references: [] } : {};
+  const lines = diffSchemas(
+    { ...oldSide.schema, ...ignoredParts },
+    { ...newSide.schema, ...ignoredParts },
   );
   const changes = lines.filter(({ change }) => change !== undefined);
 

@@ -9,13 +9,7 @@ import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
 import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
-import {
-  detectFormat,
-  formatHex,
-  formatHexDump,
-  isJsonObjectOrArray,
-  isWholeText,
-} from './format.ts';
+import { detectContent, formatHex, formatHexDump, isJsonObjectOrArray } from './format.ts';
 import type { EncodedContent } from './message.ts';
 import { parseExactJson } from '../parts/exact-json.ts';
 import { FieldButton, type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
@@ -54,7 +48,7 @@ export function RecordContent({
   const isWide = useIsWide(sectionRef, WIDE_HEX_DUMP_MIN_WIDTH_PX);
 
   const { base64, schemaIdHeader, format } = encodedContent;
-  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
+  const content = useMemo(() => detectContent(encodedContent), [base64, schemaIdHeader]);
   const { bytes, schema } = content;
   const numericHeaderText =
     headerName === undefined ? undefined : decodeNumericHeader(headerName, bytes);
@@ -63,13 +57,7 @@ export function RecordContent({
     content,
     'writable',
   );
-  const plainText = useMemo(
-    () =>
-      content.text !== '' && (encodedContent.fullSizeBytes !== undefined || isWholeText(content))
-        ? content.text
-        : undefined,
-    [content],
-  );
+  const plainText = content.text === '' ? undefined : content.text;
   const readableText = numericHeaderText ?? decodedContent.text ?? plainText;
   const isTree = useMemo(
     () => readableText !== undefined && isJsonObjectOrArray(readableText),

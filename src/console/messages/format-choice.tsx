@@ -213,12 +213,14 @@ function useGuesses(
     if (shouldGuess) return;
 
     const partsWithoutFormat = RECORD_PARTS.filter((part) => formats?.[part] === undefined);
-    const isBinary = (base64: string | null): boolean =>
-      ['binary', 'schema'].includes(detectFormat(base64).format);
+    const isBinary = (base64: string | null, isTruncated: boolean): boolean =>
+      ['binary', 'schema'].includes(detectFormat(base64, undefined, isTruncated).format);
     const isFiltered = (key ?? exactKey ?? value ?? filterExpression) !== undefined;
 
     const mayHaveBinaryData = partsWithoutFormat.some(
-      (part) => isFiltered || rows.some((row) => isBinary(row[part])),
+      (part) =>
+        isFiltered ||
+        rows.some((row) => isBinary(row[part], part === 'value' && row.valueSize !== undefined)),
     );
     if (mayHaveBinaryData) setShouldGuess(true);
   }, [reader, rows.length]);

@@ -9,6 +9,7 @@ import {
   parseSchemaIdPrefix,
   type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
+import type { EncodedContent } from './message.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
 
@@ -34,19 +35,19 @@ const CONTROL_CHARACTER_PATTERN = /(?![\t\n\r])\p{Cc}/u;
 
 /**
  * Decodes `base64` and classifies the bytes. `schemaHeader` is the value, in base64, of the record
- * header that holds their schema id, if the record has one.
+ * header that holds their schema id, if the record has one. Only truncated text may end within a
+ * character.
  */
 export function detectFormat(
   base64: string | null | undefined,
   schemaHeader?: string | null,
+  isTruncated = false,
 ): DetectedContent {
   if (base64 === null || base64 === undefined) {
     return { format: 'null', text: '', bytes: EMPTY_BYTES };
   }
 
   const bytes = base64ToBytes(base64);
-  if (bytes.length === 0) return { format: 'empty', text: '', bytes };
-
   const schema = schemaHeader
     ? parseSchemaIdHeader(base64ToBytes(schemaHeader), bytes)
     : parseSchemaIdPrefix(bytes);
@@ -55,18 +56,26 @@ export function detectFormat(
     return { format: isIdImplausible ? 'binary' : 'schema', text: '', bytes, schema };
   }
 
-  const text = decodeUtf8(bytes);
+  if (bytes.length === 0) return { format: 'empty', text: '', bytes };
+
+  const text = decodeUtf8(bytes, isTruncated);
   if (text === undefined || CONTROL_CHARACTER_PATTERN.test(text)) {
     return { format: 'binary', text: '', bytes };
   }
   return { format: isJsonObjectOrArray(text) ? 'json' : 'text', text, bytes };
 }
 
-/** Decodes UTF-8 text, even if it was truncated within a character. */
-function decodeUtf8(bytes: Uint8Array): string | undefined {
+export const detectContent = ({
+  base64,
+  schemaIdHeader,
+  fullSizeBytes,
+}: EncodedContent): DetectedContent =>
+  detectFormat(base64, schemaIdHeader, fullSizeBytes !== undefined);
+
+function decodeUtf8(bytes: Uint8Array, isTruncated: boolean): string | undefined {
   try {
     const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-    const text = decoder.decode(bytes, { stream: true });
+    const text = decoder.decode(bytes, { stream: isTruncated });
     return text === '' ? undefined : text;
   } catch {
     return undefined;
@@ -95,10 +104,6 @@ export function formatHexDump(bytes: Uint8Array, bytesInRow = 16, maxBytes = 64 
 
   return lines.join('\n');
 }
-
-/** Whether `text` is all of the content. A complete value may end within a character. */
-export const isWholeText = ({ text, bytes }: DetectedContent): boolean =>
-  new TextEncoder().encode(text).length === bytes.length;
 
 /** Reads what `formatHex` prints. Returns undefined for any other text. */
 export function parseHex(text: string): Uint8Array | undefined {

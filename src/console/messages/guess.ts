@@ -5,7 +5,7 @@ import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { ControlError } from '../control-client.ts';
 import { decodeContent } from '../schemas/decoded.ts';
 import { hasRegistry, fetchSchema } from '../schemas/registry.ts';
-import { detectFormat, type DetectedContent } from './format.ts';
+import { detectContent, type DetectedContent } from './format.ts';
 import { type EncodedContent, toEncodedContent } from './message.ts';
 import { fetchMessagePage } from './source.ts';
 
@@ -60,9 +60,7 @@ async function guessPartFormat(
   samples: readonly EncodedContent[],
   part: RecordPart,
 ): Promise<FormatGuess | undefined> {
-  const contents = samples.map(({ base64, schemaIdHeader }) =>
-    detectFormat(base64, schemaIdHeader),
-  );
+  const contents = samples.map(detectContent);
   const binaryContents = contents.filter(
     ({ format }) => format === 'binary' || format === 'schema',
   );

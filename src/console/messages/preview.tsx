@@ -9,7 +9,7 @@ import { sanitizeToSingleLine } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { extractConnectPayload } from './envelope.ts';
 import { formatFieldValue } from './field-columns.ts';
-import { type DetectedContent, detectFormat, formatHex } from './format.ts';
+import { type DetectedContent, detectContent, detectFormat, formatHex } from './format.ts';
 import type { EncodedContent, Message } from './message.ts';
 
 const MAX_PREVIEW_CHARS = 400;
@@ -27,7 +27,7 @@ interface PreviewProps {
 
 export function Preview({ encoded, decodedByBroker, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaIdHeader, format } = encoded;
-  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
+  const content = useMemo(() => detectContent(encoded), [base64, schemaIdHeader]);
   const payload = useMemo(
     () => extractConnectPayload(content.text, encoded.fullSizeBytes === undefined),
     [content],
@@ -57,7 +57,7 @@ export function FieldPreview({
   readonly path: FieldPath;
 }): JSX.Element | null {
   const { base64, schemaIdHeader, format, fullSizeBytes } = encoded;
-  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
+  const content = useMemo(() => detectContent(encoded), [base64, schemaIdHeader]);
   const {
     text: json = content.text,
     jsonNames: protobufJsonNames,

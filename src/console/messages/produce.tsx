@@ -1,9 +1,10 @@
 /** Produces a new record, or a copy of an existing one. */
 import type { JSX } from 'preact';
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import type { SubjectList } from '../../control/operations/schemas.ts';
 import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
+import { getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckboxField, LongTextField, Select, TextField } from '../parts/fields.tsx';
@@ -12,9 +13,9 @@ import { buildPartitionOptions } from '../parts/partition-options.ts';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import type { SchemaChecks } from '../schemas/record-editor.tsx';
 import { useFreshResource } from '../polled-resource.ts';
-import { detectFormat, formatHex, isWholeText, parseHex } from './format.ts';
+import { detectFormat, formatHex, parseHex } from './format.ts';
 import { buildFormatTitle } from './format-titles.ts';
-import type { RecordToProduce, RecordFormats } from './message.ts';
+import { findSchemaHeader, type RecordToProduce, type RecordFormats } from './message.ts';
 import { produceRecord } from './source.ts';
 
 export interface ProduceProps {
@@ -59,6 +60,13 @@ export function Produce(props: ProduceProps): JSX.Element {
   );
   const [partition, setPartition] = useState(String(recordToCopy?.partition ?? ''));
 
+  // Readers prefer the id in a header, and would take an id before the data for a part of the data.
+  const [dropsKeyIdHeader, setDropsKeyIdHeader] = useState(false);
+  const [dropsValueIdHeader, setDropsValueIdHeader] = useState(false);
+  const isWritten = ({ key: name }: HeaderDraft): boolean =>
+    !(dropsKeyIdHeader && name === getSchemaIdHeaderName('key')) &&
+    !(dropsValueIdHeader && name === getSchemaIdHeaderName('value'));
+
   const originalPartitions =
     recordToCopy?.partition === undefined ? [] : [{ partition: recordToCopy.partition }];
   const { partitions = originalPartitions } = topic;
@@ -79,7 +87,9 @@ export function Produce(props: ProduceProps): JSX.Element {
     const recordMetadata = await produceRecord(topic.name, {
       key,
       value,
-      headers: headers.map((header) => ({ key: header.key, value: header.value ?? null })),
+      headers: headers
+        .filter(isWritten)
+        .map((header) => ({ key: header.key, value: header.value ?? null })),
       partition: selectedPartition,
     });
 
@@ -105,6 +115,8 @@ export function Produce(props: ProduceProps): JSX.Element {
           format={formats.key}
           base64={key}
           originalBase64={recordToCopy?.key}
+          originalIdHeader={recordToCopy && findSchemaHeader(recordToCopy, 'key')}
+          onDropIdHeader={setDropsKeyIdHeader}
           rows={1}
           onChange={setKey}
         />
@@ -116,6 +128,8 @@ export function Produce(props: ProduceProps): JSX.Element {
           format={formats.value}
           base64={value}
           originalBase64={recordToCopy?.value}
+          originalIdHeader={recordToCopy && findSchemaHeader(recordToCopy, 'value')}
+          onDropIdHeader={setDropsValueIdHeader}
           rows={8}
           onChange={setValue}
         />
@@ -129,31 +143,34 @@ export function Produce(props: ProduceProps): JSX.Element {
             </CheckboxField>
           </>
         )}
-        {headers.map((header, index) => (
-          <div class="fields" key={header.id}>
-            <TextField
-              label="Header"
-              value={header.key}
-              onChange={(key) => setHeaders(headers.with(index, { ...header, key }))}
-            />
-            <BytesField
-              label="Header value"
-              base64={header.value}
-              rows={1}
-              onChange={(newValue) =>
-                setHeaders(headers.with(index, { ...header, value: newValue }))
-              }
-            />
-            <button
-              type="button"
-              class="quiet"
-              aria-label={`Remove the header ${sanitizeToSingleLine(header.key)}`}
-              onClick={() => setHeaders(headers.toSpliced(index, 1))}
-            >
-              ✕
-            </button>
-          </div>
-        ))}
+        {headers.map(
+          (header, index) =>
+            isWritten(header) && (
+              <div class="fields" key={header.id}>
+                <TextField
+                  label="Header"
+                  value={header.key}
+                  onChange={(key) => setHeaders(headers.with(index, { ...header, key }))}
+                />
+                <BytesField
+                  label="Header value"
+                  base64={header.value}
+                  rows={1}
+                  onChange={(newValue) =>
+                    setHeaders(headers.with(index, { ...header, value: newValue }))
+                  }
+                />
+                <button
+                  type="button"
+                  class="quiet"
+                  aria-label={`Remove the header ${sanitizeToSingleLine(header.key)}`}
+                  onClick={() => setHeaders(headers.toSpliced(index, 1))}
+                >
+                  ✕
+                </button>
+              </div>
+            ),
+        )}
         <div class="fields">
           <button
             type="button"
@@ -192,6 +209,10 @@ interface KeyOrValueFieldProps extends BytesFieldProps {
   readonly format: DataFormat | undefined;
   /** The key or value of the record to copy. Undefined for a new record. */
   readonly originalBase64: string | null | undefined;
+  /** The header with the id of its schema, if that is not before its data. */
+  readonly originalIdHeader: string | null | undefined;
+  /** Tells whether such a header would contradict what is written. */
+  onDropIdHeader(isDropped: boolean): void;
 }
 
 /** A key or value: text, or JSON that is written with a schema or in the chosen format. */
@@ -202,14 +223,16 @@ function KeyOrValueField({
   format,
   base64,
   originalBase64,
+  originalIdHeader,
+  onDropIdHeader,
   onChange,
   ...fieldProps
 }: KeyOrValueFieldProps): JSX.Element {
-  const originalContent = useMemo(() => detectFormat(originalBase64), [originalBase64]);
-  const hasOriginalSchema =
-    format === undefined &&
-    originalContent.format === 'schema' &&
-    typeof originalContent.schema?.id === 'number';
+  const originalContent = useMemo(
+    () => detectFormat(originalBase64, originalIdHeader),
+    [originalBase64, originalIdHeader],
+  );
+  const hasOriginalSchema = format === undefined && originalContent.format === 'schema';
   const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
   const hasEncodableFormat = format !== undefined && canEncodeDataFormat(format);
 
@@ -222,6 +245,10 @@ function KeyOrValueField({
   };
 
   const schema = selectedSchema ?? getDefaultSchema();
+  const editsOriginal = schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION;
+  const dropsIdHeader = schema === '' ? hasOriginalSchema : !editsOriginal;
+  useLayoutEffect(() => onDropIdHeader(dropsIdHeader), [dropsIdHeader]);
+
   const getSortPriority = (name: string): number => Number(name === subject);
   const listedSubjects = subjects
     .toSorted((a, b) => getSortPriority(b) - getSortPriority(a))
@@ -264,13 +291,13 @@ function KeyOrValueField({
   };
 
   if (schema !== '') {
-    const editsOriginal = schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION;
     return (
       <RecordEditor
         {...fieldProps}
         key={schema}
         source={schema === CHOSEN_FORMAT_OPTION && format !== undefined ? format : schema}
         base64={editsOriginal ? (originalBase64 ?? null) : null}
+        schemaIdHeader={(schema === ORIGINAL_SCHEMA_OPTION && originalIdHeader) || undefined}
         onChange={onChange}
         initialText={earlyText.current}
         schemaChecks={schemaChecks}
@@ -336,7 +363,8 @@ function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): J
   }>();
 
   const currentDraft = draft?.base64 === base64 ? draft : undefined;
-  const isHex = currentDraft?.isHex ?? (wantsHex || !isWholeText(content));
+  const isHex =
+    currentDraft?.isHex ?? (wantsHex || content.format === 'binary' || content.format === 'schema');
   const text =
     currentDraft?.text ?? (isHex ? formatHex(content.bytes, content.bytes.length) : content.text);
 

@@ -11,7 +11,7 @@ import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { decodeContent } from '../schemas/decoded.ts';
 import { downloadFile } from './download.ts';
 import { type FieldColumn, formatFieldValue, findHeaderByPath } from './field-columns.ts';
-import { detectFormat, formatHex } from './format.ts';
+import { detectContent, formatHex } from './format.ts';
 import {
   type EncodedContent,
   toEncodedContent,
@@ -212,7 +212,7 @@ interface DecodedPart {
 }
 
 async function decodePart(encoded: EncodedContent, isHumanReadable: boolean): Promise<DecodedPart> {
-  const content = detectFormat(encoded.base64, encoded.schemaIdHeader);
+  const content = detectContent(encoded);
   const {
     json,
     jsonNames: protobufJsonNames,

@@ -184,7 +184,7 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
 
   for (const message of messages) {
     if (message.valueSize === undefined) continue;
-    const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
+    const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'), true);
     if (schema !== undefined) topicsWithSchemas.add(topic);
     else if (startsLikeConnectEnvelope(text)) topicsWithEnvelopes.add(topic);
   }

@@ -16,7 +16,7 @@ import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodeContent } from '../schemas/decoded.ts';
 import { decodeBytesToJson, encodeJsonToBytes } from '../schemas/decoding.ts';
 import { decodeHeaderValue } from './dead-letter.ts';
-import { detectFormat } from './format.ts';
+import { detectContent } from './format.ts';
 import { toEncodedContent, type TopicWithFormats, type Message } from './message.ts';
 
 /**
@@ -98,6 +98,11 @@ async function evaluateMessage(
     get headers() {
       return headers.map((header) => ({ key: header.key, value: decodeHeaderValue(header) }));
     },
+    get withNumericTimes() {
+      const { headers: headerTexts, jsonNames } = filterInput;
+      const texts = { key: toTextWithNumericTimes(key), value: toTextWithNumericTimes(value) };
+      return { partition, offset, timestamp, headers: headerTexts, jsonNames, ...texts };
+    },
   };
 
   const isMatching = matchesFilters(filterInput);
@@ -105,6 +110,14 @@ async function evaluateMessage(
     fieldTracker?.observe(toMessageFields(filterInput));
   }
   return undecodableMessage ?? isMatching;
+}
+
+function toTextWithNumericTimes({
+  json,
+  text,
+  jsonWithNumericTimes = json,
+}: DecodedContent): string | null {
+  return (jsonWithNumericTimes === json ? text : jsonWithNumericTimes) ?? null;
 }
 
 async function decodePart(
@@ -115,8 +128,9 @@ async function decodePart(
   if (message[part] === null || !isRecordPartReadByFilters(search, part)) return {};
 
   const encoded = toEncodedContent(message, part, search);
-  const content = detectFormat(encoded.base64, encoded.schemaIdHeader);
-  const decoded = await decodeContent(encoded, { content });
+  const content = detectContent(encoded);
+  const form = search.where === undefined ? 'readable' : 'comparable';
+  const decoded = await decodeContent(encoded, { content, form });
 
   const needsDecoding = encoded.format !== undefined || content.format === 'schema';
   if (needsDecoding || decoded.text !== undefined) return decoded;

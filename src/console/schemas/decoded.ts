@@ -5,7 +5,7 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
-import { detectFormat, type DetectedContent } from '../messages/format.ts';
+import { detectContent, type DetectedContent } from '../messages/format.ts';
 import type { EncodedContent } from '../messages/message.ts';
 import { serverEpoch, useQuery } from '../server-cache.ts';
 import { decodeBytesToJson, getCodecId, type JsonForm } from './decoding.ts';
@@ -25,6 +25,7 @@ export interface DecodedContent {
   /** Pairs of a Protobuf field's name in the schema and its name in JSON, where they differ. */
   readonly jsonNames?: FieldAndJsonNamePairs | undefined;
   readonly hasTypeNames?: boolean;
+  readonly jsonWithNumericTimes?: string | undefined;
   readonly problem?: string;
 }
 
@@ -77,8 +78,8 @@ export async function decodeContent(
   encoded: EncodedContent,
   options: DecodingOptions = {},
 ): Promise<DecodedContent> {
-  const { base64, format, schemaIdHeader, subject, fullSizeBytes } = encoded;
-  const { content = detectFormat(base64, schemaIdHeader), form = 'readable' } = options;
+  const { base64, format, subject, fullSizeBytes } = encoded;
+  const { content = detectContent(encoded), form = 'readable' } = options;
   if (base64 === null) return EMPTY_CONTENT;
 
   try {

@@ -22,7 +22,10 @@ export type SchemaOrDataFormat = SchemaWithReferences | DataFormat;
 
 /** What the worker does with one record. The bytes exclude the prefix with the schema id. */
 export type CodecOperation =
-  | ({ readonly decode: Uint8Array<ArrayBuffer> } & DecodeOptions)
+  | ({
+      readonly decode: Uint8Array<ArrayBuffer>;
+      readonly addsNumericTimes?: boolean;
+    } & DecodeOptions)
   /** Asks for the JSON that an open record shows, and that `encode` reads back. */
   | { readonly show: Uint8Array<ArrayBuffer> }
   | { readonly encode: string; readonly message?: string | undefined }
@@ -55,6 +58,8 @@ export interface DecodedRecord {
   readonly jsonNames: FieldAndJsonNamePairs | undefined;
   /** Whether the values of unions are wrapped in the names of their types, unlike in filters. */
   readonly hasTypeNames?: boolean;
+  /** With `addsNumericTimes`: the same JSON with the stored numbers of dates and times. */
+  readonly jsonWithNumericTimes?: string | undefined;
 }
 
 export type SchemaOutline = Awaited<ReturnType<typeof loadProtoOutline>>;
@@ -134,6 +139,9 @@ function runOperation(
   if ('decode' in operation) {
     return {
       json: codec.decode(operation.decode, operation),
+      jsonWithNumericTimes: operation.addsNumericTimes
+        ? codec.decode(operation.decode, { ...operation, hasNumericTimes: true })
+        : undefined,
       jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.listJsonNames?.()),
     };
   }

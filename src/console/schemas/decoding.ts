@@ -29,10 +29,10 @@ const codecIdByEncoding = new WeakMap<SchemaOrDataFormat, number>();
 const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
 
 /**
- * `readable` is for lists and filters, and `standard` for programs. `writable` is the most readable
- * JSON that Produce writes as the same value.
+ * `readable` is for lists, and `standard` for programs. `writable` is the most readable JSON that
+ * Produce writes as the same value. `comparable` is `readable`, with what else expressions need.
  */
-export type JsonForm = 'readable' | 'standard' | 'writable';
+export type JsonForm = 'readable' | 'standard' | 'writable' | 'comparable';
 
 /** Decodes the bytes in the worker. Rejects if they do not match the schema or format. */
 export const decodeBytesToJson = (
@@ -42,7 +42,9 @@ export const decodeBytesToJson = (
 ): Promise<DecodedRecord> =>
   runCodecOperation(
     encoding,
-    form === 'writable' ? { show: bytes } : { decode: bytes, isReadable: form === 'readable' },
+    form === 'writable'
+      ? { show: bytes }
+      : { decode: bytes, isReadable: form !== 'standard', addsNumericTimes: form === 'comparable' },
   ) as Promise<DecodedRecord>;
 
 /**

@@ -36,6 +36,8 @@ interface RecordEditorProps {
   readonly source: DataFormat | string;
   /** The bytes of the existing key or value to edit, or null to start with an example. */
   readonly base64: string | null;
+  /** The header with the schema id of `base64`. The id then stays out of the encoded bytes, too. */
+  readonly schemaIdHeader?: string | undefined;
   /** Takes the place of the example. */
   readonly initialText?: string | undefined;
   readonly schemaChecks: SchemaChecks;
@@ -51,7 +53,7 @@ interface RecordEditorProps {
 
 interface LoadedDraft extends RecordDraft {
   /** The id of the registry's schema; undefined if the text is encoded with a chosen format. */
-  readonly schemaId: number | undefined;
+  readonly schemaId: number | string | undefined;
   readonly encoding: SchemaOrDataFormat;
   /** Whether the schema has changed while the editor was open. */
   readonly hasChanged?: boolean;
@@ -62,6 +64,7 @@ export function RecordEditor({
   rows,
   source,
   base64,
+  schemaIdHeader,
   initialText,
   schemaChecks,
   onChange,
@@ -92,11 +95,17 @@ export function RecordEditor({
     const isLatest = (): boolean =>
       latestText.current !== undefined && encodingCount.current === encodingNumber;
     const json = format === undefined ? inputText : displayTextToJson(format, inputText);
-    encodeJsonToBytes(encoding, json, protobufMessageName).then(
-      (data) => {
+    const encode = async (): Promise<Uint8Array> => {
+      const data = await encodeJsonToBytes(encoding, json, protobufMessageName);
+      if (schemaIdHeader !== undefined) return removeHeaderBytes(schemaIdHeader, data);
+      return typeof schemaId === 'number' ? prependSchemaId(schemaId, data) : data;
+    };
+
+    encode().then(
+      (bytes) => {
         if (!isLatest()) return;
         setProblem(undefined);
-        onChange(bytesToBase64(schemaId === undefined ? data : prependSchemaId(schemaId, data)));
+        onChange(bytesToBase64(bytes));
       },
       (error: unknown) => {
         if (isLatest()) setProblem(getErrorMessage(error));
@@ -105,7 +114,11 @@ export function RecordEditor({
   };
 
   const loadDraft = async (protobufMessageName?: string): Promise<void> => {
-    const { schemaId, encoding, existingData } = await resolveEncoding(source, base64);
+    const { schemaId, encoding, existingData } = await resolveEncoding(
+      source,
+      base64,
+      schemaIdHeader,
+    );
     const data = protobufMessageName === undefined ? existingData : undefined;
     const draft = {
       ...(await buildInitialRecordJson(encoding, data, protobufMessageName)),
@@ -130,7 +143,7 @@ export function RecordEditor({
     loadDraft().catch((error: unknown) => {
       if (latestText.current === undefined) return;
 
-      const keepsOriginalBytes = format !== undefined && base64 !== null;
+      const keepsOriginalBytes = (format ?? schemaIdHeader) !== undefined && base64 !== null;
       setProblem(
         keepsOriginalBytes
           ? `The bytes stay as they are, because they do not fit: ${getErrorMessage(error)}`
@@ -162,7 +175,7 @@ export function RecordEditor({
   useEffect(() => {
     if (loadedDraft?.schemaId === undefined) return;
 
-    resolveEncoding(source, base64).then(
+    resolveEncoding(source, base64, schemaIdHeader).then(
       ({ schemaId: id, encoding }) => {
         const isSame = id === loadedDraft.schemaId && isSameSchema(encoding, loadedDraft.encoding);
         if (isSame || latestText.current === undefined) return;
@@ -200,7 +213,7 @@ export function RecordEditor({
       </LongTextField>
       <div class="fields">
         {children}
-        {messages.length > 1 && (
+        {messages.length > 1 && schemaIdHeader === undefined && (
           <Select
             aria-label="Message"
             value={message ?? ''}
@@ -222,12 +235,13 @@ const isSameSchema = (a: SchemaOrDataFormat, b: SchemaOrDataFormat): boolean =>
 async function resolveEncoding(
   source: DataFormat | string,
   base64: string | null,
+  schemaIdHeader: string | undefined,
 ): Promise<
   Pick<LoadedDraft, 'schemaId' | 'encoding'> & {
     readonly existingData: Uint8Array<ArrayBuffer> | undefined;
   }
 > {
-  const { schema, bytes } = detectFormat(base64);
+  const { schema, bytes } = detectFormat(base64, schemaIdHeader);
   if (typeof source !== 'string') {
     return {
       schemaId: undefined,
@@ -236,7 +250,7 @@ async function resolveEncoding(
     };
   }
 
-  const id = typeof schema?.id === 'number' ? schema.id : await fetchLatestSchemaId(source);
+  const id = schema?.id ?? (await fetchLatestSchemaId(source));
   return { schemaId: id, encoding: await fetchSchema(id, source, 0), existingData: schema?.data };
 }
 
@@ -258,6 +272,16 @@ async function fetchLatestSchemaId(subject: string): Promise<number> {
     encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`,
   );
   return id;
+}
+
+/** For Protobuf, the header has the message indexes, with which the encoded data begins. */
+function removeHeaderBytes(schemaIdHeader: string, data: Uint8Array): Uint8Array {
+  const indexes = detectFormat('', schemaIdHeader).schema?.data ?? new Uint8Array();
+  if (indexes.every((byte, position) => data[position] === byte)) {
+    return data.subarray(indexes.length);
+  }
+
+  throw new Error('The header with the schema id does not fit this data; choose a subject instead');
 }
 
 /**

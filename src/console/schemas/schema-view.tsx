@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import { diffLines, type DiffLine, prettyPrintSchema } from '../../registry/schema-text.ts';
+import { type DiffLine, diffSchemas, prettyPrintSchema } from '../../registry/schema-text.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
@@ -82,11 +82,7 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
         </pre>
       ) : (
         baseVersion !== undefined && (
-          <SchemaDiff
-            oldText={prettyPrintSchema(baseVersion.schemaType, baseVersion.schema)}
-            newText={text}
-            schemaType={displayedVersion.schemaType}
-          />
+          <SchemaDiff oldVersion={baseVersion} newVersion={displayedVersion} />
         )
       )}
     </>
@@ -127,13 +123,12 @@ interface DiffSection {
 }
 
 interface SchemaDiffProps {
-  readonly oldText: string;
-  readonly newText: string;
-  readonly schemaType: string;
+  readonly oldVersion: VersionDescription;
+  readonly newVersion: VersionDescription;
 }
 
-function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Element {
-  const lines = useMemo(() => diffLines(oldText, newText), [oldText, newText]);
+function SchemaDiff({ oldVersion, newVersion }: SchemaDiffProps): JSX.Element {
+  const lines = useMemo(() => diffSchemas(oldVersion, newVersion), [oldVersion, newVersion]);
   const sections = useMemo(() => splitIntoSections(lines), [lines]);
 
   const addedCount = lines.filter(({ change }) => change === 'added').length;
@@ -151,9 +146,9 @@ function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Elem
       <pre class="schema" tabIndex={0} role="region" aria-label="Differences">
         {sections.map((section, index) => (
           <DiffSectionLines
-            key={`${oldText.length} ${newText.length} ${index}`}
+            key={`${oldVersion.id} ${newVersion.id} ${index}`}
             section={section}
-            schemaType={schemaType}
+            schemaType={newVersion.schemaType}
           />
         ))}
       </pre>

@@ -5,7 +5,7 @@ import type { FixedType, PrimitiveType } from '../formats/avro/types.ts';
 export type BytesType = PrimitiveType | FixedType;
 
 /** Decimals with more digits are treated as bytes. */
-export const MAX_DECIMAL_DIGITS = 1000;
+const MAX_DECIMAL_DIGITS = 1000;
 
 export const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 export const NIL_UUID = '00000000-0000-0000-0000-000000000000';

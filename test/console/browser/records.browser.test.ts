@@ -170,6 +170,55 @@ describe('records in the console', function () {
     await expectToSettle(async () => (await readRows(page)).length, 5);
   });
 
+  it('shows Latin-1 in hex, and finds a time by its number', async () => {
+    const fields = [{ name: 'at', type: { type: 'long', logicalType: 'timestamp-micros' } }];
+    await ask('POST', 'subjects/orders-value/versions', { schema: JSON.stringify({ type: 'record', name: 'Order', fields }) });
+    await write([Buffer.from('café', 'latin1'), Buffer.of(0, 0, 0, 0, 1, 2), Buffer.of(0, 0, 0, 0, 1, 4)]);
+    await open('/topics/orders');
+    await page.getByRole('gridcell', { name: '63 61 66 e9' }).waitFor();
+    await page.context().close();
+
+    await open('/topics/orders?where=value.at==2');
+    await page.getByRole('gridcell', { name: '00:00:00.000002Z' }).waitFor();
+    expect(await readRows(page)).to.have.length(1);
+  });
+
+  it('writes the id of a schema once for a record that has it in a header', async () => {
+    await register({ note: 'string' });
+    const header = { key: '__value_schema_id', value: { base64: Buffer.of(0, 0, 0, 0, 1).toString('base64') } };
+    await ask('POST', 'topics/orders/messages', {
+      value: { base64: Buffer.from('\x02a').toString('base64') },
+      headers: [header],
+    });
+    await open('/topics/orders?open=0-0');
+
+    for (const [schema, note] of [
+      ['orders-value', 'b'],
+      ['Schema 1', 'c'],
+    ] as const) {
+      await button('Produce again').click();
+      await dialog().getByLabel('Schema of the value').selectOption({ label: schema });
+      await dialog().getByText('Valid for schema 1').waitFor();
+      await valueField().fill(JSON.stringify({ note }));
+      await submit('Produce');
+    }
+
+    const records = (await read(3)).map(({ value, headers = {} }) => [value?.toString('hex'), ...Object.keys(headers)]);
+    expect(records).to.deep.equal([['0261', header.key], ['00000000010262'], ['0263', header.key]]);
+  });
+
+  it('compares the references of two versions', async () => {
+    const schema = JSON.stringify({ type: 'array', items: 'Order' });
+    for (const version of [1, 2]) {
+      await register(version === 1 ? { a: 'int' } : { a: 'long' }, 'order');
+      await ask('POST', 'subjects/list/versions', { schema, references: [{ name: 'Order', subject: 'order', version }] });
+    }
+
+    await open('/schemas/list?since=1');
+    await page.getByText('1 line added, 1 line removed').waitFor();
+    expect(await page.locator('ins').allInnerTexts()).to.deep.equal(['+ reference Order: order, version 2']);
+  });
+
   it('removes a header, and keeps the draft when a selection ends outside the dialog', async () => {
     await open('/topics/orders');
     await button('Produce').click();

@@ -77,7 +77,7 @@ const bytesOfLength = (minLength: number, maxLength: number): fc.Arbitrary<Uint8
 /** Two's complements without a needless first byte, as Java writes them. */
 const unscaledNumbers = bytesOfLength(1, 4).filter((bytes) => bytes.length === 1 || ![0, 255].includes(bytes[0] ?? 0));
 
-/** Avro's JSON encoding of values for the schema. The library that checks them loses large integers, NaN and the key `__proto__`. */
+/** Values in Avro's JSON encoding. The library that checks them loses large integers, NaN and the key `__proto__`. */
 function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
   if (Array.isArray(schema))
     return fc.oneof(
