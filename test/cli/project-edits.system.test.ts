@@ -179,6 +179,14 @@ describe('an edit of blumfeld.json', function () {
     ]);
   });
 
+  it('withholds the removal of a config that would leave a short default, which the user has set', async () => {
+    await start(topicWith({ 'retention.ms': -1 }));
+    await run('produce orders one');
+    await run('config set broker all log.retention.ms=5');
+
+    expect((await start(topicWith({}))).lines.join()).to.match(/^topic orders keeps retention.ms=-1, because 5 would remove/);
+  });
+
   it('takes a shorter retention from a flag as it is', async () => {
     await start({ topics: { orders: 1 } });
     await run('produce orders one');

@@ -12,7 +12,6 @@ import { fetchTopics, type Topic } from '../../../client/metadata.ts';
 import { listChangedSeeds, type SeedSources } from '../../../library/seed/seeds.ts';
 import { isBrokerManagedTopic } from '../../../profile/format.ts';
 import type { SchemaRegistry } from '../../../registry/client/schema-registry.ts';
-import { ConfigResourceType } from '../../../wire/config-resource.ts';
 import { SCHEMAS_TOPIC } from '../../../wire/topic-name.ts';
 import { NodeFiles } from '../../../world/node/node-files.ts';
 import { hasBrokerData } from '../../background/deletion.ts';
@@ -31,7 +30,13 @@ import {
 import type { Declared } from './declared.ts';
 import type { RemovalConfigs } from './removal.ts';
 import { applySchemaEdits } from './schema-edits.ts';
-import { editConfigs, editCounts, formatDeleteCommand, type TopicEdit } from './topic-edits.ts';
+import {
+  describeEditedTopics,
+  editConfigs,
+  editCounts,
+  formatDeleteCommand,
+  type TopicEdit,
+} from './topic-edits.ts';
 
 /** A running broker or cluster. */
 export interface EditedKafka {
@@ -190,13 +195,18 @@ export class ProjectEditor {
 
       const inherits = editsAllTopics && !isBrokerManagedTopic(name) && name !== SCHEMAS_TOPIC;
       const withheld = last && getOwnValue(last.withheld, name);
-      if (ownKeys.length === 0 && !isRecreated && !inherits && withheld === undefined) return [];
+      const editedConfigNames = ownKeys.flatMap((key) => key.split(' ')[3] ?? []);
+      const mayEditConfigs =
+        editedConfigNames.length > 0 || isRecreated || inherits || withheld !== undefined;
+      if (ownKeys.length === 0 && !mayEditConfigs) return [];
+
       return {
         topic,
         declared,
         editsPartitions: keys.has(toTopicKey(name, 'partitions')),
         editsReplicas: keys.has(toTopicKey(name, 'replicas')),
-        editedConfigNames: ownKeys.flatMap((key) => key.split(' ')[3] ?? []),
+        mayEditConfigs,
+        editedConfigNames,
         withheld: withheld ?? {},
         isRecreated,
       };
@@ -210,18 +220,7 @@ export class ProjectEditor {
     edit: Edit,
   ): Promise<Applied['withheld']> {
     const topicEdits = edit.isFirstStart ? [] : this.#listTopicEdits(topics, edit);
-    if (topicEdits.length === 0) return {};
-
-    const resources = topicEdits.map(({ topic }) => ({
-      resourceType: ConfigResourceType.TOPIC,
-      resourceName: topic.name,
-      configurationKeys: null,
-    }));
-    const { results } = await kafka.sendToAnyBroker('describeConfigs', {
-      resources,
-      includeSynonyms: true,
-    });
-    const resultByName = new Map(results.map((result) => [result.resourceName, result]));
+    const describedByName = await describeEditedTopics(kafka, topicEdits);
 
     const { inherited } = this.#declared;
     const context = { kafka, inherited, formerInherited: this.#formerInherited, ...edit };
@@ -231,7 +230,9 @@ export class ProjectEditor {
       const { name } = topicEdit.topic;
       try {
         await editCounts(context, topicEdit);
-        const configs = await editConfigs(context, topicEdit, resultByName.get(name));
+        if (!topicEdit.mayEditConfigs) continue;
+
+        const configs = await editConfigs(context, topicEdit, describedByName.get(name));
         if (Object.keys(configs).length > 0) withheld.set(name, configs);
       } catch (error) {
         problems.push(getErrorMessage(error));

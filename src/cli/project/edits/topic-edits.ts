@@ -21,6 +21,7 @@ export interface TopicEdit {
   readonly declared: TopicToCreate | undefined;
   readonly editsPartitions: boolean;
   readonly editsReplicas: boolean;
+  readonly mayEditConfigs: boolean;
   /** The configs that the file has changed, added or lost. */
   readonly editedConfigNames: readonly string[];
   readonly withheld: WithheldConfigs;
@@ -66,6 +67,25 @@ export async function editCounts(
   if (replicaCount !== replicationFactor && editsReplicas) {
     reportKept(replicaCount, 'replica', replicationFactor);
   }
+}
+
+/** The synonyms show a default that the user has set for the running broker. */
+export async function describeEditedTopics(
+  kafka: Kafka,
+  edits: readonly TopicEdit[],
+): Promise<ReadonlyMap<string, DescribedTopic>> {
+  const resources = edits
+    .filter(({ mayEditConfigs }) => mayEditConfigs)
+    .map(({ topic }) => ({
+      resourceType: ConfigResourceType.TOPIC,
+      resourceName: topic.name,
+      configurationKeys: null,
+    }));
+  if (resources.length === 0) return new Map();
+
+  const request = { resources, includeSynonyms: true };
+  const { results } = await kafka.sendToAnyBroker('describeConfigs', request);
+  return new Map(results.map((result) => [result.resourceName, result]));
 }
 
 function resolveRemovalConfigs(
