@@ -215,6 +215,7 @@ const SHARED_VALUES = new Set([
 const VALUES_FOR_CONSOLE = new Set([
   'src/inspect/filter/field-paths.ts',
   'src/inspect/filter/message-filter.ts',
+  'src/inspect/explain/error-origins.ts',
   'src/inspect/explain/errors.ts',
   'src/inspect/explain/tool-command.ts',
   'src/wire/topic-name.ts',

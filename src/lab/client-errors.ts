@@ -67,7 +67,7 @@ interface ErrorLocation {
   readonly partition?: number | undefined;
 }
 
-export interface ErrorDetails extends ErrorLocation {
+interface ErrorDetails extends ErrorLocation {
   readonly api?: ApiName | undefined;
   readonly errorCode?: number;
   readonly closeReason?: ConnectionCloseReason;
@@ -206,7 +206,9 @@ export class ClientErrors {
     });
 
     const client = describeClient(peer, header.clientId);
-    const isInjected = getConnectionActivity(peer).injectedErrors?.take(header.correlationId);
+    const { injectionTestByRequest } = getConnectionActivity(peer);
+    const isInjected = injectionTestByRequest?.get(header.correlationId);
+    injectionTestByRequest?.delete(header.correlationId);
     for (const details of errorsByKey.values()) {
       if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
       this.#add(
@@ -245,7 +247,7 @@ export class ClientErrors {
     reason: string,
     mistake?: string,
   ): void {
-    const isInjected = getConnectionActivity(peer).injectedErrors?.hasClosedConnection;
+    const isInjected = getConnectionActivity(peer).isClosedByFault;
     this.#add(
       { closeReason, reason: truncateToLimitMemory(reason), mistake, isInjected },
       describeClient(peer, clientId),

@@ -8,7 +8,6 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import type { InjectedErrors } from './faults/injected-errors.ts';
 
 interface ConnectionActivity {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
@@ -36,9 +35,16 @@ interface ConnectionActivity {
   lastRequestedTopic?: string | undefined;
   /** Counts the requests of each API from its first error on. */
   counterByFailedApi?: Map<ApiName, RequestCounter> | undefined;
-  /** Set by the first fault that answers a request of the connection with an error. */
-  injectedErrors?: InjectedErrors | undefined;
+  /** For requests that a fault has failed, by correlation id: which errors are from the fault. */
+  injectionTestByRequest?: Map<number, InjectionTest> | undefined;
+  /** Whether a fault has failed a request with acks=0, for which the broker closes the connection. */
+  isClosedByFault?: boolean | undefined;
 }
+
+export type InjectionTest = (error: {
+  readonly errorCode?: number;
+  readonly topic?: string | undefined;
+}) => boolean;
 
 interface RequestCounter {
   count: number;

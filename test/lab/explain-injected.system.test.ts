@@ -45,6 +45,15 @@ describe('an injected error', () => {
     expect(text + (await broker.report())).not.to.include('library');
   });
 
+  it('gets no advice on ACLs in the report on a client that has given up', async () => {
+    broker.faults.on('ListOffsets').error('TOPIC_AUTHORIZATION_FAILED').once();
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+    await plain.call('listOffsets', { replicaId: -1, topics }, 6, 'shop');
+    expect(await broker.report())
+      .to.include('has not asked again')
+      .and.not.include('ACL');
+  });
+
   it('is no refusal by a limit', async () => {
     broker.faults.on('Produce').error('MESSAGE_TOO_LARGE').once();
     await produce(['orders']);

@@ -16,8 +16,8 @@ const findPlaces = (text: string, pattern: RegExp): readonly Place[] =>
   }));
 
 /**
- * `claims` has a list for each cause that sends the user to records: one of them should be the culprit. `guesses` are the places in
- * the causes' possibilities.
+ * `claims` has a list for each cause that sends the user to records: one of them should be the culprit. `guesses` are the
+ * places in the causes' possibilities.
  */
 export function readNamedPlaces({ causes }: Explanation): {
   readonly claims: readonly (readonly Place[])[];

@@ -1,5 +1,6 @@
 /** Concludes which writes were lost, and which clients gave up. */
 import { findClosestName } from '../../basics/nearest-name.ts';
+import { INJECTED_ERROR_REMEDY } from '../../inspect/explain/error-origins.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { isMissingKeyReason, MISSING_KEY_REMEDY } from '../../inspect/explain/errors.ts';
 import { createHarm, formatClient, type Harm, toList } from './harm.ts';
@@ -230,8 +231,10 @@ function chooseRequestRemedy({
   error,
   createsTopic,
   hasTopic,
+  isInjected,
 }: LastError): string {
   if (raceRemedy !== undefined) return raceRemedy;
+  if (isInjected) return INJECTED_ERROR_REMEDY;
   if (createsTopic) {
     return 'With auto.create.topics.enable, the first request for a topic fails: create the topic first, or retry';
   }
