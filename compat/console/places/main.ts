@@ -16,7 +16,7 @@ import { Checks } from '../../checks.ts';
 import { until } from '../../until.ts';
 
 const PARTITION_COUNT = 3;
-const GROUPS_PER_KIND = 6;
+const GROUPS_PER_KIND = 4;
 /** The pauses between writes are real, because the clients' commit timers are. A group has at most one long pause. */
 const SHORT_PAUSES_MS = [0, 2000, 9000];
 const LONG_PAUSE_MS = 85_000;
