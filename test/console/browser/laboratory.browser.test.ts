@@ -7,6 +7,7 @@ import { Cluster } from '../../../src/library/cluster.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
+import { requestFrame } from '../../support/requests.ts';
 import { batchOf } from '../../support/small-broker.ts';
 
 describe('the laboratory and the requests in the console', function () {
@@ -90,6 +91,28 @@ describe('the laboratory and the requests in the console', function () {
     await page.getByRole('gridcell', { name: 'orders' }).first().click();
     await page.getByRole('complementary', { name: 'Request' }).getByText(`${topicId} (orders)`).first().waitFor();
     plain.close();
+  });
+
+  it('show why a batch was refused, and which field of a request is unreadable', async () => {
+    await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+    const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batchOf(['one']).fill(0, 17, 21) }] }];
+    const request = { acks: 1, timeoutMs: 1000, topicData };
+    const plain = new PlainClient(address(broker.bootstrapServers));
+
+    const page = await open(broker, '/requests');
+    const details = page.getByRole('complementary', { name: 'Request' });
+    const connection = page.getByRole('row', { name: 'shop' });
+    await repeatUntilVisible(connection, () => plain.call('produce', request, 9, 'shop'));
+    await plain.exchange(requestFrame('produce', 8, 1, request, 0, 'shop').subarray(4, -1)).catch(() => undefined);
+    await connection.click();
+    await page.getByRole('gridcell', { name: 'Produce v8' }).waitFor();
+
+    await page.getByRole('gridcell', { name: 'Produce v9' }).first().click();
+    await details.getByText('states the checksum 0, but its CRC-32C is').waitFor();
+
+    await page.getByRole('gridcell', { name: 'Produce v8' }).click();
+    await details.getByText('cannot be read at topicData[0].partitionData[0].records').waitFor();
+    expect(await details.innerText()).to.not.include('acks=0');
   });
 
   it('keep the connections before and after a restart apart', async () => {
