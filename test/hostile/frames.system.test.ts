@@ -96,14 +96,19 @@ describe('a broker that receives invalid or incomplete frames', function () {
 
     const logged = (await stopAndReadLog())
       .split('\n')
-      .map((line) => /larger than|room for a header|cannot be read|is not served|TLS client|HTTP client/.exec(line)?.[0] ?? line);
-    // Requests that cannot be read cause one warning without a header, and one for Metadata.
+      .map(
+        (line) =>
+          /larger than|room for a header|\d+ cannot be read at [^,]+|is not served|TLS client|HTTP client/.exec(line)?.[0] ??
+          line,
+      );
     expect(logged, 'one warning for each API and kind of mistake').to.deep.equal([
       'larger than',
       'room for a header',
-      'cannot be read',
+      '12 cannot be read at header.clientId',
+      '99 cannot be read at header._tagged_fields',
       'is not served',
-      'cannot be read',
+      '12 cannot be read at header._tagged_fields',
+      '1 cannot be read at topics',
       'TLS client',
       'HTTP client',
       '',
