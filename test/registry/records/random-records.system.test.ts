@@ -191,7 +191,7 @@ describe('random records', () => {
     );
   });
 
-  it('with Protobuf schemas survive the conversion', async () => {
+  it('with Protobuf schemas survive the conversion, and have one JSON type in each field', async () => {
     const field = fc.record({
       type: fc.constantFrom(...SCALARS),
       label: fc.constantFrom('', 'optional ', 'repeated ', 'map', 'oneof'),
@@ -233,6 +233,18 @@ describe('random records', () => {
           const codec = createProtobufCodec({ schemaType: 'PROTOBUF', schema, references: [] });
           const again = codec.encode(codec.decode(Uint8Array.of(0, ...bytes)));
           expect(type.toObject(type.decode(again.subarray(1)), values)).to.deep.equal(type.toObject(type.decode(bytes), values));
+          expect(Buffer.from(again).subarray(1)).to.deep.equal(Buffer.from(bytes));
+
+          // The empty message has the default of each field.
+          const typeByName = new Map<string, string>();
+          for (const data of [bytes, type.encode(message(1)).finish(), []])
+            for (const isReadable of [false, true])
+              JSON.parse(codec.decode(Uint8Array.of(0, ...data), { isReadable }), (name, value: unknown) => {
+                if (!name.startsWith('aField') || value === 'NaN' || value === 'Infinity') return value;
+                expect(typeof value, name).to.equal(typeByName.get(name) ?? typeof value);
+                typeByName.set(name, typeof value);
+                return value;
+              });
         },
       ),
       RUNS,
