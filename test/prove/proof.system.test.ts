@@ -381,6 +381,25 @@ describe('Proving an application', () => {
     );
   });
 
+  it('names the topic and its limit if the results of the application are too large', async () => {
+    const { inconclusiveReason } = await recordBaseline(
+      {
+        ...setupFor((payload, producer) => bill(payload, producer).catch(() => undefined), { idempotent: false }),
+        startBroker: () =>
+          Broker.start({
+            port: 0,
+            topics: { orders: 2, invoices: { configs: { 'max.message.bytes': '70' } } },
+            settings: KEEP_ALL_RECORDS_SETTINGS,
+          }),
+      },
+      false,
+    );
+
+    expect(inconclusiveReason).to.include(
+      'Its writes got MESSAGE_TOO_LARGE: max.message.bytes of topic invoices is 70; raise it',
+    );
+  });
+
   it('judges an event with input that needs several batches', async () => {
     const input = INPUT.map((record) => ({ ...record, value: Buffer.from(record.value.toString().padEnd(1000)) }));
     const topics = { orders: { partitions: 2, configs: { 'max.message.bytes': '1500' } }, invoices: 2 };

@@ -163,6 +163,7 @@ function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {
   throw new Error(
     [
       `without any event, ${reason}`,
+      ...(run.exceededSizeLimits ?? []),
       ...(setup.schemas?.notes ?? []),
       ...extractFailureLines(run.outputTail),
     ].join('\n'),

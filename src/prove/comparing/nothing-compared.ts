@@ -38,7 +38,8 @@ export function explainNothingToCompare(
   const skippedInputHint =
     inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
   if (firstRun.outputs.length <= firstRun.outputCountBeforeInput) {
-    return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
+    const advice = firstRun.exceededSizeLimits?.[0] ?? `${CHECK_FLAG_ADVICE}${skippedInputHint}`;
+    return `the application wrote no record${inputCountText}, so that nothing can be compared. ${advice}`;
   }
 
   const topics = [...expected.outputCountByTopic.keys()];

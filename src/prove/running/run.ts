@@ -2,6 +2,8 @@
  * Collects the result of one run of the application, and derives statistics from the baseline runs,
  * those without an event (an injected failure). A strike is one injection of an event.
  */
+import type { Kafka } from '../../client/kafka.ts';
+import { explainSizeLimit } from '../../client/writer/size-limits.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { OutputRecord } from '../comparing/comparison.ts';
 import type { GroupSubscription } from './lag.ts';
@@ -18,6 +20,7 @@ import type { CheckCommandOutput } from '../setup.ts';
 import { findTopicsWrittenAndRead } from '../comparing/side-topics.ts';
 import type { DependencyUsage, StrikeHit } from '../events/strike.ts';
 import type { ProcessExit, ApplicationTrialRun } from './trial.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 import type { Dependency } from './dependency.ts';
 
@@ -102,6 +105,8 @@ export interface RunResult {
   /** For each input topic, the number of partitions that got records. */
   readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
+  /** A sentence for each topic whose writes were too large. */
+  readonly exceededSizeLimits?: readonly string[];
   readonly readStarts: readonly OffsetAtRequest[];
   readonly reread: Reread | undefined;
   readonly longestPauseMs: number;
@@ -152,6 +157,7 @@ export async function collectRunResult(
     checkCommandRows: await trial.readFinalRows(),
     inputPartitionCountByTopic: trial.inputPartitionCountByTopic,
     requests,
+    exceededSizeLimits: await explainExceededSizeLimits(requests, trial.kafka),
     readStarts: traffic.readStarts,
     reread: findReread(requests, traffic.readStarts, trial.inputEnds),
     subscriptions: (await trial.measureBacklog()).committedSubscriptions,
@@ -170,6 +176,22 @@ export async function collectRunResult(
     isTest: trial.isExpectedToExit,
     dependencies: trial.dependencies,
   };
+}
+
+function explainExceededSizeLimits(
+  requests: RunResult['requests'],
+  kafka: Kafka,
+): Promise<string[]> {
+  const explanations = (['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'] as const).flatMap((name) => {
+    const topics = requests.flatMap(({ api, error, topics }) =>
+      api === 'Produce' && error === name ? topics : [],
+    );
+    return [...new Set(topics)].map(
+      async (topic) =>
+        `Its writes got ${name}: ${await explainSizeLimit(kafka, topic, ErrorCode[name])}`,
+    );
+  });
+  return Promise.all(explanations);
 }
 
 export function countRequestsByApi(
