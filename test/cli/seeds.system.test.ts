@@ -12,7 +12,7 @@ const PRICES = '{"cents":1}\n{"cents":2}\n';
 
 describe('a seed in blumfeld.json', function () {
   this.timeout(180_000);
-  const { at, run, write } = useProjectFolder();
+  const { at, read, run, write } = useProjectFolder();
 
   function describeProject(content: object = {}, topic: object = {}): void {
     write('.git/config');
@@ -87,4 +87,20 @@ describe('a seed in blumfeld.json', function () {
       expect(['data/meta.properties', 'cluster/broker-1'].filter((path) => existsSync(at(path)))).to.deep.equal([]);
     });
   }
+
+  it('gets one line if it has changed, and is written for a topic that the running broker gains', async () => {
+    describeProject();
+    await run('start -d');
+
+    write('seed/prices.jsonl', '{"value":{"cents":3}}\n');
+    expect((await run('start -d')).stderr).to.equal(
+      'blumfeld: the seed of topic prices has changed, but only a new topic gets it; to start afresh, run blumfeld stop --delete\n',
+    );
+    expect((await run('start -d')).stderr).to.equal('');
+    expect(await consume()).to.equal(PRICES);
+
+    write('blumfeld.json', read('blumfeld.json').replace('"prices":', '"offers":{"seed":"seed/prices.jsonl"},"prices":'));
+    await run('start -d');
+    expect((await run('consume offers')).stdout).to.equal('{"cents":3}\n');
+  });
 });
