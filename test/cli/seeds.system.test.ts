@@ -49,6 +49,7 @@ describe('a seed in blumfeld.json', function () {
     it(`reaches the command of run with ${brokers} brokers`, async () => {
       describeProject({ brokers });
       expect((await run(`run -- ${process.execPath} ${MAIN} consume prices`)).stdout).to.equal(PRICES);
+      expect((await run('run -- true')).stderr).to.contain('no Kafka client used the broker');
     });
 
     it(`is neither doubled nor halved if the start of ${brokers} brokers is killed`, async () => {

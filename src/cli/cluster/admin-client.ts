@@ -1,5 +1,6 @@
 /** Connects the process of a cluster to its brokers, with rights that no ACL can take away. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
+import { CLUSTER_CLIENT_ID } from '../../lab/needs-and-risks/own-clients.ts';
 import { NODE_USER } from '../../security/auto/node-login-settings.ts';
 import { formatJaasConfig, LOGIN_MODULES } from '../../security/login-modules.ts';
 import { buildClientConfig, createKafkaClient } from '../client/client-config.ts';
@@ -18,7 +19,7 @@ export function openAdminClient({
       buildClientConfig(
         servers,
         {
-          properties: new Map(Object.entries(properties)),
+          properties: new Map([['client.id', CLUSTER_CLIENT_ID], ...Object.entries(properties)]),
           sourceName: 'the cluster',
           systemProperties: new Map(),
         },

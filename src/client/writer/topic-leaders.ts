@@ -106,7 +106,7 @@ export async function fetchCurrentLeaders(
   return isConfirmed ? reportedLeaders : knownLeaders;
 }
 
-const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
+export const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
 
 /**
  * Reads from the topic's configs how large a batch may be, and whether the topic stores records

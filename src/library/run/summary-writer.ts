@@ -6,6 +6,7 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 import { isClientIdOfOtherBroker } from '../../lab/faults/fetches.ts';
+import { CLUSTER_CLIENT_ID } from '../../lab/needs-and-risks/own-clients.ts';
 import { observeHarms } from '../../lab/harm/harm-observer.ts';
 import type { ReviewObserver } from '../../lab/needs-and-risks/review-observer.ts';
 import { startBackgroundTask } from '../../world/node/node-background-task.ts';
@@ -140,7 +141,8 @@ export class NodeSummaryWriter {
     const { services } = runningBroker;
     const removeLayer = runningBroker.intercept(
       (next) => (header, connection, isDuringShutdown) => {
-        if (!isClientIdOfOtherBroker(header.clientId, services)) {
+        const { clientId } = header;
+        if (clientId !== CLUSTER_CLIENT_ID && !isClientIdOfOtherBroker(clientId, services)) {
           this.markUsed();
           removeLayer();
         }

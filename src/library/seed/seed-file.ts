@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { InvalidText } from '../../basics/file-text.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
+import { SIZE_LIMIT_CONFIGS } from '../../client/writer/topic-leaders.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
@@ -121,8 +122,6 @@ function createEncoder({ subject, codec }: SeedSchema, encodedParts: Buffer[]): 
     },
   };
 }
-
-const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
 
 /** The size of the largest batch that a topic with these configs takes, and the config that says so. */
 export function findSizeLimit(configs: TopicToCreate['configs']) {

@@ -129,6 +129,7 @@ export class Seeds {
 
   async #noteAllBut(storedNames: ReadonlySet<string>): Promise<readonly Seed[]> {
     const newSeeds = this.#seeds.filter(({ topic }) => !storedNames.has(topic.name));
+    // `read` has passed over a known file, whose topic may have been deleted since.
     for (const seed of newSeeds) await this.#parse(seed);
 
     const states = newSeeds.map(({ topic }) => ({ topic: topic.name, isPending: true }));
