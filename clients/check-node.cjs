@@ -4,9 +4,14 @@
  */
 'use strict';
 
-var oldestMajor = Number(require('../package.json').engines.node.replace('>=', ''));
+var oldest = require('../package.json').engines.node.replace('>=', '');
 
-if (parseInt(process.versions.node, 10) < oldestMajor) {
-  console.error('blumfeld: Node.js ' + process.versions.node + ' is too old; install Node.js ' + oldestMajor + ' or newer');
+function rankOf(release) {
+  var parts = release.split('.');
+  return 1000 * parts[0] + Number(parts[1]);
+}
+
+if (rankOf(process.versions.node) < rankOf(oldest)) {
+  console.error('blumfeld: Node.js ' + process.versions.node + ' is too old; install Node.js ' + oldest + ' or newer');
   process.exit(1);
 }

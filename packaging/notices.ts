@@ -10,6 +10,8 @@ export interface NodeRelease {
   readonly release: string;
   /** The path of the file with the licences of Node.js and its components. */
   readonly license: string;
+  /** The licence text of the libatomic that is shipped beside Node.js. */
+  readonly libatomicLicense?: string | undefined;
 }
 
 interface Manifest {
@@ -47,7 +49,8 @@ export function addRuntimeNotices(modules: string, shipped: readonly string[], n
   const files = shipped.filter((path) => relative(join(modules, 'blumfeld'), path).startsWith('..'));
   const path = noticesIn(modules);
   const ofNode = node === undefined ? '' : section(`Node.js ${node.release}`, readFileSync(node.license, 'utf8'));
-  appendFileSync(path, noticesOfPackages(files, readFileSync(path, 'utf8')) + ofNode);
+  const ofLibatomic = node?.libatomicLicense === undefined ? '' : section('libatomic', node.libatomicLicense);
+  appendFileSync(path, noticesOfPackages(files, readFileSync(path, 'utf8')) + ofNode + ofLibatomic);
 }
 
 /** Omits the notices that are already in the text `known`. */

@@ -24,7 +24,7 @@ const named = (end: string): string => join(folder, `blumfeld-${version}${end}`)
 const START = ['start', '--port', '0', '--data-dir', 'data'];
 
 const TOOLS = {
-  'apt-get': "downloads the image's system files; use Debian or Ubuntu",
+  'apt-get': "downloads the image's system files and libatomic; use Debian or Ubuntu",
   mvn: 'builds the library for Java; install Maven and a JDK',
   python3: 'builds the wheels; install Python with pip',
   tar: 'unpacks Node.js; install tar',

@@ -69,9 +69,14 @@ describe('the image', () => {
   });
 
   it('can be built by `docker build` on another base image', () => {
-    expect(dockerfileOf('debian:stable-slim', ['0.tar.gz'], CONFIG).split('\n')).to.deep.equal([
-      'FROM debian:stable-slim',
+    expect(dockerfileOf('own-base', ['0.tar.gz'], CONFIG).split('\n')).to.deep.equal([
+      'FROM debian:stable-slim AS gcc',
+      'RUN apt-get update && apt-get install -y libatomic1 && ' +
+        'cp /usr/lib/*-linux-gnu/libatomic.so.1 /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /tmp',
+      'FROM own-base',
       'USER root',
+      'COPY --from=gcc /tmp/libatomic.so.1 /usr/local/bin/',
+      'COPY --from=gcc /tmp/copyright /tmp/GPL-3 /usr/share/doc/libatomic/',
       'ADD 0.tar.gz /',
       'ENV A=1',
       'LABEL title="a \\"name\\""',

@@ -96,14 +96,19 @@ describe('the notices', function () {
     install('bare', '1.0.0', {});
     install('blumfeld', '0.1.0', { [`build/bin/${NOTICES}`]: bundledNotices([join(modules, 'both/index.js')]) });
     write({ LICENSE: 'Of Node.' });
-    const node = { release: '24.1.0', license: join(folder, 'LICENSE') };
+    const node = { release: '26.1.0', license: join(folder, 'LICENSE'), libatomicLicense: 'Of GCC.' };
 
     const filesOf = (...names: string[]): string[] => names.map((name) => join(modules, name, 'index.js'));
     const others = [addOn, '.bin/both'].map((path) => join(modules, path));
     addRuntimeNotices(modules, [...filesOf('blumfeld', 'both', addOn), ...others], node);
     const notices = readFileSync(noticesIn(modules), 'utf8');
-    expect(notices.match(/(?<==\n).+(?=\n=)/g)).to.deep.equal(['both 1.0.0', `${addOn} ${versionOf('koffi')}`, 'Node.js 24.1.0']);
-    expect(notices).to.include(textOf('node_modules/koffi/LICENSE.txt')).and.include('Of Node.');
+    expect(notices.match(/(?<==\n).+(?=\n=)/g)).to.deep.equal([
+      'both 1.0.0',
+      `${addOn} ${versionOf('koffi')}`,
+      'Node.js 26.1.0',
+      'libatomic',
+    ]);
+    expect(notices).to.include(textOf('node_modules/koffi/LICENSE.txt')).and.include('Of Node.').and.include('Of GCC.');
     expect(() => addRuntimeNotices(modules, filesOf('bare'), node)).to.throw('bare 1.0.0 is shipped');
   });
 });

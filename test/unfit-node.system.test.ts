@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { transformSync } from 'esbuild';
 import { listFolder } from '../packaging/folders.ts';
 
-const REFUSAL = 'blumfeld: Node.js 25.9.0 is too old; install Node.js 26 or newer';
+const REFUSAL = 'blumfeld: Node.js 26.9.0 is too old; install Node.js 26.10 or newer';
 
 describe('an unfit Node.js', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-unfit-'));
@@ -19,7 +19,7 @@ describe('an unfit Node.js', () => {
     const scripts = listFolder('clients').filter((name) => /\.[cm]js$/.test(name));
     for (const path of ['Makefile', 'package.json', ...scripts.map((name) => `clients/${name}`)])
       cpSync(path, join(checkout, path));
-    writeFileSync(pretence, `Object.defineProperty(process.versions, 'node', { value: '25.9.0' });`);
+    writeFileSync(pretence, `Object.defineProperty(process.versions, 'node', { value: '26.9.0' });`);
   });
 
   function run(command: string, PATH = process.env['PATH']) {
@@ -62,6 +62,14 @@ describe('an unfit Node.js', () => {
 
     expect(load('build/bin/main.cjs')).to.include({ status: 1, stderr: `${REFUSAL}\n` });
     expect(load('build/bin/broker.cjs').stderr).to.include(`Error: ${REFUSAL}\n`);
+  });
+
+  it('is told from a fit one by the major and the minor release', () => {
+    for (const [release, status] of Object.entries({ '25.11.0': 1, '26.2.0': 1, '26.10.0': 0, '27.0.0': 0 })) {
+      const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${release}' })`;
+      for (const args of [['clients/check-node.cjs'], ['build/bin/main.cjs', '--version']])
+        expect(spawnSync(process.execPath, ['--import', pretend, ...args]).status, `${release} ${args[0]}`).to.equal(status);
+    }
   });
 
   it('is told by the README what the check tells it', () => {

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { checkVersions, filesWithVersion } from '../packaging/clients/versions.ts';
-import { MODEST_RELEASE } from '../packaging/image/runtime.ts';
 import { buildVersionOf, originOf } from '../packaging/origin.ts';
 import { gitIn, needsGit } from './support/git.ts';
 
@@ -17,11 +16,6 @@ describe('The version', () => {
     const paths = existsSync('.git') ? filesWithVersion() : undefined;
     expect(() => checkVersions(version, paths)).not.to.throw();
     expect(() => checkVersions('0.0.1', paths)).to.throw(`clients/java/pom.xml has version ${version}, and package.json 0.0.1`);
-  });
-
-  it("of Node.js's types is that of the executables for Linux, so that the source uses nothing newer", () => {
-    const { devDependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as { devDependencies: Record<string, string> };
-    expect(devDependencies['@types/node']).to.equal(MODEST_RELEASE.split('.')[0]);
   });
 
   it('names the commit of a build, unless this commit is the unchanged release', function () {

@@ -174,7 +174,7 @@ function files(place: Place): void {
 
   for (const file of ['go.mod', 'go.sum']) cpSync(join('compat/go', file), join(place.project, file));
   write(place, 'orders_test.go', firstExample('docs/go.md', 'go'));
-  const installed = `gzip --fast third_party/*-linux-x64 && (HOME=$PWD; ${ofReference(/mkdir .*/)}) && PATH=$PWD/.local/bin:$PATH`;
+  const installed = `(HOME=$PWD; ${ofReference(/mkdir .*/)}) && PATH=$PWD/.local/bin:$PATH`;
   check('Go, with the executable', `${installed} && ${firstExample('docs/go.md', 'sh')}`, place);
   check('Go, with the npm package', ofTeams(/npx .*/), place);
 }

@@ -3,40 +3,39 @@
  * platforms.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { MODEST_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from '../image/runtime.ts';
+import { LIBATOMIC, setLibraryPathToOwnFolder } from '../image/library-path.ts';
+import { nodeExecutable, nodeLicense, withoutSymbols } from '../image/runtime.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules, type Platform } from '../installed.ts';
 import { noticesIn } from '../notices.ts';
 import { embedding } from './embedding.ts';
+import type { Libatomic } from './libatomic.ts';
 import { signForMac, unsignForWindows } from './sign.ts';
 import { removeUnusedData } from './unused-data.ts';
 
-/** The newest release that the registry contains for every target. Since 25.5, Node.js can build such executables itself. */
-const RELEASE = '26.14.0';
+/** The newest release that the registry contains for every target. */
+const RELEASE = '26.15.0';
 
 export interface Target extends Platform {
   /** The package in the registry that contains the runtime. */
   readonly runtime: string;
-  /** The release of Node.js, if it is not `RELEASE`. */
-  readonly release?: string;
 }
 
 export const TARGETS = {
-  'linux-x64': { os: 'linux', cpu: 'x64', runtime: 'linux-x64', release: MODEST_RELEASE },
-  'linux-arm64': { os: 'linux', cpu: 'arm64', runtime: 'linux-arm64', release: MODEST_RELEASE },
+  'linux-x64': { os: 'linux', cpu: 'x64', runtime: 'linux-x64' },
+  'linux-arm64': { os: 'linux', cpu: 'arm64', runtime: 'linux-arm64' },
   'macos-arm64': { os: 'darwin', cpu: 'arm64', runtime: 'bin-darwin-arm64' },
   'windows-x64.exe': { os: 'win32', cpu: 'x64', runtime: 'win-x64' },
 } satisfies Record<string, Target>;
 
 /**
- * Files that executables leave out: add-ons of koffi for other systems, the zstd package, because
- * Node.js has its own zstd, and the launcher with its user caches, which the script inside the
- * executable replaces.
+ * Files that executables leave out: add-ons of koffi for other systems, and the launcher with its user caches, which the script
+ * inside the executable replaces.
  */
 const UNUSED =
-  /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|blumfeld\/build\/bin\/(?:main|user-caches|make-caches|compile)\.)/;
+  /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|blumfeld\/build\/bin\/(?:main|user-caches|make-caches|compile)\.)/;
 
 /** The folder that caches the runtimes and the signing tool for macOS between builds. */
 const KEPT = resolve('build/binary');
@@ -46,6 +45,12 @@ export const runtimeOf = (name: string): string => join(KEPT, name, 'node');
 
 /** Returns the notices that `buildExecutable` has put into the executable `name`. */
 export const noticesOf = (name: string): Buffer => readFileSync(noticesIn(join(KEPT, name, 'node_modules')));
+
+/** Returns the library that belongs beside the executable `name`. Only those for Linux have one. */
+export function libatomicOf(name: string): Buffer | undefined {
+  const path = join(KEPT, name, LIBATOMIC);
+  return existsSync(path) ? readFileSync(path) : undefined;
+}
 
 export const runsHere = ({ os, cpu }: Platform): boolean => os === process.platform && cpu === process.arch;
 
@@ -59,15 +64,24 @@ export function nodeForThisMachine(): string {
 /**
  * Builds the executable `output` for one target from the program in this checkout's build. `version` is the package's version.
  */
-export function buildExecutable(name: string, target: Target, version: string, output: string): void {
+export function buildExecutable(
+  name: string,
+  target: Target,
+  version: string,
+  output: string,
+  getLibatomic: () => Libatomic,
+): void {
   const builder = nodeForThisMachine();
-  const release = target.release ?? RELEASE;
-  const node = nodeExecutable(target.runtime, KEPT, release);
+  const node = nodeExecutable(target.runtime, KEPT, RELEASE);
   const place = join(KEPT, name);
   const modules = installedModules(place, target);
   compileParts(join(modules, 'blumfeld/build/bin/parts'), runsHere(target) ? node : undefined);
 
-  const program = embedding(modules, UNUSED, version, { release, license: nodeLicense(KEPT, release) });
+  const libatomic = target.os === 'linux' ? getLibatomic() : undefined;
+  if (libatomic !== undefined) writeFileSync(join(place, LIBATOMIC), libatomic.content);
+
+  const runtime = { release: RELEASE, license: nodeLicense(KEPT, RELEASE), libatomicLicense: libatomic?.license };
+  const program = embedding(modules, UNUSED, version, runtime);
   const main = join(place, 'main.cjs');
   writeFileSync(main, program.entry());
   const config = {
@@ -81,7 +95,7 @@ export function buildExecutable(name: string, target: Target, version: string, o
   execFileSync(builder, ['--build-sea', join(place, 'config.json')], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  if (release === MODEST_RELEASE) removeFormatOfScript(output);
+  if (target.os === 'linux') setLibraryPath(output);
   if (target.os === 'darwin') signForMac(output, KEPT);
   if (target.os === 'win32') unsignForWindows(output);
 }
@@ -96,19 +110,8 @@ function smaller(node: string, { os }: Target, path: string): string {
   return path;
 }
 
-/** The embedded program in an executable for Linux: the name of its note, and its first four bytes. */
-const NOTE = Buffer.from('NODE_SEA_BLOB\0\0\0\x20\xda\x43\x01', 'latin1');
-/** The position of the byte that says whether the script is a module. */
-const FORMAT_AT = 9;
-
-/**
- * Removes the byte for the script's format from the embedded program. The newer Node.js that builds
- * the executable writes this byte, but Node.js 24 does not expect it.
- */
-function removeFormatOfScript(path: string): void {
+function setLibraryPath(path: string): void {
   const executable = readFileSync(path);
-  const name = executable.indexOf(NOTE);
-  const program = name + 16;
-  executable.copyWithin(program + FORMAT_AT, program + FORMAT_AT + 1, program + executable.readUInt32LE(name - 8));
+  setLibraryPathToOwnFolder(executable);
   writeFileSync(path, executable);
 }

@@ -41,14 +41,15 @@ export interface Executable {
   /** The path of the Node.js that it contains. */
   readonly runtime: string;
   readonly notices: Uint8Array;
+  readonly libatomic: Uint8Array | undefined;
 }
 
 export async function packagedExecutable(executable: Executable, version: string): Promise<PackagedExecutable> {
-  const { platform, cpu, path, runtime, notices } = executable;
+  const { platform, cpu, path, runtime, notices, libatomic } = executable;
   const content = readFileSync(path);
   const pieces = piecesOf(content, readFileSync(runtime));
   const [zst, xz] = await Promise.all([archiveOf(pieces, 'zst', cpu), archiveOf(pieces, 'xz', cpu)]);
-  return { platform, zst, xz, notices, facts: factsOf(content, version) };
+  return { platform, zst, xz, notices, libatomic, facts: factsOf(content, version) };
 }
 
 export const factsOf = (content: Buffer, version: string): string =>

@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strToU8, unzipSync, zipSync } from 'fflate';
 import type { Script } from '../binary/script.ts';
+import { LIBATOMIC } from '../image/library-path.ts';
 import { NOTICES } from '../notices.ts';
 import { factsOf } from './archives.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
@@ -66,7 +67,7 @@ export function buildJavaPackages(
   publish('blumfeld', '.pom', executables.length === 0 ? pom : withExecutable(pom, group, version));
 
   publish(EXECUTABLE, '.pom', pomOfExecutables(pom, group, version));
-  for (const { platform, zst, facts, notices } of executables) {
+  for (const { platform, zst, facts, notices, libatomic } of executables) {
     const folder = `blumfeld/executable/${platform}`;
     const files = {
       'META-INF/MANIFEST.MF': strToU8(`Manifest-Version: 1.0\r\nAutomatic-Module-Name: io.blumfeld.executable\r\n\r\n`),
@@ -74,6 +75,7 @@ export function buildJavaPackages(
       [`META-INF/${NOTICES}`]: notices,
       [`${folder}/blumfeld.properties`]: strToU8(facts),
       [`${folder}/blumfeld.zst`]: zst,
+      ...(libatomic && { [`${folder}/${LIBATOMIC}`]: libatomic }),
     };
     publish(EXECUTABLE, `-${platform}.jar`, zipSync(files, { level: 0, mtime: DATE }));
   }

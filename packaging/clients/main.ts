@@ -6,7 +6,7 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path';
 import { zipSync } from 'fflate';
 import { listFolder } from '../folders.ts';
-import { noticesOf, runtimeOf, TARGETS } from '../binary/executable.ts';
+import { libatomicOf, noticesOf, runtimeOf, TARGETS } from '../binary/executable.ts';
 import { buildScript } from '../binary/script.ts';
 import { packagedExecutable } from './archives.ts';
 import { buildJavaPackages, DOCUMENTATION } from './java.ts';
@@ -29,7 +29,7 @@ if (found.length === 0) throw new Error(`${folder} contains no executable; run m
 
 const executables: PackagedExecutable[] = [];
 for (const { name, ...executable } of found)
-  executables.push(await packagedExecutable({ ...executable, notices: noticesOf(name) }, version));
+  executables.push(await packagedExecutable({ ...executable, notices: noticesOf(name), libatomic: libatomicOf(name) }, version));
 
 const repository = join(folder, 'maven');
 rmSync(repository, { recursive: true, force: true });

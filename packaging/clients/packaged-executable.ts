@@ -7,6 +7,8 @@ export interface PackagedExecutable {
   readonly zst: Uint8Array;
   /** For Python, whose standard library has no zstd before 3.14. */
   readonly xz: Uint8Array;
+  /** The library that belongs beside an executable for Linux. */
+  readonly libatomic: Uint8Array | undefined;
   /** The properties file beside the archive. */
   readonly facts: string;
   /** The licences of the software in the executable. */

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strFromU8, strToU8, unzipSync, type Zippable, zipSync } from 'fflate';
 import type { Script } from '../binary/script.ts';
+import { LIBATOMIC } from '../image/library-path.ts';
 import { NOTICES } from '../notices.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 
@@ -53,6 +54,7 @@ export function completeWheels(
       wheelWith(pure, about, tag, {
         'blumfeld_executable/blumfeld.properties': strToU8(executable.facts),
         'blumfeld_executable/blumfeld.xz': executable.xz,
+        ...(executable.libatomic && { [`blumfeld_executable/${LIBATOMIC}`]: executable.libatomic }),
         [notices]: executable.notices,
       }),
     );

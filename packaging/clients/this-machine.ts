@@ -2,10 +2,12 @@
  * The last steps of `clients/install.mjs`: packages the broker with one language's library. The first argument is `executable`
  * for this machine's executable, or `javascript`.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { buildExecutable, noticesOf, runsHere, TARGETS } from '../binary/executable.ts';
+import { buildExecutable, libatomicOf, nodeForThisMachine, noticesOf, runsHere, TARGETS } from '../binary/executable.ts';
+import { readOwnLibatomic } from '../binary/libatomic.ts';
 import { buildScript } from '../binary/script.ts';
+import { LIBATOMIC } from '../image/library-path.ts';
 import { NOTICES } from '../notices.ts';
 import { buildVersionOf } from '../origin.ts';
 import { factsOf, quickXz, quickZst } from './archives.ts';
@@ -26,18 +28,22 @@ function ownExecutable(): Omit<PackagedExecutable, 'zst' | 'xz'> & { readonly co
   if (own === undefined) throw new Error(`executables are built on one of ${Object.keys(TARGETS).join(', ')}`);
   const [platform, target] = own;
   const path = join(folder, `blumfeld-${version}-${platform}`);
+  const libraryPath = join(folder, LIBATOMIC);
   if (changedAtMs(path) < changedAtMs('build/bin/main.cjs')) {
     say(`downloading Node.js and building the executable for ${platform}`);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const unfinished = join(folder, 'blumfeld');
-    buildExecutable(platform, target, version, unfinished);
+    buildExecutable(platform, target, version, unfinished, () => readOwnLibatomic(nodeForThisMachine()));
     writeFileSync(join(folder, NOTICES), noticesOf(platform));
+    const library = libatomicOf(platform);
+    if (library !== undefined) writeFileSync(libraryPath, library);
     renameSync(unfinished, path);
   }
   say('compressing the executable');
   const content = readFileSync(path);
-  return { platform, content, facts: factsOf(content, version), notices: readFileSync(join(folder, NOTICES)) };
+  const libatomic = existsSync(libraryPath) ? readFileSync(libraryPath) : undefined;
+  return { platform, content, libatomic, facts: factsOf(content, version), notices: readFileSync(join(folder, NOTICES)) };
 }
 
 const own = form === 'executable' ? ownExecutable() : undefined;

@@ -10,9 +10,10 @@ import { join, resolve } from 'node:path';
 import { archiveOf, type ContainerConfig, type ImageOf } from './archive.ts';
 import { RELEASE } from '../../src/wire/generated/release.ts';
 import { type Architecture, keptLayer, type Layer, layerOf, USER } from './layer.ts';
+import { setLibraryPathToOwnFolder } from './library-path.ts';
 import { programFiles } from './program.ts';
 import { buildOn, USUAL_BASE } from './public-base.ts';
-import { MODEST_RELEASE, NODE_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from './runtime.ts';
+import { NODE_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from './runtime.ts';
 import { downloadAvailableSystems, downloadBothSystems, type System } from './systems.ts';
 
 const NAME = 'blumfeld:latest';
@@ -45,18 +46,23 @@ const CONFIG: ContainerConfig = {
 };
 
 /** The layers with Node.js and the program. */
-async function ownLayers(architecture: Architecture, release = NODE_RELEASE): Promise<readonly Layer[]> {
+async function ownLayers(architecture: Architecture): Promise<readonly Layer[]> {
   const folder = join(FOLDER, architecture);
   mkdirSync(folder, { recursive: true });
-  const node = nodeExecutable(PLATFORMS[architecture], FOLDER, release);
+  const node = nodeExecutable(PLATFORMS[architecture], FOLDER);
   const runsHere = process.platform === 'linux' && architecture === own;
-  const license = nodeLicense(FOLDER, release);
+  const license = nodeLicense(FOLDER);
   return [
-    await keptLayer(join(folder, `runtime-${release}.tar.gz`), () => [
-      { path: 'usr/local/bin/node', content: withoutSymbols(node), mode: 0o755 },
-      { path: 'usr/share/doc/node/copyright', content: readFileSync(license), mode: 0o644 },
-    ]),
-    await layerOf(programFiles(architecture, folder, runsHere ? node : undefined, { release, license })),
+    await keptLayer(join(folder, `node-${NODE_RELEASE}.tar.gz`), () => {
+      const runtime = withoutSymbols(node);
+      // On another base image, libatomic is beside it.
+      setLibraryPathToOwnFolder(runtime);
+      return [
+        { path: 'usr/local/bin/node', content: runtime, mode: 0o755 },
+        { path: 'usr/share/doc/node/copyright', content: readFileSync(license), mode: 0o644 },
+      ];
+    }),
+    await layerOf(programFiles(architecture, folder, runsHere ? node : undefined, { release: NODE_RELEASE, license })),
   ];
 }
 
@@ -81,8 +87,7 @@ const base = process.env['BASE'] || (hasApt ? undefined : USUAL_BASE);
 if (process.argv[2] === '--archive') await archive(downloadBothSystems(FOLDER, say));
 else if (process.argv[2] === '--no-load') await archive(downloadAvailableSystems(own, FOLDER, say));
 else if (base === undefined) load(await archive(downloadAvailableSystems(own, FOLDER, say)));
-else if (!buildOn(base, [NAME, NAME_WITH_VERSION], await ownLayers(own, MODEST_RELEASE), CONFIG, join(FOLDER, 'context')))
-  process.exitCode = 1;
+else if (!buildOn(base, [NAME, NAME_WITH_VERSION], await ownLayers(own), CONFIG, join(FOLDER, 'context'))) process.exitCode = 1;
 
 function load(archive: string): void {
   const { status } = spawnSync('docker', ['load', '--input', archive], { stdio: 'inherit' });

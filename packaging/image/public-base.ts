@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerConfig } from './archive.ts';
 import type { Layer } from './layer.ts';
+import { LIBATOMIC } from './library-path.ts';
 
 export const USUAL_BASE = 'debian:stable-slim';
 
@@ -32,8 +33,14 @@ export function dockerfileOf(base: string, files: readonly string[], config: Con
   const { Healthcheck: health } = config;
   const seconds = (nanoseconds: number): string => `${Math.ceil(nanoseconds / 1_000_000_000)}s`;
   return [
+    // Node.js needs libatomic, which few images have. The base may lack apt, and so may this machine.
+    `FROM ${USUAL_BASE} AS gcc`,
+    'RUN apt-get update && apt-get install -y libatomic1 && ' +
+      `cp /usr/lib/*-linux-gnu/${LIBATOMIC} /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /tmp`,
     `FROM ${base}`,
     'USER root',
+    `COPY --from=gcc /tmp/${LIBATOMIC} /usr/local/bin/`,
+    'COPY --from=gcc /tmp/copyright /tmp/GPL-3 /usr/share/doc/libatomic/',
     ...files.map((file) => `ADD ${file} /`),
     ...config.Env.map((variable) => `ENV ${variable}`),
     ...Object.entries(config.Labels).map(([label, value]) => `LABEL ${label}=${JSON.stringify(value)}`),

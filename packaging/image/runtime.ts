@@ -3,13 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The fastest supported release: it needs 10 % less CPU time for each request than 24, and 25 % less than 20. */
+/** The release in the image. */
 export const NODE_RELEASE = '26.15.1';
-/**
- * The newest release that does not need libatomic, which few images have. The source may use only what this release has, so
- * `lib` in tsconfig.json and the release of @types/node follow it.
- */
-export const MODEST_RELEASE = '24.24.0';
 
 /** Returns the path of the executable. `platform` is the end of the package's name, such as `linux-x64`. `folder` is a cache. */
 export function nodeExecutable(platform: string, folder: string, release = NODE_RELEASE): string {

@@ -44,7 +44,7 @@ export function downloadBothSystems(folder: string, say: (line: string) => void,
   return ARCHITECTURES.map((architecture) => downloadSystem(architecture, cache, sources));
 }
 
-function downloadSystem(architecture: Architecture, folder: string, sources: AptSettings = {}): System {
+export function downloadSystem(architecture: Architecture, folder: string, sources: AptSettings = {}): System {
   return { architecture, files: debianFiles(architecture, join(folder, architecture, 'debian'), sources) };
 }
 

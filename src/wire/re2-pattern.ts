@@ -1,8 +1,8 @@
 /**
  * Regular expressions from clients, in RE2 syntax as in Apache Kafka since KIP-848: without
  * look-around and back references, and with matching in linear time. The package for RE2 is loaded
- * with the first pattern. Its release 2.12 refuses more than 250 nested groups, which clients may
- * send, so check that before an update.
+ * with the first pattern. Its releases 2.12 to 2.14 refuse more than 250 nested groups, which
+ * clients may send, so check that before an update.
  */
 import { createRequire } from 'node:module';
 import { isError } from '../basics/thrown.ts';

@@ -56,7 +56,7 @@ export const runScript = (args: readonly string[], script: string) =>
     ...args,
     '--',
     process.execPath,
-    // Node.js 24 warns of a negative timeout in kafkajs.
+    // Node.js warns of a negative timeout in kafkajs.
     '--no-warnings',
     '-e',
     `${CLIENTS}\n(async () => { ${script}; process.exit(); })().catch((error) => { console.error(error.message); process.exit(7); })`,

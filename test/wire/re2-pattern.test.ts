@@ -9,6 +9,10 @@ describe('RE2 patterns', () => {
     expect(compileRe2Pattern('(?i)TX|b')?.matches('tx')).to.equal(true);
   });
 
+  it('may nest more than 250 groups, as in Apache Kafka, which re2js refuses from 2.12 on', () => {
+    expect(compileRe2Pattern(`${'('.repeat(300)}a${')'.repeat(300)}`)?.matches('a')).to.equal(true);
+  });
+
   for (const pattern of ['[', '(?=a)', '(a)\\1', 'a{2000}', '*']) {
     it(`${pattern} is invalid`, () => expect(compileRe2Pattern(pattern)).to.equal(undefined));
   }

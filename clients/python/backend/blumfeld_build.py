@@ -24,7 +24,7 @@ def _is_without_broker(config_settings):
 def _installer():
     node = shutil.which("node")
     if node is None:
-        sys.exit("blumfeld: node is not in the PATH; install Node.js 26 or newer, which builds the broker")
+        sys.exit("blumfeld: node is not in the PATH; install Node.js 26.10 or newer, which builds the broker")
     if not INSTALLER.is_file():
         sys.exit(f"blumfeld: {INSTALLER} is missing; install from a whole checkout")
     if subprocess.run([node, str(INSTALLER.with_name("check-node.cjs"))]).returncode != 0:

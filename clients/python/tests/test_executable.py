@@ -42,6 +42,15 @@ def test_unpacks_once(package: Path, tmp_path: Path) -> None:
     assert {one.name for one in path.parent.iterdir()} <= {path.name, ".lock"}
 
 
+def test_keeps_libatomic_beside_the_executable(package: Path) -> None:
+    (package / "libatomic.so.1").write_bytes(b"library")
+    library = Path(command_of()[0]).with_name("libatomic.so.1")
+    assert library.read_bytes() == b"library"
+    library.write_bytes(b"")
+    command_of()
+    assert library.read_bytes() == b"library"
+
+
 @pytest.mark.parametrize("archive", [lzma.compress(CONTENT.upper()), lzma.compress(CONTENT)[:40], b"", b"text"])
 def test_refuses_a_damaged_archive(package: Path, tmp_path: Path, archive: bytes) -> None:
     (package / "blumfeld.xz").write_bytes(archive)

@@ -15,6 +15,7 @@ __tracebackhide__ = True  # pytest shows the line of the caller instead
 VARIABLE = "BLUMFELD_EXECUTABLE"
 CACHE = "LOCALAPPDATA" if sys.platform == "win32" else "XDG_CACHE_HOME"
 SCRIPTS = (".cjs", ".js", ".mjs")
+LIBATOMIC = "libatomic.so.1"
 INSTEAD = f"set {VARIABLE} to build/bin/main.cjs of a built checkout, which needs Node.js"
 
 
@@ -42,7 +43,7 @@ def _find_programs(name: str) -> list[str]:
 
 def _with_node(script: str) -> list[str]:
     if shutil.which("node") is None:
-        raise BlumfeldError(f"node is not in the PATH; install Node.js 26 or newer, which {script} needs", "missing")
+        raise BlumfeldError(f"node is not in the PATH; install Node.js 26.10 or newer, which {script} needs", "missing")
     return ["node", script]
 
 
@@ -60,6 +61,7 @@ def packaged() -> Path:
                 with _alone(path.parent):
                     if not _is_complete(path, facts):
                         _unpack(archive, path, facts["sha256"])
+            _copy_libatomic(archive.with_name(LIBATOMIC), path.with_name(LIBATOMIC))
             return path
         except OSError as error:
             refusals.append(str(error))
@@ -121,6 +123,20 @@ def _temporary_cache() -> Path:
 def _is_complete(path: Path, facts: Mapping[str, str]) -> bool:
     # Its hash was checked before it got this name, so that later starts need not read the whole file.
     return os.access(path, os.X_OK) and path.stat().st_size == int(facts["size"])
+
+
+def _copy_libatomic(source: Path, path: Path) -> None:
+    """The executable for Linux loads this library from its own folder, because few images have it."""
+    if not source.is_file():
+        return
+    content = source.read_bytes()
+    if path.is_file() and path.read_bytes() == content:
+        return
+
+    with _alone(path.parent):
+        part = path.with_suffix(".part")
+        part.write_bytes(content)
+        part.replace(path)
 
 
 @contextmanager

@@ -14,6 +14,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +30,7 @@ final class Executable {
     private static final String REMEDY =
             "start Java with -Djava.io.tmpdir=FOLDER and a folder that you can write to, and that can contain programs";
     private static final String PLATFORM = findPlatform();
+    private static final String LIBATOMIC = "libatomic.so.1";
     private static final String SCRIPT = "blumfeld/javascript/";
 
     private Executable() {}
@@ -43,7 +45,7 @@ final class Executable {
         String given = given();
         if (given.isEmpty() && !hasExecutable())
             return "the class path has no executable for " + platform()
-                    + ", so the broker needs Node.js 26 or newer; install it"
+                    + ", so the broker needs Node.js 26.10 or newer; install it"
                     + (platform().matches("(linux|windows)-x64|(linux|macos)-arm64") ? ", or " + addExecutable() : "");
         if (given.isEmpty())
             return "on Linux, the executable needs glibc 2.28 or newer; exclude the dependency "
@@ -99,7 +101,9 @@ final class Executable {
         for (Cache cache : List.<Cache>of(Executable::userCache, Executable::temporaryCache)) {
             try {
                 Path file = cache.folder().resolve(wanted);
-                return isWhole(file, size) ? file : unpack(packed, hash, file);
+                if (!isWhole(file, size)) unpack(packed, hash, file);
+                copyLibatomic(folder, file.resolveSibling(LIBATOMIC));
+                return file;
             } catch (IOException e) {
                 refusals.add(reasonOf(e));
             }
@@ -149,7 +153,7 @@ final class Executable {
     }
 
     /** Writes a temporary file first, because other processes may unpack the same version at the same time. */
-    private static Path unpack(String packed, String hash, Path file) throws IOException {
+    private static void unpack(String packed, String hash, Path file) throws IOException {
         Files.createDirectories(file.getParent());
         Path part = Files.createTempFile(file.getParent(), "unpacking", null);
         try {
@@ -181,7 +185,23 @@ final class Executable {
         } finally {
             Files.deleteIfExists(part);
         }
-        return file;
+    }
+
+    /** The executable for Linux loads this library from its own folder, because few images have it. */
+    private static void copyLibatomic(String folder, Path file) throws IOException {
+        byte[] content;
+        try (InputStream in = resource(folder + LIBATOMIC)) {
+            if (in == null) return;
+            content = in.readAllBytes();
+        }
+        if (Files.exists(file) && Arrays.equals(Files.readAllBytes(file), content)) return;
+
+        Path part = Files.createTempFile(file.getParent(), "unpacking", null);
+        try {
+            move(Files.write(part, content), file);
+        } finally {
+            Files.deleteIfExists(part);
+        }
     }
 
     private static void move(Path part, Path file) throws IOException {

@@ -210,7 +210,7 @@ class BrokerProcessTest {
         assertEquals("the broker cannot start: the script ran", outputOf(onAlpine, cache, ""));
         onAlpine.environment().put("PATH", cache.toString());
         String message = outputOf(onAlpine, cache, "");
-        assertTrue(message.endsWith("so the broker needs Node.js 26 or newer; install it"), message);
+        assertTrue(message.endsWith("so the broker needs Node.js 26.10 or newer; install it"), message);
     }
 
     @Test
