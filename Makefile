@@ -104,11 +104,10 @@ $(installed): package-lock.json
 	@npm ci --no-fund --no-audit --loglevel=error
 	@touch $@
 
-# Only a rule with a pattern makes several files in one run.
-build/lz4-%.wasm build/zstd-%.wasm: $(filter %.as.ts,$(shipped)) asconfig.json $(installed)
+build/lz4-block.wasm: $(filter %.as.ts,$(shipped)) asconfig.json $(installed)
 	@node packaging/compile-wasm.mjs
 
-$(codecs): build/lz4-block.wasm build/zstd-block.wasm $(contract)
+$(codecs): build/lz4-block.wasm $(contract)
 	@echo "Generating the codecs for Kafka's protocol" >&2
 	@$(path) npm run --silent codecs
 	@touch $@

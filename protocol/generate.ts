@@ -36,4 +36,3 @@ generateErrors();
 generateRelease();
 generateFacts();
 generateWebAssembly('lz4-block');
-generateWebAssembly('zstd-block');

@@ -1,7 +1,7 @@
 /** Configures kafkajs as its users do, with codec plug-ins but without logs, and contains functions that several tests use. */
 import { randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
-import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { compress as zstdCompress, decompress as zstdDecompress } from '@mongodb-js/zstd';
 import kafkajs, { type Consumer, type ConsumerConfig, type EachMessagePayload, type KafkaMessage } from 'kafkajs';
 import { compressFrame, decompressFrame } from 'lz4-napi';
 
@@ -20,9 +20,10 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
   compress: (encoder: Encoder) => compressFrame(encoder.buffer),
   decompress: (data: Buffer) => decompressFrame(data),
 });
+// The broker uses the zstd of Node.js, so another one judges it. From release 2 on, this package downloads its binaries from GitHub.
 CompressionCodecs[CompressionTypes.ZSTD] = () => ({
-  compress: (encoder: Encoder) => zstdCompressSync(encoder.buffer),
-  decompress: (data: Buffer) => zstdDecompressSync(data),
+  compress: (encoder: Encoder) => zstdCompress(encoder.buffer),
+  decompress: (data: Buffer) => zstdDecompress(data),
 });
 
 export const client = (...bootstrapServers: readonly string[]): kafkajs.Kafka =>

@@ -1,8 +1,8 @@
 /**
- * Decompressors for blocks, compiled to WebAssembly (*.as.ts), and their memory.
+ * The decompressor for lz4 blocks, compiled to WebAssembly (lz4-block.as.ts), and its memory.
  *
- * Invariants: a transient result is valid until the next call for the same codec. WebAssembly
- * memory never shrinks, so an instance whose memory has grown large is dropped.
+ * Invariants: a transient result is valid until the next call. WebAssembly memory never shrinks, so
+ * an instance whose memory has grown large is dropped.
  */
 export interface WasmDecoder {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
@@ -46,7 +46,7 @@ export function createWasmDecoderRunner<T extends WasmDecoder>(
 
   return (decompress, isTransient) => {
     wasmModule ??= new WebAssembly.Module(wasmBytes);
-    const decoder = cachedDecoder ?? (instantiateDecoder(wasmModule) as T);
+    const decoder = cachedDecoder ?? (new WebAssembly.Instance(wasmModule).exports as T);
 
     try {
       const decompressed = decompress(decoder);
@@ -56,18 +56,6 @@ export function createWasmDecoderRunner<T extends WasmDecoder>(
       cachedDecoder = hasGrownLarge ? undefined : decoder;
     }
   };
-}
-
-function instantiateDecoder(wasmModule: object): WasmDecoder {
-  try {
-    return new WebAssembly.Instance(wasmModule).exports;
-  } catch (cause) {
-    const hint = 'raise the limit of ulimit -v, or start Node.js with --disable-wasm-trap-handler';
-    throw new Error(
-      `lz4 and zstd batches cannot be decompressed, because WebAssembly needs 10 GB of address space: ${hint}`,
-      { cause },
-    );
-  }
 }
 
 /**

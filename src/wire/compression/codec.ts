@@ -2,16 +2,15 @@
  * The five codecs of record batches. `compress` and `decompress` are synchronous, because
  * validation is part of an append.
  *
- * Invariants: `decompress` throws no error other than DecodeError for any input. It allocates at
- * most `maxBytes` plus a small constant, even if the input declares a larger size. Native modules
- * are loaded when their codec is first used, not with this module.
+ * Invariants: `decompress` throws no error other than DecodeError for any input. Its memory
+ * grows with the output, which `maxBytes` limits, and not with a size that the input declares.
+ * Native modules are loaded when their codec is first used, not with this module.
  */
 import { DecodeError } from '../decode-error.ts';
 import { gunzip, gzip } from './gzip.ts';
 import { compressLz4, decompressLz4 } from './lz4.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
-import { compressZstd } from './zstd.ts';
-import { decompressZstd } from './zstd-frames.ts';
+import { compressZstd, decompressZstd } from './zstd.ts';
 
 /** Codec ids as in a batch's attributes: none, gzip, snappy, lz4, zstd. */
 export type CompressionCodec = 0 | 1 | 2 | 3 | 4;
@@ -82,7 +81,7 @@ export function decompress(
         options.canReuseOutputBuffer === true,
       );
     case ZSTD:
-      return decompressZstd(data, maxBytes, options.canReuseOutputBuffer === true);
+      return decompressZstd(data, maxBytes);
     default:
       throw new DecodeError(`unknown compression codec ${codec}`, 0);
   }

@@ -1,5 +1,5 @@
 /**
- * Copies a match (a repetition of earlier output) for the lz4 and zstd decoders. AssemblyScript.
+ * Copies a match (a repetition of earlier output) for the lz4 decoder. AssemblyScript.
  */
 
 /**

@@ -112,18 +112,12 @@ describe('lz4 blocks', () => {
 describe('codecs in WebAssembly', () => {
   const room = urlOfModule('src/wire/compression/codec.ts');
   const program = `import('${room}').then(({ compress, decompress }) => console.log(String(decompress(3, compress(3, Buffer.from('abc')), 3))))`;
-  const limited = (flags: string): string => {
-    const command = `ulimit -v 8000000; exec "$0" ${flags} -e "$1"`;
-    const { stdout, stderr } = spawnSync('bash', ['-c', command, process.execPath, program], { encoding: 'utf8' });
-    return `${stdout}${stderr}`;
-  };
 
-  // Node.js 24 and later work with little address space without the flag.
-  it('work with little address space, or name the flag that helps', function () {
+  it('work with little address space', function () {
     needsLinux(this, 'other systems refuse ulimit -v');
-    const alone = limited('');
-    if (alone !== 'abc\n') expect(alone).to.include('start Node.js with --disable-wasm-trap-handler');
-    expect(limited('--disable-wasm-trap-handler')).to.equal('abc\n');
+    const command = 'ulimit -v 8000000; exec "$0" -e "$1"';
+    const { stdout, stderr } = spawnSync('bash', ['-c', command, process.execPath, program], { encoding: 'utf8' });
+    expect(`${stdout}${stderr}`).to.equal('abc\n');
   });
 });
 
@@ -207,11 +201,9 @@ describe('decompressed data', () => {
     });
   }
 
-  for (const codec of [3, 4] as const) {
-    it(`of ${CODEC_NAMES[codec]} is overwritten by the next call only if it is transient`, () => {
-      const read = (text: string, transient: boolean) =>
-        decompress(codec, compress(codec, Buffer.from(text)), 3, { canReuseOutputBuffer: transient });
-      expect([read('abc', false), read('def', true), read('ghi', true)].map(String)).to.deep.equal(['abc', 'ghi', 'ghi']);
-    });
-  }
+  it('of lz4 is overwritten by the next call only if it is transient', () => {
+    const read = (text: string, transient: boolean) =>
+      decompress(3, compress(3, Buffer.from(text)), 3, { canReuseOutputBuffer: transient });
+    expect([read('abc', false), read('def', true), read('ghi', true)].map(String)).to.deep.equal(['abc', 'ghi', 'ghi']);
+  });
 });
