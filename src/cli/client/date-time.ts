@@ -1,6 +1,7 @@
 /**
  * Parses dates and times. Without a time zone they are in UTC, as in Apache Kafka's tools, so that
- * a command means the same time on every machine.
+ * a command means the same time on every machine. Temporal would do this, but builds of Node.js 26
+ * with the system's ICU lack it, such as that of conda-forge.
  */
 
 const ISO_DATE_PATTERN =

@@ -1,6 +1,7 @@
 /**
  * Reads times in ISO 8601. Their texts do not sort like the times: formats leave out fractions that
- * are zero, and offsets differ.
+ * are zero, and offsets differ. Temporal is missing in some builds of Node.js 26, and in some of the
+ * console's browsers.
  */
 
 const TIME_PATTERN =
