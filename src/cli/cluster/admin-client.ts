@@ -1,10 +1,17 @@
 /** Connects the process of a cluster to its brokers, with rights that no ACL can take away. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { CLUSTER_CLIENT_ID } from '../../lab/needs-and-risks/own-clients.ts';
+import type { ClusterSecurity } from '../../library/cluster/cluster-security.ts';
 import { NODE_USER } from '../../security/auto/node-login-settings.ts';
 import { formatJaasConfig, LOGIN_MODULES } from '../../security/login-modules.ts';
 import { buildClientConfig, createKafkaClient } from '../client/client-config.ts';
-import type { ClusterProcesses } from './processes.ts';
+import type { ClusterControl } from './control.ts';
+
+interface StartedCluster {
+  readonly bootstrapServers: string;
+  readonly control: Pick<ClusterControl, 'readyLines'>;
+  readonly security: ClusterSecurity | undefined;
+}
 
 const LAST_LISTENER_PATTERN = /^blumfeld is ready on \S+,(\S+), data in /;
 
@@ -13,7 +20,7 @@ export function openAdminClient({
   bootstrapServers,
   control,
   security,
-}: ClusterProcesses): KafkaClient {
+}: StartedCluster): KafkaClient {
   const connect = (servers: string, properties: Record<string, string> = {}): KafkaClient =>
     createKafkaClient(
       buildClientConfig(
