@@ -43,6 +43,8 @@ export async function generateParts(origin: string, hasSourceMaps = false): Prom
   const bundle = await rolldown({
     input: ENTRY_POINTS,
     platform: 'node',
+    // Optional accelerators of ws, which works without them.
+    external: ['bufferutil', 'utf-8-validate'],
     preserveEntrySignatures: 'allow-extension',
     transform: { target: NODE_TARGET, define: { buildOrigin: JSON.stringify(origin) } },
     plugins: [OWN_REQUIRE, splitCodecs(), deferredApis()],

@@ -3,7 +3,8 @@
  * forwards all other requests.
  */
 import { createServer, request as ask } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { sendOverWebSocket } from '../../src/world/node/node-web-socket.ts';
 
 const LINES = 3600 * 4;
 const MESSAGES = 50;
@@ -19,17 +20,6 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
   let isOver: () => void = () => undefined;
   const over = new Promise<void>((resolve) => (isOver = resolve));
   const server = createServer((request, response) => {
-    if (request.url?.includes('/messages/live') === true) {
-      response.writeHead(200, { 'content-type': 'application/x-ndjson' });
-      response.write('{"messages":[],"skipped":0}\n');
-      let line = 0;
-      const more = (): void => {
-        while (line < LINES) if (!response.write(`${JSON.stringify(bunch(line++))}\n`)) return void response.once('drain', more);
-        isOver();
-      };
-      more();
-      return;
-    }
     const { method, url, headers } = request;
     const asked = ask(`${controlUrl}${url}`, { method, headers, agent: false }, (answer) => {
       response.writeHead(answer.statusCode ?? 500, answer.headers);
@@ -40,6 +30,11 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
       response.destroy();
     });
     request.pipe(asked);
+  });
+  const upgradedSockets: Socket[] = [];
+  server.on('upgrade', (request) => {
+    upgradedSockets.push(request.socket);
+    void sendOverWebSocket(request, streamHour(isOver));
   });
   // On a busy machine, the end of an idle connection can cross the next request. So the proxy never ends one of the
   // page, and reuses none to the broker.
@@ -52,8 +47,17 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
       new Promise((resolve) => {
         server.close(() => resolve());
         server.closeAllConnections();
+        for (const socket of upgradedSockets) socket.destroy();
       }),
   };
+}
+
+async function* streamHour(onEnd: () => void): AsyncGenerator<string> {
+  yield '{"messages":[],"skipped":0}';
+  for (let line = 0; line < LINES; line++) yield JSON.stringify(bunch(line));
+  onEnd();
+  // The page would open the stream again after its end.
+  await new Promise(() => undefined);
 }
 
 function bunch(line: number): object {

@@ -43,6 +43,15 @@ export function encodeApiPath(literals: TemplateStringsArray, ...names: readonly
   return literals.map((text, index) => text + encodeURIComponent(names[index] ?? '')).join('');
 }
 
+export function buildApiUrl(path: string, query: RequestOptions['query'] = {}): string {
+  const queryEntries = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, String(value)]],
+  );
+  const queryString =
+    queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`;
+  return `${basePath}/api/${path}${queryString}`;
+}
+
 export async function requestApi<T>(path: string, options: RequestOptions = {}): Promise<T> {
   const response = await sendRequest(path, options);
   const unresponsiveBrokerIds = response.headers.get('blumfeld-silent');
@@ -52,16 +61,10 @@ export async function requestApi<T>(path: string, options: RequestOptions = {}):
 
 async function sendRequest(
   path: string,
-  { method, query = {}, body, signal: abortSignal }: RequestOptions,
+  { method, query, body, signal: abortSignal }: RequestOptions,
 ): Promise<Response> {
-  const queryEntries = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, String(value)]],
-  );
-  const queryString =
-    queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`;
-
   const response = await trackReachability(
-    fetch(`${basePath}/api/${path}${queryString}`, {
+    fetch(buildApiUrl(path, query), {
       method: method ?? 'GET',
       // Ask the server to wait at most 2 seconds for a node that does not respond.
       headers: {
@@ -146,33 +149,5 @@ async function parseErrorResponse(response: Response): Promise<ControlError> {
       'failed',
       text === '' ? response.statusText : text.slice(0, 300),
     );
-  }
-}
-
-/**
- * Yields the JSON lines of a streamed response until the signal aborts or the broker closes the
- * stream.
- */
-export async function* streamJsonLines<T>(
-  path: string,
-  options: RequestOptions,
-): AsyncGenerator<T> {
-  const response = await sendRequest(path, options);
-  if (response.body === null) return;
-
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let partialLine = '';
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-
-    const lines = (partialLine + value).split('\n');
-    partialLine = lines.pop() ?? '';
-    for (const line of lines) {
-      if (line !== '') yield JSON.parse(line) as T;
-    }
-
-    // Yields to the event loop, so that the page stays responsive under a fast stream.
-    await new Promise((resolve) => setTimeout(resolve));
   }
 }

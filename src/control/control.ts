@@ -10,6 +10,7 @@ import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
 import type { RestorableKafka } from '../lab/snapshots/restorable.ts';
+import { asksForWebSocket, SWITCHING_PROTOCOLS } from '../basics/web-socket-upgrade.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import {
   type ControlledBroker,
@@ -95,6 +96,9 @@ export interface ControlOptions extends SharedControlOptions {
 const ROUTED_OPERATIONS = [...CONTROL_OPERATIONS, ...NODE_OPERATIONS];
 
 const MAX_BODY_BYTES = 1024 * 1024;
+
+/** Stands for the header `Prefer: wait`, because pages cannot set the headers of a WebSocket. */
+const WEB_SOCKET_WAIT_SECONDS = 2;
 
 const SECURITY_HEADERS = {
   'cache-control': 'no-store',
@@ -229,7 +233,30 @@ async function routeRequest(
   }
   if (operation.isMutating) requireToken(request, access);
 
-  return handleOperationRequest(operation, { request, parameters, query }, options);
+  const respond = () => handleOperationRequest(operation, { request, parameters, query }, options);
+  if (operation.format !== 'lines' || !asksForWebSocket(request)) return respond();
+
+  // Accept at once. A browser opens one WebSocket after another, so all tabs would wait for a
+  // broker that does not respond.
+  return {
+    status: SWITCHING_PROTOCOLS,
+    headers: {},
+    body: toSocketMessages(respond, request.signal, options),
+  };
+}
+
+/** A page cannot read the response to a handshake, so an error is the last message. */
+async function* toSocketMessages(
+  respond: () => Promise<HttpResponse>,
+  signal: AbortSignal,
+  options: ControlOptions,
+): AsyncGenerator<string> {
+  try {
+    yield* (await respond()).body;
+  } catch (error) {
+    const { code, message } = toLoggedFailure(error, signal, options);
+    yield JSON.stringify({ error: { code, message, status: FAILURES_BY_CODE[code].status } });
+  }
 }
 
 /** With a wrong token, a browser gets the console, which says so. Programs get the error. */
@@ -294,7 +321,9 @@ async function handleOperationRequest(
     operation.method === 'GET'
       ? parseUnresponsiveNodeTimeout(
           request.headers['prefer'],
-          operation.unresponsiveNodeTimeoutSeconds,
+          asksForWebSocket(request)
+            ? WEB_SOCKET_WAIT_SECONDS
+            : operation.unresponsiveNodeTimeoutSeconds,
         )
       : undefined;
   const input: ValidatedInput = {

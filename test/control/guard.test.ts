@@ -51,6 +51,29 @@ describe('the guard of the control interface', () => {
     }
   });
 
+  it('opens a WebSocket only for a stream, and not for pages of other sites or without a needed token', async () => {
+    const handshake = {
+      connection: 'upgrade',
+      upgrade: 'websocket',
+      'sec-websocket-version': '13',
+      'sec-websocket-key': Buffer.alloc(16).toString('base64'),
+    };
+    const stream = `${url}/api/requests/watch`;
+    expect(await ask(stream, { ...handshake, origin: 'http://blog.example' })).to.include({ status: 403 });
+    expect(await ask(stream, { ...handshake, host: 'blog.example' })).to.include({ status: 403 });
+    expect(await ask(`${url}/api/broker`, handshake)).to.include({ status: 200 });
+    expect(await ask(`${url}/api/broker`, { connection: 'upgrade', upgrade: 'h2c' })).to.include({ status: 200 });
+
+    await using secured = await Broker.start({ port: 0, control: true, users: { alice: 'secret' }, topics: { orders: 1 } });
+    const address = `${secured.controlUrl}/api/topics/orders/messages/live`;
+    expect(await ask(address, handshake)).to.include({ status: 401 });
+
+    const socket = new WebSocket(address, { headers: { authorization: `Bearer ${secured.controlToken}` } });
+    const [{ data }] = (await once(socket, 'message')) as [{ data: string }];
+    expect(JSON.parse(data)).to.deep.equal({ messages: [], skipped: 0 });
+    await Promise.all([once(socket, 'close'), secured.stop()]);
+  });
+
   it('rejects requests from pages of other sites', async () => {
     const port = new URL(url).port;
     const own = { origin: url, 'sec-fetch-site': 'same-origin' };

@@ -234,6 +234,7 @@ export class MessageReader {
           undecodable: undecodableRecords,
           skipped: skippedCount,
           unsearched: unsearchedCount = 0,
+          searched: searchedCount = 0,
           isFirst,
         }) => {
           if (isFirst) {
@@ -245,6 +246,7 @@ export class MessageReader {
             this.#addLiveMessages(messages, messages.length);
           }
 
+          this.searchedCount += searchedCount;
           this.skippedCount += skippedCount - unsearchedCount;
           this.unsearchedCount += unsearchedCount;
           this.#countUndecodable(undecodableRecords);

@@ -53,8 +53,8 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
 
   const fieldColumns = useChosenColumns(topic.name);
   const columns = useMemo(
-    () => buildColumns({ topic: topic.name, formats }, fieldColumns),
-    [topic.name, formats, fieldColumns],
+    () => buildColumns({ topic: topic.name, formats }, fieldColumns, topic.partitions),
+    [topic, formats, fieldColumns],
   );
 
   const {
@@ -345,11 +345,21 @@ function clearFilters(): void {
 const getDecodedPart = (decoded: unknown, part: 'key' | 'value'): unknown =>
   (decoded as Readonly<Record<string, unknown>> | undefined)?.[part];
 
+/** A row keeps the state in which it was read, and only reading it again tells how that has ended. */
+function describeTransaction(
+  { transaction, partition, offset }: Message,
+  partitions: readonly PartitionState[],
+): string | undefined {
+  const hasEnded = offset < (partitions[partition]?.lastStableOffset ?? 0);
+  return transaction === 'open' && hasEnded ? 'was open' : transaction;
+}
+
 const BUILT_IN_COLUMN_TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
 
 const buildColumns = (
   topic: TopicWithFormats,
   fieldColumns: readonly FieldColumn[],
+  partitions: readonly PartitionState[],
 ): readonly Column<Message>[] => [
   {
     title: 'Time',
@@ -410,7 +420,9 @@ const buildColumns = (
     isHiddenOnNarrowPages: fieldColumns.length > 0,
     renderCell: (message) => (
       <>
-        {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}
+        {message.transaction !== undefined && (
+          <span class="tag before">{describeTransaction(message, partitions)}</span>
+        )}
         <Preview
           encoded={toEncodedContent(message, 'value', topic)}
           decodedByBroker={getDecodedPart(message.decoded, 'value')}

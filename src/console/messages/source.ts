@@ -39,6 +39,8 @@ interface MessageBatch {
   readonly skipped: number;
   /** Number of the skipped messages that were not compared with the filters. */
   readonly unsearched?: number;
+  /** Number of records that were compared with the filters, if there are any. */
+  readonly searched?: number;
 }
 
 /** By default, the broker truncates values to this size, which fills one line of the list. */
@@ -271,9 +273,9 @@ export async function streamLiveMessages(
     encodeApiPath`topics/${messageQuery.topic}/messages/live`,
     { query, signal: combinedSignal },
     (batch) => {
-      const { messages, skipped } = batch;
+      const { messages, skipped, searched } = batch;
       if (!needsLongValues(messageQuery)) detectUnreadableTruncation(messageQuery.topic, messages);
-      const isFirst = messages.length === 0 && skipped === 0;
+      const isFirst = messages.length === 0 && skipped === 0 && searched === undefined;
 
       // Chain the batches to keep their order, because filtering is asynchronous.
       processingChain = processingChain.then(async () =>

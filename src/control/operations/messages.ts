@@ -237,7 +237,8 @@ export const MESSAGE_OPERATIONS = [
       `Sends at most ${LINES_PER_SECOND} lines a second with the ${MAX_MESSAGES_PER_LINE} newest messages each, and fewer while the broker is busy. ` +
       'A cluster sends such lines for each broker, with the partitions that it leads. ' +
       '`skipped` is the number of messages that were left out. ' +
-      '`unsearched` is the number of those that may or may not match the filters, if there are any.',
+      '`unsearched` is the number of those that may or may not match the filters, if there are any. ' +
+      'With filters, `searched` is the number of records that were examined, and a line may have no match.',
     isMutating: false,
     parameters: FILTER_PARAMETERS,
     example: { parameters: { topic: 'orders' } },
@@ -245,6 +246,7 @@ export const MESSAGE_OPERATIONS = [
       messages: Type.Array(Message),
       skipped: Count,
       unsearched: Type.Optional(Count),
+      searched: Type.Optional(Count),
     }),
     run: (source, { parameters, signal }) => streamLiveMessages(source, parameters, signal),
     runAcrossBrokers: async (_brokers, input, createSource) => {
@@ -316,13 +318,15 @@ async function listMessages(
 async function* streamLiveMessages(
   source: InspectionSource,
   parameters: RecordFilterOptions &
-    MessageFormatOptions & { readonly partition?: string | undefined },
+    MessageFormatOptions &
+    Pick<PageParameters, 'partition' | 'isolation'>,
   signal: AbortSignal,
   brokerIds?: readonly number[],
 ): AsyncGenerator<{
   messages: Message[];
   skipped: number;
   unsearched?: number;
+  searched?: number;
   broker: number | undefined;
 }> {
   const { clock } = source;
@@ -362,12 +366,19 @@ async function* streamLiveMessages(
       messages,
       skipped: omittedCount,
       ...(unsearchedCount > 0 ? { unsearched: unsearchedCount } : {}),
+      ...(hasFilter ? { searched: records.length - undecidedRecords.length } : {}),
       broker: leaderId,
     };
   };
 
-  const options = { partition, signal, maxRecordsPerPart, shouldGroupByLeader, isTailedPerBroker };
-  const batches = tailRecords(source, parameters.topic, options);
+  const batches = tailRecords(source, parameters.topic, {
+    partition,
+    isolation: parameters.isolation,
+    signal,
+    maxRecordsPerPart,
+    shouldGroupByLeader,
+    isTailedPerBroker,
+  });
   for await (const { parts: recordGroups, readDurationMs } of batches) {
     if (recordGroups.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
@@ -377,9 +388,7 @@ async function* streamLiveMessages(
     const startedMs = clock.monotonic();
     const lines = await Promise.all(recordGroups.map(buildLine));
     const spentMs = readDurationMs + clock.monotonic() - startedMs;
-    yield* lines.filter(
-      ({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0,
-    );
+    yield* lines;
 
     const pauseMs = Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION);
     await sleep(clock, Math.min(MAX_PAUSE_MS, pauseMs));

@@ -4,10 +4,11 @@
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { readAtMost } from '../../basics/bounded-bytes.ts';
+import { asksForWebSocket, SWITCHING_PROTOCOLS } from '../../basics/web-socket-upgrade.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../http.ts';
 import type { TlsPeer } from '../network.ts';
 import { unmapIpv4Address } from './node-addresses.ts';
@@ -29,12 +30,24 @@ const SERVER_LIMITS = {
 export class HttpConnectionServer {
   readonly #server: Server;
   readonly #tls: HttpTls | undefined;
+  /** node:http no longer knows these connections, and so does not close them. */
+  readonly #upgradedSockets = new Set<Socket>();
 
   constructor(handler: HttpHandler, tls?: HttpTls) {
     this.#tls = tls;
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
       assertNeverRejects(serveRequest(handler, request, response, tls));
-    this.#server = createServer(SERVER_LIMITS, onRequest);
+    // Other upgrades are normal requests, such as that to HTTP/2, which Java's client always offers.
+    this.#server = createServer(
+      { ...SERVER_LIMITS, shouldUpgradeCallback: asksForWebSocket },
+      onRequest,
+    );
+    this.#server.on('upgrade', (request) => {
+      const { socket } = request;
+      this.#upgradedSockets.add(socket);
+      socket.on('close', () => this.#upgradedSockets.delete(socket));
+      assertNeverRejects(serveUpgrade(handler, request, tls));
+    });
     // Handles `Expect: 100-continue` as a normal request, so that "100 Continue" is sent only if
     // the handler reads the body.
     this.#server.on('checkContinue', onRequest);
@@ -56,6 +69,7 @@ export class HttpConnectionServer {
     this.#tls?.close();
     this.#server.close();
     this.#server.closeAllConnections();
+    for (const socket of this.#upgradedSockets) socket.destroy();
   }
 }
 
@@ -130,6 +144,38 @@ async function serveRequest(
     // The client has disconnected, or the response failed midway. In the latter case, only a closed
     // connection can tell the client.
     response.destroy();
+  }
+}
+
+/**
+ * The handler has to accept a WebSocket, because browsers let pages of every site read one. Any
+ * other response is sent as usual, and ends the connection.
+ */
+async function serveUpgrade(
+  handler: HttpHandler,
+  request: IncomingMessage,
+  tls: HttpTls | undefined,
+): Promise<void> {
+  const { socket } = request;
+  socket.on('error', () => undefined);
+
+  try {
+    const response = new ServerResponse(request);
+    response.shouldKeepAlive = false;
+    response.assignSocket(socket);
+    const httpRequest = new NodeHttpRequest(request, response, tls);
+
+    const answer = await handler(httpRequest);
+    if (answer.status === SWITCHING_PROTOCOLS && typeof answer.body !== 'string') {
+      const { sendOverWebSocket } = await import('./node-web-socket.ts');
+      await sendOverWebSocket(request, answer.body);
+    } else {
+      await sendResponse(response, answer, httpRequest);
+      socket.destroySoon();
+    }
+  } catch {
+    // The client has disconnected, or the response failed midway.
+    socket.destroy();
   }
 }
 

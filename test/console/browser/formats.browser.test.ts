@@ -158,9 +158,9 @@ describe('formats without a registry in a browser', function () {
   });
 
   for (const [name, query, records, footer] of [
-    ['in a format', 'keyFormat=long&exactKey=7', 300, '0 messages, 200 not searched'],
-    ['of the broker', 'value=none', 5300, '0 messages, 300 not searched'],
-    ['with many matches', 'value=new', 300, '100 messages, 200 more not shown'],
+    ['in a format', 'keyFormat=long&exactKey=7', 300, '0 messages of 100 searched, 200 not searched'],
+    ['of the broker', 'value=none', 5300, '0 messages of 5,000 searched, 300 not searched'],
+    ['with many matches', 'value=new', 300, '100 messages of 300 searched, 200 more not shown'],
     ['without filters', 'keyFormat=long', 300, '100 messages, 200 more not shown'],
   ] as const)
     it(`says "${footer}" after a burst in a live search ${name}`, async () => {

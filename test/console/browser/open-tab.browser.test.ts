@@ -211,7 +211,7 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
   before(async function () {
     browser = await startBrowser(this);
     context = await browser.newContext({ viewport: { width: 1280, height: 1000 } });
-    await context.route(/\/api\/(?!.*\/live)/, async (route) => {
+    await context.route(/\/api\//, async (route) => {
       await new Promise((resolve) => setTimeout(resolve, delayMs));
       // The page may have closed meanwhile.
       await route.continue().catch(() => undefined);

@@ -134,19 +134,20 @@ describe('the console in a browser', function () {
   });
 
   it('shows records that arrive while the live view opens', async () => {
-    const { page, complaints } = await visit(browser, at('/topics/baskets'));
-    await page.getByText('baskets is empty').waitFor();
+    const { page, complaints } = await visit(browser, at('/'));
     let written: Promise<void> | undefined;
+    await page.routeWebSocket(/messages\/live\?/, async (socket) => {
+      await written;
+      socket.connectToServer();
+    });
+    await page.goto(at('/topics/baskets'));
+    await page.getByText('baskets is empty').waitFor();
     const writeAfter = async (route: Route): Promise<void> => {
       const response = await route.fetch();
       await controlOf(() => broker).ask('POST', 'topics/baskets/messages', { value: 'in between' });
       await route.fulfill({ response });
     };
     await page.route(/messages\?/, (route) => (written === undefined ? (written = writeAfter(route)) : route.continue()));
-    await page.route(/messages\/live\?/, async (route) => {
-      await written;
-      await route.continue();
-    });
     await page.getByRole('button', { name: 'Live' }).click();
     await page.getByRole('row', { name: /in between/ }).waitFor();
     expect(complaints).to.deep.equal([]);

@@ -159,8 +159,13 @@ describe('a search in the console', function () {
       const { page } = await visit(browser, at('/'));
       let release = (): void => undefined;
       const isReleased = new Promise<void>((resolve) => (release = resolve));
-      await page.route(/messages\/live\?/, (route) => isReleased.then(() => route.continue()));
-      await page.route(/messages\/live\?/, (route) => route.fulfill({ body: '{"messages":[],"skipped":0}\n' }), { times: 1 });
+      let socketCount = 0;
+      await page.routeWebSocket(/messages\/live\?/, async (socket) => {
+        if (socketCount++ > 0) return void socket.connectToServer();
+        socket.send('{"messages":[],"skipped":0}');
+        await isReleased;
+        await socket.close();
+      });
       await page.goto(at(`/topics/${topic}?live=yes`));
       await page.getByText('500 messages').waitFor();
       await produce(topic, 1, records(missed));
