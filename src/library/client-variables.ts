@@ -4,6 +4,7 @@
  */
 import type { Environment } from '../basics/environment.ts';
 import { namesOtherMachine } from '../basics/other-machine.ts';
+import { selectLoginMechanism } from '../wire/scram-names.ts';
 import type { Broker } from './broker.ts';
 
 export const BOOTSTRAP_SERVERS_VARIABLE = 'KAFKA_BOOTSTRAP_SERVERS';
@@ -130,7 +131,7 @@ function buildLoginVariables(
   const [username, password] = user;
   return {
     ...connectionVariables,
-    [LOGIN_VARIABLES.mechanism]: 'SCRAM-SHA-512',
+    [LOGIN_VARIABLES.mechanism]: selectLoginMechanism(username),
     [LOGIN_VARIABLES.user]: username,
     [LOGIN_VARIABLES.password]: password,
   };

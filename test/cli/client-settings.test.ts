@@ -23,6 +23,15 @@ describe('The printed client settings', () => {
     expect(text).to.include('\nssl.ca.location=C:\\jürgen\\ca.pem\n');
   });
 
+  it('use PLAIN if a name is beyond ASCII, which SCRAM refuses', () => {
+    const format = (...users: string[]) => formatClientSettings({ ...BROKER, securityProtocol: SASL_SSL, users });
+    for (const text of [format('jürgen'), format('alice', 'jürgen')]) {
+      expect(text).to.include('sasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule ');
+      expect(text).not.to.match(/scram/i);
+    }
+    expect(format('alice')).not.to.match(/plain/i);
+  });
+
   it('say which listeners they fit, and list only their addresses', () => {
     const text = formatFor(SASL_SSL);
     expect(text).to.match(/^Clients trust ca.pem:\n/);

@@ -55,6 +55,16 @@ describe('a command with --tls auto and --user', function () {
     expect([code, stdout]).to.deep.equal([0, 'SASL_SSL,SCRAM-SHA-512,alice,hunter2,-----BEGIN CERTIFICATE-----\n']);
   });
 
+  it('passes a login that works for a name beyond ASCII', async () => {
+    const login = `const { KAFKA_BOOTSTRAP_SERVERS, KAFKA_SASL_MECHANISM, KAFKA_SASL_USERNAME: username, KAFKA_SASL_PASSWORD: password } = process.env;
+      const sasl = { mechanism: KAFKA_SASL_MECHANISM.toLowerCase(), username, password };
+      const admin = new (require('kafkajs').Kafka)({ brokers: [KAFKA_BOOTSTRAP_SERVERS], sasl, logLevel: 0, retry: { retries: 0 } }).admin();
+      admin.connect().then(() => admin.listTopics()).then(console.log).finally(() => admin.disconnect());`;
+    const args = ['run', '--user', 'jürgen:hunter2', '--topic', 'orders', '--', process.execPath, '-e', login];
+    const { code, stdout } = await runCommand(args, { TMPDIR: folder, NODE_PATH: join(process.cwd(), 'node_modules') }).ended;
+    expect([code, stdout]).to.deep.equal([0, "[ 'orders' ]\n"]);
+  });
+
   it('secures a cluster, whose files only their owner can read', async () => {
     const args = ['cluster', '--brokers', '2', '--port', '0', '--data-dir', folder, '--tls', 'auto', '--user', 'alice:hunter2'];
     const child = runCommand([...args, '--topic', 'orders:2']);

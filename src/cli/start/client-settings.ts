@@ -4,7 +4,9 @@
  */
 import { pluralize } from '../../basics/plural.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
+import { LOGIN_MODULES } from '../../security/login-modules.ts';
 import type { Listener } from '../../server/listener-config.ts';
+import { isScramUserName, selectLoginMechanism } from '../../wire/scram-names.ts';
 import {
   type SecurityProtocol,
   toProtocolName,
@@ -28,8 +30,6 @@ export interface SecuredBroker {
   readonly listeners?: readonly Pick<Listener, 'name' | 'securityProtocol'>[];
 }
 
-const MECHANISM = 'SCRAM-SHA-512';
-const LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 const PASSWORD_PLACEHOLDER = '...';
 
 export function formatClientSettings(broker: SecuredBroker): string {
@@ -37,7 +37,9 @@ export function formatClientSettings(broker: SecuredBroker): string {
   const { bootstrapServers, notes } = selectMatchingListeners(broker);
 
   const trustedCaFile = usesTls(securityProtocol) ? caFile : undefined;
-  const user = usesSasl(securityProtocol) ? users[0] : undefined;
+  // The settings serve all named users, so they are for one who needs PLAIN, if there is one.
+  const firstUser = users.find((name) => !isScramUserName(name)) ?? users[0];
+  const user = usesSasl(securityProtocol) ? firstUser : undefined;
   const hints: string[] = [];
   if (trustedCaFile !== undefined) hints.push(`trust ${trustedCaFile}`);
   if (user !== undefined) {
@@ -110,8 +112,9 @@ export function buildJavaProperties(
   }
   if (user !== undefined) {
     const credentials = `username=${JSON.stringify(user)} password=${JSON.stringify(password)}`;
-    properties.set('sasl.mechanism', MECHANISM);
-    properties.set('sasl.jaas.config', `${LOGIN_MODULE} required ${credentials};`);
+    const mechanism = selectLoginMechanism(user);
+    properties.set('sasl.mechanism', mechanism);
+    properties.set('sasl.jaas.config', `${LOGIN_MODULES[mechanism]} required ${credentials};`);
   }
   return properties;
 }
@@ -121,7 +124,7 @@ function formatLibrdkafkaLines(caFile: string | undefined, user: string | undefi
   if (caFile !== undefined) lines.push(`ssl.ca.location=${caFile}`);
   if (user !== undefined) {
     lines.push(
-      `sasl.mechanism=${MECHANISM}`,
+      `sasl.mechanism=${selectLoginMechanism(user)}`,
       `sasl.username=${user}`,
       `sasl.password=${PASSWORD_PLACEHOLDER}`,
     );
@@ -142,7 +145,9 @@ function formatKafkajsLines(
   }
   if (user !== undefined) {
     const credentials = `username: ${quoteForJavaScript(user)}, password: '${PASSWORD_PLACEHOLDER}'`;
-    optionLines.push(`  sasl: { mechanism: '${MECHANISM.toLowerCase()}', ${credentials} },`);
+    optionLines.push(
+      `  sasl: { mechanism: '${selectLoginMechanism(user).toLowerCase()}', ${credentials} },`,
+    );
   }
 
   return ['new Kafka({', ...optionLines, '})'];

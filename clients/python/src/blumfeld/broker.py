@@ -154,7 +154,9 @@ class Blumfeld:
             raise ValueError(f"there is no user {user}; the users of this broker are {list(users)}")
         if users:
             name = next(iter(users)) if user is None else user
-            settings |= {"sasl.mechanism": "SCRAM-SHA-512", "sasl.username": name, "sasl.password": users[name]}
+            # Kafka accepts only ASCII in the messages of SCRAM.
+            mechanism = "SCRAM-SHA-512" if name.isascii() else "PLAIN"
+            settings |= {"sasl.mechanism": mechanism, "sasl.username": name, "sasl.password": users[name]}
         return settings
 
     @property

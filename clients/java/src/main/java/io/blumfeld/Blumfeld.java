@@ -91,10 +91,13 @@ public class Blumfeld implements AutoCloseable {
             settings.put("ssl.truststore.location", caFile().toString());
         }
         if (user != null) {
-            settings.put("sasl.mechanism", "SCRAM-SHA-512");
+            // Kafka accepts only ASCII in the messages of SCRAM.
+            boolean isAscii = user.chars().allMatch(character -> character < 128);
+            String module = isAscii ? "scram.ScramLoginModule" : "plain.PlainLoginModule";
+            settings.put("sasl.mechanism", isAscii ? "SCRAM-SHA-512" : "PLAIN");
             settings.put(
                     "sasl.jaas.config",
-                    "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"" + quoted(user)
+                    "org.apache.kafka.common.security." + module + " required username=\"" + quoted(user)
                             + "\" password=\"" + quoted(options.users.get(user)) + "\";");
         }
         return settings;
