@@ -218,6 +218,7 @@ const VALUES_FOR_CONSOLE = new Set([
   'src/inspect/explain/error-origins.ts',
   'src/inspect/explain/errors.ts',
   'src/inspect/explain/tool-command.ts',
+  'src/wire/scram-names.ts',
   'src/wire/topic-name.ts',
 ]);
 

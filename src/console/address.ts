@@ -24,28 +24,40 @@ export type QueryParams = Readonly<Record<string, string | number | undefined>>;
  */
 const DOT_SEGMENT_PATTERN = /^~*\.*$/;
 
+/**
+ * These parameters stand in the fragment, which browsers do not send, because they can be longer
+ * than a request may be.
+ */
+const FRAGMENT_PARAMS = ['keySchema', 'valueSchema'];
+
 export function buildPageUrl(path: readonly string[], query: QueryParams = {}): string {
   const segments = path.map((name) =>
     encodeURIComponent(DOT_SEGMENT_PATTERN.test(name) ? `~${name}` : name),
   );
 
   const searchParams = new URLSearchParams();
+  const fragmentParams = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined && value !== '') searchParams.set(name, String(value));
+    const params = FRAGMENT_PARAMS.includes(name) ? fragmentParams : searchParams;
+    if (value !== undefined && value !== '') params.set(name, String(value));
   }
 
   const search = searchParams.size === 0 ? '' : `?${searchParams.toString()}`;
-  return `${basePath}/${segments.join('/')}${search}`;
+  const fragment = fragmentParams.size === 0 ? '' : `#${fragmentParams.toString()}`;
+  return `${basePath}/${segments.join('/')}${search}${fragment}`;
 }
 
-export function parsePageLocation(pathname: string, search: string): PageLocation {
+export function parsePageLocation(pathname: string, search: string, hash = ''): PageLocation {
+  const fragmentEntries = [...new URLSearchParams(hash.slice(1))].filter(([name]) =>
+    FRAGMENT_PARAMS.includes(name),
+  );
   const path = pathname
     .slice(basePath.length)
     .split('/')
     .filter((segment) => segment !== '');
   return {
     path: path.map(decodePathSegment),
-    query: Object.fromEntries(new URLSearchParams(search)),
+    query: Object.fromEntries([...new URLSearchParams(search), ...fragmentEntries]),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Identifies the broker or cluster that the console shows. */
+import { signal } from '@preact/signals';
 import type { BrokerIdentity } from '../control/operations/broker.ts';
 import type { ExternalClusterIdentity } from '../control/console-operations.ts';
 import { usePolledResource, type PolledResource } from './polled-resource.ts';
@@ -29,6 +30,11 @@ export type BrokerIdentityResponse =
   | ExternalClusterIdentity
   | { readonly brokers: readonly { readonly broker: number; readonly answer?: BrokerIdentity }[] };
 
+/** The cluster that has last answered at the page's address. It stays during an outage. */
+export const knownCluster = signal<{ readonly id: string; readonly address: string } | undefined>(
+  undefined,
+);
+
 const POLL_INTERVAL_MS = isExternalCluster ? 10_000 : 1000;
 
 /**
@@ -50,7 +56,7 @@ export function useClusterIdentity(
   };
 }
 
-function toClusterIdentity(response: BrokerIdentityResponse): ClusterIdentity | undefined {
+export function toClusterIdentity(response: BrokerIdentityResponse): ClusterIdentity | undefined {
   if ('nodeIds' in response) {
     const nodes = [{ nodeId: -1, startId: response.clusterId, resetNumber: 0 }];
     return { ...response, nodes, isCluster: false };

@@ -11,12 +11,13 @@ import { basePath } from './served-as.ts';
 
 setBasePath(basePath);
 
-const readLocation = (): PageLocation => parsePageLocation(location.pathname, location.search);
+const readLocation = (): PageLocation =>
+  parsePageLocation(location.pathname, location.search, location.hash);
 
 export const currentLocation = signal(readLocation());
 
 export function navigate(url: string, options: { readonly replace?: boolean } = {}): void {
-  if (url === location.pathname + location.search) return;
+  if (url === location.pathname + location.search + location.hash) return;
 
   if (options.replace === true) history.replaceState(null, '', url);
   else history.pushState(null, '', url);
@@ -49,6 +50,6 @@ export function installLinkNavigation(): void {
     if (link.origin !== location.origin || !link.hasAttribute('data-page')) return;
 
     event.preventDefault();
-    navigate(link.pathname + link.search);
+    navigate(link.pathname + link.search + link.hash);
   });
 }

@@ -42,7 +42,9 @@ export function Acls(): JSX.Element {
       notice={rule}
       emptyState={{ title: emptyTitle, text: rule }}
       renderAddForm={(onClose) => <CreateAcl aclList={aclList} onClose={onClose} />}
-      renderDetail={(acl) => <AclDetail acl={acl} isEnabled={aclList?.isEnabled === true} />}
+      renderDetail={(acl) => (
+        <AclDetail key={getAclId(acl)} acl={acl} isEnabled={aclList?.isEnabled === true} />
+      )}
     />
   );
 }
@@ -99,6 +101,9 @@ interface CreateAclProps {
   onClose(): void;
 }
 
+const NO_AUTHORIZER_PROBLEM =
+  'The cluster has no authorizer, and so stores no ACLs. Start Blumfeld with --user, or any broker with authorizer.class.name.';
+
 function CreateAcl({ aclList, onClose }: CreateAclProps): JSX.Element {
   const [user, setUser] = useState('');
   const [permissionType, setPermissionType] = useState<Permission>('ALLOW');
@@ -124,7 +129,8 @@ function CreateAcl({ aclList, onClose }: CreateAclProps): JSX.Element {
   };
 
   const isComplete = user !== '' && acl.resourceName !== '';
-  const problem = isComplete ? findUnmatchableAclPart(acl) : undefined;
+  const unmatchablePart = isComplete ? findUnmatchableAclPart(acl) : undefined;
+  const problem = aclList?.isEnabled === false ? NO_AUTHORIZER_PROBLEM : unmatchablePart;
   const mayCloseResource =
     aclList?.isEnabled === true &&
     aclList.allowsWithoutAcl !== false &&
@@ -141,7 +147,8 @@ function CreateAcl({ aclList, onClose }: CreateAclProps): JSX.Element {
         label="Create"
         onSubmit={createAcl}
         onClose={onClose}
-        isDisabled={!isComplete || problem !== undefined}
+        isDisabled={!isComplete}
+        problem={problem && sanitizeToSingleLine(problem)}
       >
         <div class="fields wraps">
           <TextField
@@ -191,22 +198,11 @@ function CreateAcl({ aclList, onClose }: CreateAclProps): JSX.Element {
           )}
           <TextField label="Host" value={host} onChange={setHost} placeholder="any" />
         </div>
-        {problem !== undefined && (
-          <p class="error" role="alert">
-            {sanitizeToSingleLine(problem)}
-          </p>
-        )}
         {isComplete && problem === undefined && (
           <p>
             <strong>{formatAclRule(acl)}.</strong>
             {mayCloseResource &&
               ' This is the first ACL of the resource. Other users lose the access that allow.everyone.if.no.acl.found gave them.'}
-          </p>
-        )}
-        {aclList?.isEnabled === false && (
-          <p class="warn">
-            {ACLS_DISABLED_MESSAGE}. This one takes effect when the broker starts with an
-            authorizer.
           </p>
         )}
       </MutationForm>

@@ -21,6 +21,7 @@ import {
   getSupportedQuotaLimits,
   type Quota,
 } from './quota-words.ts';
+import { findUserNameProblem } from './user-names.ts';
 
 const getQuotaId = ({ entity }: Pick<Quota, 'entity'>): string => JSON.stringify(entity);
 
@@ -162,7 +163,12 @@ function SetQuota({
           />
         ))}
       </div>
-      <LimitsForm entity={entity} values={existingQuota?.values ?? {}} onClose={onClose} />
+      <LimitsForm
+        entity={entity}
+        values={existingQuota?.values ?? {}}
+        problem={findUserNameProblem(entity.user ?? '')}
+        onClose={onClose}
+      />
     </Dialog>
   );
 }
@@ -170,10 +176,11 @@ function SetQuota({
 interface LimitsFormProps {
   readonly entity: QuotaEntity;
   readonly values: Quota['values'];
+  readonly problem?: string | undefined;
   onClose?(): void;
 }
 
-function LimitsForm({ entity, values, onClose }: LimitsFormProps): JSX.Element {
+function LimitsForm({ entity, values, problem, onClose }: LimitsFormProps): JSX.Element {
   const [editedTexts, setEditedTexts] = useState<Readonly<Record<string, string>>>({});
   // The typed limits stay while the entity changes, but an address has other limits than a client.
   const supportedLimits = new Map(getSupportedQuotaLimits(entity));
@@ -204,6 +211,7 @@ function LimitsForm({ entity, values, onClose }: LimitsFormProps): JSX.Element {
     <MutationForm
       label="Change the quota"
       onSubmit={saveQuota}
+      problem={problem}
       isDisabled={changeDescriptions.length === 0}
       {...(onClose && { onClose })}
     >
@@ -222,7 +230,7 @@ function LimitsForm({ entity, values, onClose }: LimitsFormProps): JSX.Element {
           />
         ))}
       </div>
-      {changeDescriptions.length > 0 && (
+      {changeDescriptions.length > 0 && problem === undefined && (
         <p>
           <bdi>{formatQuotaEntity(entity)}</bdi>: {changeDescriptions.join('; ')}. The broker
           throttles clients above a limit, and rejects nothing.

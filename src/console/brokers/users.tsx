@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { UserList } from '../../control/operations/users.ts';
+import { isScramUserName } from '../../wire/scram-names.ts';
 import { requestApi } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams } from '../navigation.ts';
@@ -15,6 +16,7 @@ import { ErrorAlert } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { useFreshResource, usePolledResource } from '../polled-resource.ts';
 import { AccessList } from './access-list.tsx';
+import { findUserNameProblem } from './user-names.ts';
 
 type User = UserList['users'][number];
 type Mechanism = User['mechanisms'][number]['mechanism'];
@@ -75,6 +77,9 @@ const COLUMNS: readonly Column<User>[] = [
   },
 ];
 
+const NON_ASCII_PROBLEM =
+  'SCRAM accepts only ASCII in a name, so this user could never log in. Choose another name.';
+
 function AddUser({ onClose }: { onClose(): void }): JSX.Element {
   const { value: userList, error } = useFreshResource<UserList>('users');
   const [name, setName] = useState('');
@@ -90,6 +95,7 @@ function AddUser({ onClose }: { onClose(): void }): JSX.Element {
         name={name}
         initialMechanism="both"
         label="Add"
+        problem={isScramUserName(name) ? findUserNameProblem(name) : NON_ASCII_PROBLEM}
         isDisabled={userList === undefined || (exists && confirmedName !== name)}
         onClose={onClose}
       >
@@ -117,6 +123,7 @@ interface PasswordFormProps {
   readonly name: string;
   readonly initialMechanism: MechanismChoice;
   readonly label: string;
+  readonly problem?: string | undefined;
   readonly isDisabled?: boolean;
   onClose?(): void;
   readonly children?: ComponentChildren;
@@ -126,6 +133,7 @@ function PasswordForm({
   name,
   initialMechanism,
   label,
+  problem,
   isDisabled = false,
   onClose,
   children,
@@ -146,6 +154,7 @@ function PasswordForm({
   return (
     <MutationForm
       label={label}
+      problem={problem}
       onSubmit={savePassword}
       isDisabled={isDisabled || name === '' || password === ''}
       {...(onClose && { onClose })}
@@ -166,7 +175,7 @@ function PasswordForm({
           onChange={setChoice}
         />
       </div>
-      {name !== '' && (
+      {name !== '' && problem === undefined && (
         <p>
           <bdi>{sanitizeToSingleLine(name)}</bdi> will log in with {mechanisms.join(' or ')} and
           this password.
@@ -240,6 +249,14 @@ function UserDetail({ user, isConfigured }: UserDetailProps): JSX.Element {
           <MutationForm
             label="Delete"
             isDangerous
+            target={{
+              name: `the ${mechanismToDelete} password of ${sanitizeToSingleLine(name)}`,
+              path: 'users',
+              isIn: ({ users }: UserList) =>
+                users
+                  .find((other) => other.name === name)
+                  ?.mechanisms.some(({ mechanism }) => mechanism === mechanismToDelete) === true,
+            }}
             onSubmit={deletePassword}
             onClose={() => setMechanismToDelete(undefined)}
           >

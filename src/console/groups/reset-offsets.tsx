@@ -7,7 +7,7 @@ import { requestApi, ControlError } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { SelectField, TextField } from '../parts/fields.tsx';
+import { findNumberProblem, SelectField, TextField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
@@ -84,7 +84,9 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
 
   const [topic, partition] =
     scope === ALL_PARTITIONS_SCOPE ? [] : (JSON.parse(scope) as readonly [string, number?]);
-  const isTargetMissing = (kind === 'time' && time === '') || (kind === 'offset' && offset === '');
+  const isTargetMissing =
+    (kind === 'time' && time === '') ||
+    (kind === 'offset' && (offset === '' || findNumberProblem(offset) !== undefined));
   const resetTarget = {
     earliest: 'earliest',
     latest: 'latest',

@@ -8,6 +8,7 @@ import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun, formatDateTime, formatDuration } from '../formatting.ts';
 import { getFirstBootstrapAddress, useClusterIdentity } from '../identity.ts';
 import { showToast } from '../parts/change.tsx';
+import type { ChangeTarget } from '../parts/change-target.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
@@ -20,6 +21,17 @@ export interface Snapshot {
   readonly createdMs: number;
   readonly sizeBytes: number;
 }
+
+export interface SnapshotList {
+  readonly snapshots: readonly Snapshot[];
+}
+
+export const toSnapshotTarget = ({ name, createdMs }: Snapshot): ChangeTarget<SnapshotList> => ({
+  name: `the snapshot ${sanitizeToSingleLine(name)}`,
+  path: 'snapshots',
+  isIn: ({ snapshots }) =>
+    snapshots.some((other) => other.name === name && other.createdMs === createdMs),
+});
 
 export type StateReplacement = Snapshot | 'reset' | 'clear';
 
@@ -100,6 +112,7 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
       {error !== undefined && <ErrorAlert error={error} />}
       <DestructiveChangeForm
         label={operation.label}
+        target={typeof replacement === 'string' ? undefined : toSnapshotTarget(replacement)}
         lostRecordCount={isLoaded ? estimateMaxRecords(topics) : undefined}
         nameToTypeToConfirm={operation.name}
         onSubmit={replaceState}

@@ -7,11 +7,13 @@ import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
-import { ReplaceStateDialog, type StateReplacement, type Snapshot } from './replace-all.tsx';
-
-interface SnapshotList {
-  readonly snapshots: readonly Snapshot[];
-}
+import {
+  ReplaceStateDialog,
+  type StateReplacement,
+  type Snapshot,
+  type SnapshotList,
+  toSnapshotTarget,
+} from './replace-all.tsx';
 
 const formatSnapshotFacts = ({ createdMs, sizeBytes }: Snapshot): string =>
   `${formatDateTime(createdMs).slice(0, 19)}, ${formatBytes(sizeBytes)}`;
@@ -77,6 +79,7 @@ export function Snapshots(): JSX.Element {
           <MutationForm
             label="Replace"
             isDangerous
+            target={toSnapshotTarget(snapshotToReplace)}
             onSubmit={takeSnapshot}
             onClose={closeReplaceDialog}
           >

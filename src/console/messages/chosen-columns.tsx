@@ -6,10 +6,10 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { sanitizeToSingleLine } from '../sanitize.ts';
-import { basePath } from '../served-as.ts';
+import { buildTopicStorageKey } from '../stored-map.ts';
 import { parseFieldColumns, type FieldColumn } from './field-columns.ts';
 
-const buildStorageKey = (topic: string): string => `blumfeld.columns${basePath}.${topic}`;
+const buildStorageKey = (topic: string): string => buildTopicStorageKey('columns', topic);
 
 /** Columns in the URL take precedence over those that this browser remembers. */
 export function useChosenColumns(topic: string): readonly FieldColumn[] {

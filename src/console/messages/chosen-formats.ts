@@ -1,6 +1,6 @@
 /**
- * The formats that the user has chosen for a topic. The page's URL contains them, and this browser
- * remembers them. The URL only names a schema's file, whose content stays in the browser.
+ * The formats that the user has chosen for a topic. The page's URL contains them with their schema
+ * files, and this browser remembers them.
  */
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
@@ -12,8 +12,8 @@ import {
 } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
-import { basePath } from '../served-as.ts';
-import { loadStoredMap } from '../stored-map.ts';
+import { buildTopicStorageKey, loadStoredMap, updateStoredMap } from '../stored-map.ts';
+import { packSchemaFiles, unpackSchemaFiles } from './linked-schema.ts';
 
 export interface ChosenFormat {
   /**
@@ -27,14 +27,14 @@ export interface ChosenFormat {
   readonly problem?: string;
 }
 
-const buildStorageKey = (topic: string): string => `blumfeld.formats${basePath}.${topic}`;
-
 /**
  * The map has two kinds of entries. `key` and `value` map to the format that was last chosen for
- * them. The name of a schema file maps to the last format that used the file, with its content.
+ * them, without its files. The part and the name of a file map to the last format that used it.
  */
-const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> =>
-  loadStoredMap(buildStorageKey(topic));
+const loadStoredFormats = (storageKey: string): ReadonlyMap<string, DataFormat> =>
+  loadStoredMap(storageKey);
+
+const toFileEntryKey = (part: RecordPart, file: string): string => `${part} ${file}`;
 
 /**
  * Counts the choices, so that the format is resolved again after each one. The URL alone may stay
@@ -43,40 +43,63 @@ const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> =>
 const selectionVersion = signal(0);
 
 export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
-  const queryParamName = `${part}Format`;
-  const formatFromUrl = currentLocation.value.query[queryParamName];
+  const storageKey = buildTopicStorageKey('formats', topic);
+  const { query } = currentLocation.value;
+  const formatFromUrl = query[`${part}Format`];
+  const schemaFromUrl = query[`${part}Schema`];
+
   const formatFromStorage = useMemo(() => {
-    const format = loadStoredFormats(topic).get(part);
-    // Ignore a stored entry without `wrappers`, the list of encodings around the data. Every valid
-    // format has this list, even if it is empty.
-    return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
-  }, [topic, selectionVersion.value]);
-  const formatText = formatFromUrl ?? formatFromStorage;
+    const format = loadStoredFormats(storageKey).get(part);
+    return format && stringifyDataFormat(format);
+  }, [storageKey, selectionVersion.value]);
+
+  // A link with such a filter has all its formats. One from this browser would change its matches.
+  const isSearch = ['key', 'exactKey', 'value', 'where'].some((name) => name in query);
+  const formatText = formatFromUrl ?? (isSearch ? undefined : formatFromStorage);
+
+  const chosenFormat = useMemo(
+    () => resolveChosenFormat(storageKey, part, formatText, schemaFromUrl),
+    [storageKey, formatText, schemaFromUrl, selectionVersion.value],
+  );
 
   useLayoutEffect(() => {
-    if (formatFromUrl !== formatText) updateQueryParams({ [queryParamName]: formatText });
-  }, [formatFromUrl, formatText]);
+    const { format } = chosenFormat;
+    if (format !== undefined) writeFormatToAddress(part, format);
+  }, [chosenFormat, formatFromUrl]);
 
-  return useMemo(
-    () => resolveChosenFormat(topic, formatText),
-    [topic, formatText, selectionVersion.value],
-  );
+  return chosenFormat;
 }
 
-function resolveChosenFormat(topic: string, formatText: string | undefined): ChosenFormat {
+function resolveChosenFormat(
+  storageKey: string,
+  part: RecordPart,
+  formatText: string | undefined,
+  schemaFromUrl: string | undefined,
+): ChosenFormat {
   if (formatText === undefined) return {};
 
   try {
     const format = parseDataFormat(formatText);
     if (format.file === undefined) return { format };
 
-    const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};
-    return schema === undefined
+    const linkedFiles = schemaFromUrl === undefined ? undefined : unpackSchemaFiles(schemaFromUrl);
+    const files =
+      linkedFiles?.file === format.file
+        ? linkedFiles
+        : loadStoredFormats(storageKey).get(toFileEntryKey(part, format.file));
+    return files?.schema === undefined
       ? { formatWithMissingSchema: format }
-      : { format: { ...format, schema, references } };
+      : { format: { ...format, schema: files.schema, references: files.references } };
   } catch (error) {
     return { problem: getErrorMessage(error) };
   }
+}
+
+function writeFormatToAddress(part: RecordPart, format: DataFormat | undefined): void {
+  updateQueryParams({
+    [`${part}Format`]: format && stringifyDataFormat(format),
+    [`${part}Schema`]: format && packSchemaFiles(format),
+  });
 }
 
 /**
@@ -88,13 +111,12 @@ export function saveChosenFormat(
   part: RecordPart,
   format: DataFormat | undefined,
 ): void {
-  const storedFormats = new Map(loadStoredFormats(topic));
-  if (format === undefined) storedFormats.delete(part);
-  else storedFormats.set(part, { ...format, schema: undefined, references: undefined });
-  if (format?.file !== undefined) storedFormats.set(format.file, format);
-
   try {
-    localStorage.setItem(buildStorageKey(topic), JSON.stringify([...storedFormats]));
+    updateStoredMap<string, DataFormat>(buildTopicStorageKey('formats', topic), (storedFormats) => {
+      if (format === undefined) storedFormats.delete(part);
+      else storedFormats.set(part, { ...format, schema: undefined, references: undefined });
+      if (format?.file !== undefined) storedFormats.set(toFileEntryKey(part, format.file), format);
+    });
   } catch (error) {
     // A format without a file works without storage, because the address contains all of it.
     if (format?.file !== undefined) {
@@ -105,5 +127,5 @@ export function saveChosenFormat(
   }
 
   selectionVersion.value++;
-  updateQueryParams({ [`${part}Format`]: format && stringifyDataFormat(format) });
+  writeFormatToAddress(part, format);
 }

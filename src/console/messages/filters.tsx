@@ -5,7 +5,7 @@ import type { TopicDescription } from '../../control/operations/topics.ts';
 import { fromDateTimeInput, toDateTimeInput } from '../formatting.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
-import { Select } from '../parts/fields.tsx';
+import { findNumberProblem, Select } from '../parts/fields.tsx';
 import { isNarrowScreen } from '../parts/width.ts';
 import { ChosenColumns } from './chosen-columns.tsx';
 import type { FieldColumn } from './field-columns.ts';
@@ -50,7 +50,7 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
             Filters{activeFilterCount > 0 && ` (${activeFilterCount})`}
           </button>
         )}
-        <StartPositionSelect from={from} isLive={isLive} />
+        <StartPositionSelect from={isLive ? 'newest' : from} />
         {topic.partitions.length > 1 && <PartitionChoice partitions={topic.partitions} />}
         {children}
         <span class="room" />
@@ -174,57 +174,69 @@ function classifyStartPosition(from: string): StartPositionKind {
   return /^\d+$/.test(from) ? 'offset' : 'time';
 }
 
-function StartPositionSelect({
-  from,
-  isLive,
-}: {
-  readonly from: string;
-  readonly isLive: boolean;
-}): JSX.Element {
-  const [kind, setKind] = useState(classifyStartPosition(from));
-  const selectedKind = isLive ? 'newest' : kind;
+const HOUR_MS = 3_600_000;
 
-  const handleChange = (newKind: StartPositionKind): void => {
-    setKind(newKind);
-    if (newKind === 'newest' || newKind === 'earliest') {
-      updateQueryParams({ from: newKind === 'newest' ? undefined : newKind, live: undefined });
-    }
+/** Each choice has a position from the beginning, so that the menu never differs from the list. */
+function StartPositionSelect({ from }: { readonly from: string }): JSX.Element {
+  const kind = classifyStartPosition(from);
+  const [refusal, setRefusal] = useState<{ readonly from: string; readonly problem: string }>();
+
+  const startAt = (position: string | undefined): void => {
+    setRefusal(undefined);
+    updateQueryParams({ from: position, live: undefined });
   };
+
+  const selectKind = (newKind: StartPositionKind): void => {
+    const time = fromDateTimeInput(toDateTimeInput(new Date(Date.now() - HOUR_MS).toISOString()));
+    startAt({ newest: undefined, earliest: 'earliest', offset: '0', time }[newKind]);
+  };
+
+  const selectOffset = (text: string): void => {
+    const problem = findNumberProblem(text);
+    if (problem === undefined) startAt(String(Number(text)));
+    else setRefusal({ from, problem });
+  };
+
+  // The fields show the address, unless the user is typing.
+  const inputRef = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    if (inputRef.current === null) return;
+    const text = kind === 'time' ? toDateTimeInput(from) : from;
+    if (inputRef.current.value !== text) inputRef.current.value = text;
+  }, [from]);
 
   return (
     <>
       <Select
         aria-label="Order"
-        value={selectedKind}
+        value={kind}
         options={START_POSITION_LABELS}
-        onChange={handleChange}
+        onChange={selectKind}
       />
-      {selectedKind === 'offset' && (
+      {kind === 'offset' && (
         <input
+          ref={inputRef}
           type="number"
           min="0"
           class="offset"
           aria-label="Offset"
-          placeholder="Offset"
-          defaultValue={classifyStartPosition(from) === 'offset' ? from : ''}
-          onChange={(event) =>
-            updateQueryParams({ from: event.currentTarget.value, live: undefined })
-          }
+          placeholder="0"
+          onChange={(event) => selectOffset(event.currentTarget.value)}
         />
       )}
-      {selectedKind === 'time' && (
+      {kind === 'time' && (
         <input
+          ref={inputRef}
           type="datetime-local"
           step="1"
           aria-label="Time"
-          defaultValue={classifyStartPosition(from) === 'time' ? toDateTimeInput(from) : ''}
-          onChange={(event) =>
-            updateQueryParams({
-              from: fromDateTimeInput(event.currentTarget.value),
-              live: undefined,
-            })
-          }
+          onChange={(event) => startAt(fromDateTimeInput(event.currentTarget.value) ?? from)}
         />
+      )}
+      {refusal?.from === from && (
+        <span class="bad" role="alert">
+          {refusal.problem}
+        </span>
       )}
     </>
   );

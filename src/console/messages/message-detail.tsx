@@ -13,7 +13,7 @@ import { findRecordFailure } from './dead-letter.ts';
 import { FailureSummary } from './failure-summary.tsx';
 import { buildColumnPath } from './field-columns.ts';
 import { toEncodedContent, type RecordFormats, type Message, parseMessageId } from './message.ts';
-import { LazyProduceDialog } from './produce-dialog.ts';
+import { showProduceDialog } from './produce-dialog.tsx';
 import { ResendDeadLetterButton } from './send-back.tsx';
 import { fetchFullMessage } from './source.ts';
 
@@ -38,7 +38,6 @@ export function MessageDetail({
 }: MessageDetailProps): JSX.Element {
   const [message, setMessage] = useState(listedMessage);
   const [error, setError] = useState<Error | undefined>();
-  const [recordToCopy, setRecordToCopy] = useState<Message | undefined>();
   const recordLocation = parseMessageId(id);
   const isComplete = message !== undefined && message.valueSize === undefined;
   const failure = message && findRecordFailure(topic, message);
@@ -73,6 +72,17 @@ export function MessageDetail({
     };
   }, [id, logKey, isInLog, leaderEpoch]);
 
+  const produceAgain = (): void => {
+    if (message === undefined) return;
+    showProduceDialog({
+      topic: { name: topic, partitions },
+      title: `Produce this record to ${topic} again`,
+      recordToCopy: message,
+      formats,
+      onProduced,
+    });
+  };
+
   const createFieldSelection = (part: 'key' | 'value' | 'headers'): FieldSelection => ({
     isChosen: (pathSegments) => isColumnSelected(buildColumnPath(part, pathSegments)),
     toggle: (pathSegments) => toggleColumn(topic, buildColumnPath(part, pathSegments)),
@@ -92,7 +102,7 @@ export function MessageDetail({
         </>
       }
       actions={
-        <button disabled={!isComplete} onClick={() => setRecordToCopy(message)}>
+        <button disabled={!isComplete} onClick={produceAgain}>
           Produce again
         </button>
       }
@@ -149,16 +159,6 @@ export function MessageDetail({
           </section>
           <BatchDetails message={message} />
         </div>
-      )}
-      {recordToCopy !== undefined && (
-        <LazyProduceDialog
-          topic={{ name: topic, partitions }}
-          title={`Produce this record to ${topic} again`}
-          recordToCopy={recordToCopy}
-          formats={formats}
-          onClose={() => setRecordToCopy(undefined)}
-          onProduced={onProduced}
-        />
       )}
     </DetailPanel>
   );

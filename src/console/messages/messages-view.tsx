@@ -29,7 +29,7 @@ import {
 import { useLogChanges } from './log-changes.ts';
 import { MessageDetail } from './message-detail.tsx';
 import { FieldPreview, HeaderPreview, Preview } from './preview.tsx';
-import { LazyProduceDialog } from './produce-dialog.ts';
+import { showProduceDialog } from './produce-dialog.tsx';
 import { MessageReader } from './message-reader.ts';
 import { UncommittedRecordsNotice } from './open-transactions.tsx';
 import {
@@ -39,6 +39,7 @@ import {
   SearchProgress,
 } from './search-progress.tsx';
 import type { MessageQuery } from './source.ts';
+import { splitViewParams } from './view-params.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
   const chosenFormats = {
@@ -71,7 +72,6 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
   } = currentLocation.value.query;
 
   const [, forceRender] = useReducer((version: number) => version + 1, 0);
-  const [isProducing, setProducing] = useState(false);
   const [autoPauseReason, setAutoPauseReason] = useState<ListPauseReason | undefined>();
   const [isPaused, setPaused] = useState(false);
   const [reloadCount, reload] = useReducer((version: number) => version + 1, 0);
@@ -183,7 +183,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     <>
       <MessageFilters
         topic={topic}
-        onProduce={() => setProducing(true)}
+        onProduce={() => showProduceDialog({ topic, formats, onProduced: reloadUnlessLive })}
         onRefresh={() => {
           void invalidateServerState();
           reload(undefined);
@@ -281,14 +281,6 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
         <PendingRowsNotice rows={rows} rowNoun="message" pauseReason={pauseReason} />
         {reader.isLoading && <span class="dim">reading …</span>}
       </footer>
-      {isProducing && (
-        <LazyProduceDialog
-          topic={topic}
-          formats={formats}
-          onClose={() => setProducing(false)}
-          onProduced={reloadUnlessLive}
-        />
-      )}
     </>
   );
 }
@@ -336,10 +328,8 @@ function EmptyMessageList({
 }
 
 function clearFilters(): void {
-  const { keyFormat, valueFormat, columns } = currentLocation.value.query;
-  navigate(buildPageUrl(currentLocation.value.path, { keyFormat, valueFormat, columns }), {
-    replace: true,
-  });
+  const { path, query } = currentLocation.value;
+  navigate(buildPageUrl(path, splitViewParams(query).viewParams), { replace: true });
 }
 
 const getDecodedPart = (decoded: unknown, part: 'key' | 'value'): unknown =>

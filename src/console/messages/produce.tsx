@@ -27,6 +27,7 @@ export interface ProduceProps {
   /** The record to copy. By default, the copy goes to the same partition. */
   readonly recordToCopy?: RecordToProduce;
   readonly title?: string;
+  readonly warning?: string | undefined;
   onClose(): void;
   onProduced?(): void;
 }
@@ -45,6 +46,7 @@ export function Produce(props: ProduceProps): JSX.Element {
     formats,
     recordToCopy,
     title = `Produce to ${topic.name}`,
+    warning,
     onClose,
     onProduced,
   } = props;
@@ -101,6 +103,11 @@ export function Produce(props: ProduceProps): JSX.Element {
 
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
+      {warning !== undefined && (
+        <p class="warn" role="alert">
+          {warning}
+        </p>
+      )}
       <MutationForm
         label="Produce"
         onSubmit={produce}

@@ -1,26 +1,16 @@
 /** Saves the filters of a topic by name in this browser, and applies them again. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useReducer, useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { navigate, currentLocation } from '../navigation.ts';
 import { MutationForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/fields.tsx';
 import { Menu, type MenuItem } from '../parts/menu.tsx';
-import { basePath } from '../served-as.ts';
-import { loadStoredMap } from '../stored-map.ts';
+import { buildTopicStorageKey, loadStoredMap, updateStoredMap } from '../stored-map.ts';
+import { splitViewParams } from './view-params.ts';
 
 type Filters = Readonly<Record<string, string>>;
-
-const buildStorageKey = (topic: string): string => `blumfeld.filters${basePath}.${topic}`;
-
-/** Earlier releases have stored one list for all clusters, with which each cluster begins. */
-const loadSavedFilters = (topic: string): ReadonlyMap<string, Filters> =>
-  loadStoredMap(
-    localStorage.getItem(buildStorageKey(topic)) === null
-      ? `blumfeld.filters.${topic}`
-      : buildStorageKey(topic),
-  );
 
 const areFiltersEqual = (a: Filters, b: Filters): boolean =>
   Object.keys(a).length === Object.keys(b).length &&
@@ -28,7 +18,14 @@ const areFiltersEqual = (a: Filters, b: Filters): boolean =>
 
 /** The menu of saved filters. It is hidden while no filter is set and none is saved. */
 export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element | null {
-  const [filtersByName, setFiltersByName] = useState(() => loadSavedFilters(topic));
+  const storageKey = buildTopicStorageKey('filters', topic);
+  const filtersByName = loadStoredMap<string, Filters>(storageKey);
+  const [, forceRender] = useReducer((version: number) => version + 1, 0);
+  useEffect(() => {
+    addEventListener('storage', forceRender);
+    return () => removeEventListener('storage', forceRender);
+  }, []);
+
   const [isNameDialogOpen, setNameDialogOpen] = useState(false);
   const [name, setName] = useState('');
 
@@ -36,7 +33,8 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   // These query parameters are not filters, so they are not saved. All but `open` stay when saved
   // filters are applied. `from` is where reading starts, `live` shows new messages as they arrive,
   // and `open` names the message whose details are shown.
-  const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
+  const { viewParams, otherParams } = splitViewParams(query);
+  const { from, live, open: _, ...filters } = otherParams;
   const activeName = [...filtersByName.keys()].find((savedName) =>
     areFiltersEqual(filtersByName.get(savedName) ?? {}, filters),
   );
@@ -44,28 +42,22 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const isFiltered = Object.keys(filters).length > 0;
   if (filtersByName.size === 0 && !isFiltered) return null;
 
-  const storeFilters = (updatedFiltersByName: ReadonlyMap<string, Filters>): void => {
-    localStorage.setItem(buildStorageKey(topic), JSON.stringify([...updatedFiltersByName]));
-    setFiltersByName(updatedFiltersByName);
+  const updateSavedFilters = (change: (map: Map<string, Filters>) => void): void => {
+    updateStoredMap(storageKey, change);
+    forceRender(undefined);
   };
 
   const items: MenuItem[] = [...filtersByName].map(([text, savedFilters]) => ({
     text,
     isChecked: text === activeName,
-    run: () =>
-      navigate(
-        buildPageUrl(path, { from, live, keyFormat, valueFormat, columns, ...savedFilters }),
-      ),
+    run: () => navigate(buildPageUrl(path, { from, live, ...viewParams, ...savedFilters })),
   }));
 
   if (activeName !== undefined) {
     items.push({
       text: `Delete “${activeName}”`,
       isDangerous: true,
-      run: () => {
-        const otherEntries = [...filtersByName].filter(([savedName]) => savedName !== activeName);
-        storeFilters(new Map(otherEntries));
-      },
+      run: () => updateSavedFilters((map) => map.delete(activeName)),
     });
   } else if (isFiltered) {
     items.push({ text: 'Save these filters …', run: () => setNameDialogOpen(true) });
@@ -79,7 +71,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
           <MutationForm
             label="Save"
             changesOnlyBrowserStorage
-            onSubmit={async () => storeFilters(new Map([...filtersByName, [name, filters]]))}
+            onSubmit={async () => updateSavedFilters((map) => map.set(name, filters))}
             onClose={() => setNameDialogOpen(false)}
             isDisabled={name.trim() === ''}
           >

@@ -5,13 +5,13 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
-import type { TopicDescription } from '../../control/operations/topics.ts';
 import { ControlError } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckboxField } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
+import { type TopicDialogProps, toTopicTarget } from '../topics/topic-target.ts';
 import { findRecordFailure, type RecordFailure } from './dead-letter.ts';
 import type { Message } from './message.ts';
 import { LostRecord, restoreOriginalRecord } from './send-back.tsx';
@@ -29,15 +29,8 @@ const PAGE_SIZE = 500;
  */
 let pendingSend = Promise.resolve();
 
-interface ResendDeadLettersDialogProps {
-  readonly topic: Pick<TopicDescription, 'name' | 'topicId'>;
-  onClose(): void;
-}
-
-export function ResendDeadLettersDialog({
-  topic: { name, topicId },
-  onClose,
-}: ResendDeadLettersDialogProps): JSX.Element {
+export function ResendDeadLettersDialog({ topic, onClose }: TopicDialogProps): JSX.Element {
+  const { name, topicId } = topic;
   const [searchResult, setSearchResult] = useState<DeadLetterSearchResult | undefined>();
   const [includeAlreadySent, setIncludeAlreadySent] = useState(false);
   const [sentCount, setSentCount] = useState(0);
@@ -134,6 +127,7 @@ export function ResendDeadLettersDialog({
       <MutationForm
         label={`Send ${formatCountWithNoun(deadLetterCount - sentCount, 'record')} back`}
         isDisabled={deadLetterCount === 0}
+        target={toTopicTarget(topic)}
         onSubmit={handleSubmit}
         onClose={onClose}
       >

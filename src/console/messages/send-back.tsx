@@ -1,13 +1,15 @@
 /** Produces the record of a dead letter again, to the topic and partition it came from. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { stripDeadLetterHeaders, type RecordFailure } from './dead-letter.ts';
 import type { RecordToProduce, RecordFormats, Message } from './message.ts';
-import { markDeadLetterResent } from './sent-back.ts';
+import { loadSentBackCheck, markDeadLetterResent } from './sent-back.ts';
 import { fetchFullMessage } from './source.ts';
-import { LazyProduceDialog } from './produce-dialog.ts';
+import { showProduceDialog } from './produce-dialog.tsx';
 import { showToast } from '../parts/change.tsx';
+
+const SENT_BACK_WARNING =
+  'This browser has sent this dead letter back already. Consumers would get it once more.';
 
 export function ResendDeadLetterButton({
   topicId,
@@ -20,33 +22,27 @@ export function ResendDeadLetterButton({
   readonly failure: RecordFailure;
   readonly formats: RecordFormats;
 }): JSX.Element {
-  const [record, setRecord] = useState<RecordToProduce | undefined>();
   const { origin } = failure;
 
   const openDialog = async (): Promise<void> => {
     try {
-      setRecord(await restoreOriginalRecord(deadLetter, failure));
+      showProduceDialog({
+        topic: { name: origin.topic },
+        title: `Send this record back to ${origin.topic}`,
+        recordToCopy: await restoreOriginalRecord(deadLetter, failure),
+        warning: loadSentBackCheck(topicId)(deadLetter) ? SENT_BACK_WARNING : undefined,
+        formats,
+        onProduced: () => markDeadLetterResent(topicId, deadLetter),
+      });
     } catch (error) {
       showToast(getErrorMessage(error));
     }
   };
 
   return (
-    <>
-      <button aria-label={`Send back to ${origin.topic}`} onClick={() => void openDialog()}>
-        Send back
-      </button>
-      {record !== undefined && (
-        <LazyProduceDialog
-          topic={{ name: origin.topic }}
-          title={`Send this record back to ${origin.topic}`}
-          recordToCopy={record}
-          formats={formats}
-          onClose={() => setRecord(undefined)}
-          onProduced={() => markDeadLetterResent(topicId, deadLetter)}
-        />
-      )}
-    </>
+    <button aria-label={`Send back to ${origin.topic}`} onClick={() => void openDialog()}>
+      Send back
+    </button>
   );
 }
 

@@ -6,24 +6,20 @@
 import { loadStoredMap } from '../stored-map.ts';
 import type { Message } from './message.ts';
 
-/** A range without an epoch matches every epoch. */
-type OffsetRange = readonly [first: number, last: number, leaderEpoch?: number];
+type OffsetRange = readonly [first: number, last: number, leaderEpoch: number];
 
 const buildStorageKey = (topicId: string): string => `blumfeld.sent-back.${topicId}`;
 
-/** Earlier releases have stored only the next offset to send. */
-function loadSentRanges(topicId: string): Map<number, readonly OffsetRange[]> {
-  const stored = loadStoredMap<number, readonly OffsetRange[] | number>(buildStorageKey(topicId));
-  return new Map(
-    [...stored].map(([partition, ranges]) => [
-      partition,
-      typeof ranges === 'number' ? [[0, ranges - 1]] : ranges,
-    ]),
+/** Leaves out entries of another form, so that these dead letters count as not sent. */
+const loadSentRanges = (topicId: string): Map<number, readonly OffsetRange[]> =>
+  new Map(
+    [...loadStoredMap<number, OffsetRange[]>(buildStorageKey(topicId))].filter(([, ranges]) =>
+      Array.isArray(ranges),
+    ),
   );
-}
 
 const contains = ([first, last, epoch]: OffsetRange, { offset, batch }: Message): boolean =>
-  offset >= first && offset <= last && (epoch ?? batch.leaderEpoch) === batch.leaderEpoch;
+  offset >= first && offset <= last && epoch === batch.leaderEpoch;
 
 export function loadSentBackCheck(topicId: string): (message: Message) => boolean {
   const rangesByPartition = loadSentRanges(topicId);

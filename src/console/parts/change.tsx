@@ -7,6 +7,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ControlError, signIn } from '../control-client.ts';
 import { isReadOnly } from '../served-as.ts';
 import { invalidateServerState } from '../server-cache.ts';
+import { type ChangeTarget, useTargetGuard } from './change-target.ts';
 import { recoverLostFocus } from './focus.ts';
 import { notificationText } from './note.ts';
 import { TokenField } from './token-field.tsx';
@@ -25,7 +26,15 @@ export function showToast(text: string): void {
 interface ChangeFormProps {
   /** Text of the submit button. */
   readonly label: string;
+  /**
+   * Set, to any value, if the change can destroy something. In a dialog, the form then names its
+   * cluster, and closes if that is gone.
+   */
   readonly isDangerous?: boolean;
+  /** What the dialog was opened for. It closes if that is gone. Later values are ignored. */
+  readonly target?: ChangeTarget | undefined;
+  /** Why the entered values cannot work. Disables the form. */
+  readonly problem?: string | undefined;
   /** Makes the button less prominent. */
   readonly isSecondary?: boolean;
   readonly isDisabled?: boolean;
@@ -44,6 +53,8 @@ interface ChangeFormProps {
 export function MutationForm({
   label,
   isDangerous,
+  target,
+  problem,
   isSecondary,
   isDisabled,
   changesOnlyBrowserStorage,
@@ -62,6 +73,9 @@ export function MutationForm({
     [],
   );
 
+  const isGuarded = isDangerous !== undefined || target !== undefined;
+  const { clusterLabel, verifyTarget } = useTargetGuard(isGuarded, target, isBusy, showToast);
+
   const isUnauthorized = error instanceof ControlError && error.status === 401;
   const needsToken = asksForToken || isUnauthorized;
   const lacksToken = isUnauthorized && error.code !== 'wrong-token';
@@ -73,7 +87,7 @@ export function MutationForm({
 
     try {
       if (needsToken) await signIn(String(form.get('token')));
-      await onSubmit(form);
+      if (await verifyTarget()) await onSubmit(form);
       setBusy(false);
       setError(undefined);
       // Do not call `onClose` if the user has cancelled this form meanwhile, because it would close
@@ -105,8 +119,14 @@ export function MutationForm({
 
   const harmlessButtonClass = isSecondary === true ? undefined : 'main';
   return (
-    <form class="form" onSubmit={(event) => void submit(event)}>
+    <form class="form" onSubmit={(event) => void submit(event)} onKeyDown={ignoreAmbiguousEnter}>
       {children}
+      {clusterLabel !== undefined && <p class="dim">Cluster: {clusterLabel}</p>}
+      {problem !== undefined && (
+        <p class="error" role="alert">
+          {problem}
+        </p>
+      )}
       {needsToken && <TokenField />}
       {error !== undefined && (
         <p class="error" role="alert">
@@ -121,11 +141,24 @@ export function MutationForm({
         )}
         <button
           class={isDangerous === true ? 'danger' : harmlessButtonClass}
-          disabled={isBusy || isDisabled === true}
+          disabled={isBusy || isDisabled === true || problem !== undefined}
         >
           {label}
         </button>
       </div>
     </form>
   );
+}
+
+/**
+ * Where fields of one line stand beside a text of several, Enter in them neither sends the form
+ * nor adds a line break, which nobody would see. Shift and Enter add one.
+ */
+function ignoreAmbiguousEnter(event: KeyboardEvent): void {
+  const { key, shiftKey, isComposing, target, currentTarget } = event;
+  if (key !== 'Enter' || isComposing || !(target instanceof HTMLElement)) return;
+  if ((currentTarget as HTMLFormElement).querySelector('textarea') === null) return;
+
+  const isTextInput = target.matches('input:not([type=file], [name=token])');
+  if (isTextInput || (target.matches('textarea[rows="1"]') && !shiftKey)) event.preventDefault();
 }

@@ -5,6 +5,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { MutationForm } from './change.tsx';
+import type { ChangeTarget } from './change-target.ts';
 import { TextField } from './fields.tsx';
 
 const CONFIRMATION_THRESHOLD_RECORDS = 1000;
@@ -16,6 +17,7 @@ interface DestructiveChangeFormProps {
   readonly lostRecordCount: number | undefined;
   /** The name to type, for example of the topic. */
   readonly nameToTypeToConfirm: string;
+  readonly target?: ChangeTarget | undefined;
   readonly isDisabled?: boolean;
   /** Whether the submit button is styled as dangerous. Default: true. */
   readonly isDangerous?: boolean;
@@ -32,6 +34,7 @@ export function DestructiveChangeForm({
   nameToTypeToConfirm,
   isDisabled,
   isDangerous = true,
+  onSubmit,
   children,
   ...formProps
 }: DestructiveChangeFormProps): JSX.Element {
@@ -41,9 +44,16 @@ export function DestructiveChangeForm({
   const isUnconfirmed =
     lostRecordCount === undefined || (needsName && typedName !== nameToTypeToConfirm);
 
+  // A form that stays open needs a confirmation for each change.
+  const submit = async (): Promise<void> => {
+    await onSubmit();
+    setTypedName('');
+  };
+
   return (
     <MutationForm
       {...formProps}
+      onSubmit={submit}
       isDangerous={isDangerous}
       isDisabled={isDisabled === true || isUnconfirmed}
     >

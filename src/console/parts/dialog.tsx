@@ -1,7 +1,25 @@
 /** A modal dialog. The browser keeps the focus in it and closes it on Escape. */
-import type { ComponentChildren, JSX } from 'preact';
+import { signal } from '@preact/signals';
+import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { recoverLostFocus } from './focus.ts';
+
+/** Closes the surrounding dialog. Undefined outside of dialogs. */
+export const CloseDialogContext = createContext<(() => void) | undefined>(undefined);
+
+/** The dialog of `showDialog`, which the frame of the page renders. */
+export const shownDialog = signal<JSX.Element | undefined>(undefined);
+
+/**
+ * Opens a dialog that does not depend on its page. It keeps the props that it has now, and its
+ * draft, whatever the page shows or drops later.
+ */
+export function showDialog(createDialog: (onClose: () => void) => JSX.Element): void {
+  const dialog = createDialog(() => {
+    if (shownDialog.peek() === dialog) shownDialog.value = undefined;
+  });
+  shownDialog.value = dialog;
+}
 
 interface DialogProps {
   readonly title: string;
@@ -44,12 +62,15 @@ export function Dialog({
         wasPressedOutside.current = target === dialogRef.current;
       }}
       onClick={({ target }) => {
-        if (target === dialogRef.current && wasPressedOutside.current) dialogRef.current?.close();
+        const dialog = dialogRef.current;
+        if (dialog === null || target !== dialog || !wasPressedOutside.current) return;
+        // A stray click must not discard a draft.
+        if (dialog.querySelector('form') === null) dialog.close();
       }}
     >
       <div class="dialog-inside">
         <h2 id={titleId}>{title}</h2>
-        {children}
+        <CloseDialogContext.Provider value={onClose}>{children}</CloseDialogContext.Provider>
       </div>
     </dialog>
   );

@@ -41,6 +41,20 @@ interface TextFieldProps extends LabelProps {
   onChange(value: string): void;
 }
 
+/** Says what is wrong with the text of a field for numbers. An empty text has no problem. */
+export function findNumberProblem(
+  text: string,
+  min: number | string = 0,
+  step = '1',
+): string | undefined {
+  const number = Number(text);
+  const allowsFractions = step === 'any';
+  const isValid = number >= Number(min) && (allowsFractions || Number.isSafeInteger(number));
+  if (text === '' || isValid) return undefined;
+
+  return `Write a ${allowsFractions ? '' : 'whole '}number, ${min} or more`;
+}
+
 export function TextField({
   label,
   hint,
@@ -49,6 +63,10 @@ export function TextField({
   onChange,
   ...attributes
 }: TextFieldProps): JSX.Element {
+  const { type, min, step } = attributes;
+  const problem =
+    type === 'number' && min !== undefined ? findNumberProblem(value, min, step) : undefined;
+
   return (
     <Field label={label} hint={hint}>
       {(controlAttributes) => (
@@ -64,6 +82,11 @@ export function TextField({
             spellcheck={false}
             autocomplete="off"
           />
+          {problem !== undefined && (
+            <small class="bad" role="alert">
+              {problem}
+            </small>
+          )}
           {suggestions !== undefined && (
             <datalist id={`${controlAttributes.id}-list`}>
               {suggestions.map((suggestion) => (

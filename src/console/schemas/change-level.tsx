@@ -21,7 +21,7 @@ export function CompatibilityLevelDialog({
   level,
   onClose,
 }: CompatibilityLevelDialogProps): JSX.Element {
-  const [selectedLevel, setSelectedLevel] = useState<string>(level ?? '');
+  const [selectedLevel = level ?? '', setSelectedLevel] = useState<string | undefined>();
   const title =
     subject === undefined
       ? 'Default compatibility level'

@@ -8,6 +8,7 @@ import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams, navigate } from '../navigation.ts';
 import { showToast } from '../parts/change.tsx';
+import type { ChangeTarget } from '../parts/change-target.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckboxField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
@@ -21,6 +22,13 @@ interface DeleteSchemasProps {
   readonly displayedVersion: VersionDescription;
   readonly isWholeSubject: boolean;
   onClose(): void;
+}
+
+/** The state of a version, or without one of the whole subject. */
+function describeState({ versions }: SubjectDescription, version: number | undefined): string {
+  const selectedVersions = versions.filter((other) => (version ?? other.version) === other.version);
+  if (selectedVersions.length === 0) return 'absent';
+  return selectedVersions.every(({ isDeleted }) => isDeleted) ? 'hidden' : 'visible';
 }
 
 export function DeleteSchemas({
@@ -65,6 +73,16 @@ export function DeleteSchemas({
     affectedVersions.some((versionInfo) => versionInfo.version === displayedVersion.version);
 
   const deleteVersions = async (): Promise<void> => {
+    // After a permanent deletion, the next schema gets the number of the deleted version.
+    if (version !== undefined) {
+      const { id } = await requestApi<VersionDescription>(
+        encodeApiPath`subjects/${subject}/versions/${String(version)}`,
+      );
+      if (id !== displayedVersion.id) {
+        throw new Error(`Nothing was deleted, because ${name} is another schema now.`);
+      }
+    }
+
     await requestApi(encodeApiPath`subjects/${subject}`, {
       method: 'DELETE',
       query: { version, permanent: isPermanent },
@@ -78,6 +96,12 @@ export function DeleteSchemas({
     updateQueryParams({ version: undefined, since: undefined });
   };
 
+  const target: ChangeTarget<SubjectDescription> = {
+    name,
+    path: encodeApiPath`subjects/${subject}`,
+    isIn: (current) => describeState(current, version) === describeState(listedSubject, version),
+  };
+
   const topicRecordCount = estimateMaxRecords(topic === undefined ? [] : [topic]);
   const affectedRecordCount = topics === undefined ? undefined : topicRecordCount;
 
@@ -87,6 +111,7 @@ export function DeleteSchemas({
       {error !== undefined && isPermanent && <ErrorAlert error={error} />}
       <DestructiveChangeForm
         label="Delete"
+        target={target}
         lostRecordCount={isPermanent ? affectedRecordCount : 0}
         isDisabled={description === undefined}
         nameToTypeToConfirm={subject}

@@ -6,6 +6,7 @@ import { buildPageUrl } from '../address.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun, formatDateTime } from '../formatting.ts';
 import { currentLocation } from '../navigation.ts';
+import { showDialog } from '../parts/dialog.tsx';
 import { Menu } from '../parts/menu.tsx';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
@@ -25,8 +26,6 @@ interface SubjectPageProps {
   readonly view: string;
 }
 
-type DialogKind = 'register' | 'level' | 'version' | 'subject';
-
 const SUBJECT_POLL_INTERVAL_MS = 5000;
 
 export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
@@ -39,8 +38,26 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
     version === undefined ? undefined : encodeApiPath`subjects/${subject}/versions/${version}`,
   );
 
-  const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
-  const closeDialog = (): void => setOpenDialog(undefined);
+  const [isChangingLevel, setChangingLevel] = useState(false);
+
+  const openDeleteDialog = (isWholeSubject: boolean): void => {
+    if (description === undefined || displayedVersion === undefined) return;
+    showDialog((onClose) => (
+      <DeleteSchemas
+        subject={description}
+        displayedVersion={displayedVersion}
+        isWholeSubject={isWholeSubject}
+        onClose={onClose}
+      />
+    ));
+  };
+
+  const openRegisterDialog = (): void => {
+    if (displayedVersion === undefined) return;
+    showDialog((onClose) => (
+      <RegisterSchemaDialog baseVersion={displayedVersion} onClose={onClose} />
+    ));
+  };
 
   const referenceCount =
     displayedVersion === undefined
@@ -77,26 +94,27 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
         )
       }
       actions={
-        description !== undefined && (
+        description !== undefined &&
+        displayedVersion !== undefined && (
           <>
             <Menu
               title="Change"
               label="Change the subject"
               items={[
-                { text: 'Compatibility level …', run: () => setOpenDialog('level') },
+                { text: 'Compatibility level …', run: () => setChangingLevel(true) },
                 {
                   text: `Delete version ${version} …`,
                   isDangerous: true,
-                  run: () => setOpenDialog('version'),
+                  run: () => openDeleteDialog(false),
                 },
                 {
                   text: 'Delete the subject …',
                   isDangerous: true,
-                  run: () => setOpenDialog('subject'),
+                  run: () => openDeleteDialog(true),
                 },
               ]}
             />
-            <button class="main" onClick={() => setOpenDialog('register')}>
+            <button class="main" onClick={openRegisterDialog}>
               Register a version
             </button>
           </>
@@ -110,24 +128,13 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
           {view === '' && <SchemaView subject={description} displayedVersion={displayedVersion} />}
           {view === 'references' && <References version={displayedVersion} />}
           {view === 'topics' && <SubjectTopics version={displayedVersion} />}
-          {openDialog === 'register' && (
-            <RegisterSchemaDialog onClose={closeDialog} baseVersion={displayedVersion} />
-          )}
-          {(openDialog === 'version' || openDialog === 'subject') && (
-            <DeleteSchemas
-              subject={description}
-              displayedVersion={displayedVersion}
-              isWholeSubject={openDialog === 'subject'}
-              onClose={closeDialog}
-            />
-          )}
         </>
       )}
-      {description !== undefined && openDialog === 'level' && (
+      {description !== undefined && isChangingLevel && (
         <CompatibilityLevelDialog
           subject={subject}
           level={description.isDefaultLevel ? null : description.level}
-          onClose={closeDialog}
+          onClose={() => setChangingLevel(false)}
         />
       )}
     </Page>

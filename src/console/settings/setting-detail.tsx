@@ -35,7 +35,8 @@ const RETENTION_SETTING_PATTERN = /^(log\.)?(retention\.(ms|minutes|hours|bytes)
 export function SettingDetail({ kind, resourceName, setting }: SettingDetailProps): JSX.Element {
   const { name, isReadOnly, isSensitive, type, defaultValue, validValues, synonyms, source } =
     setting;
-  const [value, setValue] = useState(setting.value ?? '');
+  // Until the user types, the field follows the changes of other clients.
+  const [value = setting.value ?? '', setValue] = useState<string | undefined>();
   const isRemovable = REMOVABLE_SOURCES.has(source) && !isReadOnly;
 
   const expiringRecordsPath = RETENTION_SETTING_PATTERN.test(name)

@@ -1,8 +1,13 @@
 /** Notices when the cached data belongs to a server that has since restarted or been reset. */
 import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { unreachableSinceMs } from '../control-client.ts';
-import type { ClusterIdentity, NodeIdentity } from '../identity.ts';
+import {
+  type ClusterIdentity,
+  getFirstBootstrapAddress,
+  knownCluster,
+  type NodeIdentity,
+} from '../identity.ts';
 import { invalidateServerState, serverEpoch } from '../server-cache.ts';
 
 /** Rises with each reset or restore that the page notices. */
@@ -12,6 +17,11 @@ export const resetCount = signal(0);
 const lastSeenById = new Map<number, NodeIdentity>();
 
 export function useServerWatch(identity: ClusterIdentity | undefined): void {
+  const address = getFirstBootstrapAddress(identity);
+  useLayoutEffect(() => {
+    if (identity !== undefined) knownCluster.value = { id: identity.clusterId, address };
+  }, [identity?.clusterId, address]);
+
   useEffect(() => {
     let hasChanged = false;
     for (const node of identity?.nodes ?? []) {

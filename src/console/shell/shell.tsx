@@ -1,11 +1,12 @@
 /** The frame around every page: header, navigation, search and notifications. */
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { unreachableSinceMs, ControlError } from '../control-client.ts';
 import { formatDuration, getTimeZone } from '../formatting.ts';
 import { currentLocation, updateQueryParams } from '../navigation.ts';
 import { type ClusterIdentity, useClusterIdentity } from '../identity.ts';
+import { shownDialog } from '../parts/dialog.tsx';
 import { notificationText } from '../parts/note.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { EmptyState } from '../parts/states.tsx';
@@ -56,6 +57,11 @@ export function Shell(): JSX.Element {
     document.title = title;
   }, [title]);
 
+  // The browser's Back button works while a dialog is open.
+  useLayoutEffect(() => {
+    shownDialog.value = undefined;
+  }, [buildPageUrl(path)]);
+
   const closeDialog = (): void => {
     activeShellDialog.value = undefined;
   };
@@ -86,7 +92,7 @@ export function Shell(): JSX.Element {
 
   return (
     <div class={`shell${isUnreachable ? ' is-lost' : ''}`}>
-      <a class="skip" href="#main">
+      <a class="skip" href="#main" onClick={focusContent}>
         Skip to content
       </a>
       <TopBar identity={identity} />
@@ -116,10 +122,17 @@ export function Shell(): JSX.Element {
       <p class="note" role="status">
         {notificationText.value}
       </p>
+      {shownDialog.value}
       {activeShellDialog.value === 'search' && <Search onClose={closeDialog} />}
       {activeShellDialog.value === 'keys' && <Shortcuts onClose={closeDialog} />}
     </div>
   );
+}
+
+/** Keeps the fragment of the address, which may contain schemas. */
+function focusContent(event: Event): void {
+  event.preventDefault();
+  document.getElementById('main')?.focus();
 }
 
 function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }): JSX.Element {

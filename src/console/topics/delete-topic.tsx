@@ -13,14 +13,10 @@ import { ErrorAlert } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { useFreshResource } from '../polled-resource.ts';
 import { estimateMaxRecords } from './record-count.tsx';
+import { type TopicDialogProps, toTopicTarget } from './topic-target.ts';
 
-export function DeleteTopic({
-  name,
-  onClose,
-}: {
-  readonly name: string;
-  readonly onClose: () => void;
-}): JSX.Element {
+export function DeleteTopic({ topic: openedTopic, onClose }: TopicDialogProps): JSX.Element {
+  const { name } = openedTopic;
   const { value: topic, error: topicError } = useFreshResource<TopicDescription>(
     encodeApiPath`topics/${name}`,
   );
@@ -45,6 +41,7 @@ export function DeleteTopic({
     <Dialog title={`Delete ${name}`} onClose={onClose}>
       <DestructiveChangeForm
         label="Delete the topic"
+        target={toTopicTarget(openedTopic)}
         lostRecordCount={isCounted ? estimateMaxRecords([topic]) : undefined}
         nameToTypeToConfirm={name}
         onSubmit={deleteTopic}

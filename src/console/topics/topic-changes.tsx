@@ -13,27 +13,17 @@ import { buildPartitionOptions } from '../parts/partition-options.ts';
 import { ErrorAlert } from '../parts/states.tsx';
 import { useFreshResource } from '../polled-resource.ts';
 import { formatRecordCountUpperBound } from './record-count.tsx';
+import { type TopicDialogProps, toTopicTarget } from './topic-target.ts';
 
-interface TopicDialogProps {
-  readonly topic: TopicDescription;
-  onClose(): void;
-}
-
-/** After a restore, or in a topic that was created again, the same offsets name other records. */
+/** After a restore, the same offsets name other records. */
 const isReplaced = (counted: TopicDescription, current: TopicDescription): boolean =>
-  current.topicId !== counted.topicId ||
   counted.partitions.some(({ startOffset }, index) => {
     const currentOffset = current.partitions[index]?.startOffset ?? Number.POSITIVE_INFINITY;
     return currentOffset < (startOffset ?? 0);
   });
 
-export function DeleteRecords({
-  name,
-  onClose,
-}: {
-  readonly name: string;
-  onClose(): void;
-}): JSX.Element {
+export function DeleteRecords({ topic: openedTopic, onClose }: TopicDialogProps): JSX.Element {
+  const { name } = openedTopic;
   const { value: topic, error } = useFreshResource<TopicDescription>(encodeApiPath`topics/${name}`);
   const { partitions = [] } = topic ?? {};
   const [selectedPartition, setSelectedPartition] = useState('');
@@ -91,6 +81,7 @@ export function DeleteRecords({
     <Dialog title={`Delete records of ${name}`} onClose={onClose}>
       <DestructiveChangeForm
         label="Delete the records"
+        target={toTopicTarget(openedTopic)}
         lostRecordCount={lostRecordCount}
         nameToTypeToConfirm={name}
         isDisabled={lostRecordCount === 0}
@@ -149,6 +140,7 @@ export function AddPartitions({ topic, onClose }: TopicDialogProps): JSX.Element
     <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
       <MutationForm
         label="Add"
+        target={toTopicTarget(topic)}
         onSubmit={addPartitions}
         onClose={onClose}
         isDisabled={Number(newPartitionCount) <= partitions.length}

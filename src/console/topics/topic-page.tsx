@@ -1,12 +1,12 @@
 /** The page of one topic: messages, partitions, groups and settings. */
-import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import type { FunctionComponent, JSX } from 'preact';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { buildPageUrl } from '../address.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun, formatDuration } from '../formatting.ts';
 import { MessagesView } from '../messages/messages-view.tsx';
 import { ResendDeadLettersDialog } from '../messages/send-all-back.tsx';
+import { showDialog } from '../parts/dialog.tsx';
 import { Menu } from '../parts/menu.tsx';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
@@ -15,6 +15,7 @@ import { usePolledResource } from '../polled-resource.ts';
 import { DeleteTopic } from './delete-topic.tsx';
 import { AddPartitions, DeleteRecords } from './topic-changes.tsx';
 import { TopicGroups } from './topic-groups.tsx';
+import type { TopicDialogProps } from './topic-target.ts';
 import { RecordCount } from './record-count.tsx';
 import { Partitions } from './partitions.tsx';
 
@@ -22,8 +23,6 @@ interface TopicPageProps {
   readonly topic: string;
   readonly view: string;
 }
-
-type DialogKind = 'letters' | 'partitions' | 'records' | 'topic';
 
 const TAB_TITLES = {
   '': 'Messages',
@@ -36,8 +35,10 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
   const { value: description, error } = usePolledResource<TopicDescription>(
     encodeApiPath`topics/${topic}`,
   );
-  const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
-  const closeDialog = (): void => setOpenDialog(undefined);
+  const openDialog = (TopicDialog: FunctionComponent<TopicDialogProps>): void => {
+    if (description === undefined) return;
+    showDialog((onClose) => <TopicDialog topic={description} onClose={onClose} />);
+  };
 
   return (
     <Page
@@ -68,10 +69,10 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
             title="Change"
             label="Change the topic"
             items={[
-              { text: 'Add partitions …', run: () => setOpenDialog('partitions') },
-              { text: 'Send dead letters back …', run: () => setOpenDialog('letters') },
-              { text: 'Delete records …', isDangerous: true, run: () => setOpenDialog('records') },
-              { text: 'Delete the topic …', isDangerous: true, run: () => setOpenDialog('topic') },
+              { text: 'Add partitions …', run: () => openDialog(AddPartitions) },
+              { text: 'Send dead letters back …', run: () => openDialog(ResendDeadLettersDialog) },
+              { text: 'Delete records …', isDangerous: true, run: () => openDialog(DeleteRecords) },
+              { text: 'Delete the topic …', isDangerous: true, run: () => openDialog(DeleteTopic) },
             ]}
           />
         )
@@ -84,18 +85,6 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
       {description !== undefined && view === 'partitions' && <Partitions topic={description} />}
       {view === 'groups' && <TopicGroups topic={topic} />}
       {view === 'settings' && <SettingsView kind="topics" name={topic} />}
-      {description !== undefined && openDialog === 'letters' && (
-        <ResendDeadLettersDialog
-          key={description.topicId}
-          topic={description}
-          onClose={closeDialog}
-        />
-      )}
-      {openDialog === 'records' && <DeleteRecords name={topic} onClose={closeDialog} />}
-      {description !== undefined && openDialog === 'partitions' && (
-        <AddPartitions topic={description} onClose={closeDialog} />
-      )}
-      {openDialog === 'topic' && <DeleteTopic name={topic} onClose={closeDialog} />}
     </Page>
   );
 }

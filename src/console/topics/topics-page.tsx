@@ -15,6 +15,7 @@ import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { formatOrDash } from '../parts/or-dash.tsx';
+import { LongName } from '../parts/long-name.tsx';
 import { Page } from '../parts/page.tsx';
 import { Sparkline } from '../parts/spark.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
@@ -131,9 +132,7 @@ const COLUMNS: readonly Column<TopicRow>[] = [
     sortBy: ({ name }) => name,
     renderCell: ({ name, leaderless = 0, underReplicated = 0 }) => (
       <>
-        <span class="name" title={name}>
-          {name}
-        </span>
+        <LongName name={name} />
         {leaderless > 0 && (
           <span class="tag bad">
             {isNarrowScreen.value

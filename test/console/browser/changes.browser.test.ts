@@ -86,7 +86,7 @@ for (const isAnyKafka of [false, true]) {
       await dialog.getByRole('button', { name: 'Delete the records' }).click();
       release();
 
-      await page.getByText(/Nothing was deleted|Deleted up to/).waitFor();
+      await page.getByText(/the topic replaced is gone|Deleted up to/).waitFor();
       expect(await valuesOf('replaced', 0)).to.have.length(4);
       await control.ask('DELETE', 'topics/replaced');
       await page.context().close();

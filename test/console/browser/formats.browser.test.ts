@@ -177,7 +177,7 @@ describe('formats without a registry in a browser', function () {
       });
     });
 
-  it('reads and writes Protobuf from files, which a link only names', async () => {
+  it('reads and writes Protobuf from files, which a link may only name', async () => {
     await create(
       'orders',
       [order(1, 10), order(2, 99)].map((value) => ({ key: null, value })),

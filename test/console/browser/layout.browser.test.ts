@@ -163,6 +163,34 @@ describe('the layout of the console', function () {
       expect(await Promise.all(parts.map(isCut))).to.deep.equal(parts.map(() => false));
     });
 
+  it('tells long names of topics apart on a phone', async () => {
+    await using other = await Broker.start({ port: 0, control: true });
+    for (const ending of ['eu.payment-authorized.v1', 'eu.payment-authorized.v2', 'us.payment-authorized.v1']) {
+      await other.createTopic(`com.example.shop.production.orders.${ending}`);
+    }
+    const { page } = await visit(browser, `${other.controlUrl}/topics`, { viewport: PHONE });
+    await page.getByText('3 topics').waitFor();
+    const pictures = new Set<string>();
+    for (const name of await page.locator('.grid-row .name').all()) pictures.add((await name.screenshot()).toString('base64'));
+    expect(pictures.size).to.equal(3);
+  });
+
+  it("keeps the buttons of a fault on a phone's screen", async () => {
+    await using other = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+    await controlOf(() => other).ask('POST', 'faults', { api: 'Produce', effect: 'hold' });
+    const producer = client(other.bootstrapServers).producer();
+    await producer.connect();
+    const sending = producer.send({ topic: 'orders', messages: [{ value: 'held' }] });
+
+    const { page } = await visit(browser, `${other.controlUrl}/laboratory?token=${other.controlToken}`, { viewport: PHONE });
+    await page.getByRole('button', { name: 'Drop' }).waitFor();
+    const { x = Number.NaN, width = 0 } = (await page.getByRole('button', { name: 'Remove' }).boundingBox()) ?? {};
+    await page.getByRole('button', { name: 'Release' }).click();
+    await sending;
+    await producer.disconnect();
+    expect(x + width).to.be.below(PHONE.width);
+  });
+
   it('does not present the offsets of a topic as its exact number of records', async () => {
     const producer = client(broker.bootstrapServers).producer({
       transactionalId: 'till',

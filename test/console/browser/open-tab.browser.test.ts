@@ -1,6 +1,7 @@
 /**
  * Keeps pages open while the broker changes at random. After each step, they settle on what kafkajs and avsc read, and on what a
- * fresh tab shows. Each kind of step runs once; THOROUGH=1 runs each five times.
+ * fresh tab shows. A dialog in another tab stays open during the step, and so do further live tabs at times. Each kind of step
+ * runs once; THOROUGH=1 runs each five times.
  */
 import avro from 'avsc';
 import { expect } from 'chai';
@@ -19,6 +20,11 @@ const PATHS = { live: '/topics/orders?live=yes', list: '/topics/orders', topics:
 type PageName = keyof typeof PATHS;
 const PAGE_NAMES = Object.keys(PATHS) as readonly PageName[];
 
+/** With these, there are more live tabs than the six connections that a browser allows. */
+const FURTHER_TAB_COUNT = 6;
+/** After these steps, the topic is no longer the one that a dialog was opened for. */
+const REPLACING_STEPS = new Set(['reset', 'restore', 'clear', 'create the topic again', 'start afresh']);
+
 const byText = (a: readonly string[], b: readonly string[]): number => a.join().localeCompare(b.join());
 
 /** Both orders give valid records, so a schema from before a start swaps the values without an error. */
@@ -35,6 +41,8 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
   let context: BrowserContext;
   let broker: Broker;
   let pages: Record<PageName, Page>;
+  let dialogPage: Page;
+  let furtherTabs: Page[] = [];
   let controlPort = 0;
   let startCount = 0;
   let recordCount = 0;
@@ -157,6 +165,31 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
     },
   };
 
+  /** Each opens a dialog, and returns the check for the end of the step. */
+  const DIALOGS: Readonly<Record<string, () => Promise<(step: string) => Promise<void>>>> = {
+    'a draft': async () => {
+      const draft = `draft ${below(1000)}`;
+      const valueField = dialogPage.getByRole('dialog').getByLabel('Value', { exact: true });
+      await dialogPage.getByRole('button', { name: 'Produce', exact: true }).click();
+      await valueField.fill(draft);
+      await dialogPage.mouse.click(2, 2);
+
+      return async () => {
+        expect(await valueField.inputValue()).to.equal(draft);
+        await submitDialog(dialogPage, 'Cancel');
+      };
+    },
+    'a deletion': async () => {
+      await chooseInMenu(dialogPage, 'Change the topic', 'Delete the topic');
+      await dialogPage.getByRole('dialog').getByText(`Cluster: ${broker.bootstrapServers}`).waitFor();
+
+      return async (step) => {
+        if (REPLACING_STEPS.has(step)) await dialogPage.getByRole('dialog').waitFor({ state: 'detached' });
+        else await submitDialog(dialogPage, 'Cancel');
+      };
+    },
+  };
+
   async function decode(value: Buffer | null): Promise<string> {
     if (value?.[0] !== 0) return String(value);
     const { schema } = await askRegistry<{ schema: string }>(`/schemas/ids/${value.readInt32BE(1)}`);
@@ -199,6 +232,9 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
     for (const name of PAGE_NAMES)
       await expectToSettle(() => readPage(name, pages[name]), expected[name].sort(byText), `open ${name}`);
 
+    for (const tab of [dialogPage, ...furtherTabs])
+      await expectToSettle(() => readPage('live', tab), expected.live, 'further live');
+
     for (const name of freshNames) {
       const page = await open(name);
       await page.getByRole('heading', { level: 1 }).waitFor();
@@ -223,6 +259,7 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
       topics: await open('topics'),
       subjects: await open('subjects'),
     };
+    dialogPage = await open('live');
   });
   after(async () => {
     await browser?.close();
@@ -239,12 +276,22 @@ describe(`pages that stay open while the broker changes (seed ${SEED})`, functio
     while (pending.length > 0) {
       const [step = ''] = rowCount > MAX_ROWS ? ['clear'] : pending.splice(below(pending.length), 1);
       delayMs = below(4) === 0 ? 500 : 0;
-      history.push(delayMs > 0 ? `${step} (slow)` : step);
+      const dialogName = Object.keys(DIALOGS)[below(2)] ?? '';
+      const hasFurtherTabs = history.length === 0 || below(5) === 0;
+      history.push(
+        `${step} (${[dialogName, hasFurtherTabs && 'further tabs', delayMs > 0 && 'slow'].filter(Boolean).join(', ')})`,
+      );
 
       try {
+        while (hasFurtherTabs && furtherTabs.length < FURTHER_TAB_COUNT) furtherTabs.push(await open('live'));
+        const checkDialog = await DIALOGS[dialogName]?.();
         await STEPS[step]?.();
         const freshIndex = below(PAGE_NAMES.length);
         rowCount = await expectPagesToSettle(THOROUGH ? PAGE_NAMES : PAGE_NAMES.slice(freshIndex, freshIndex + 1));
+        await checkDialog?.(step);
+
+        for (const tab of furtherTabs) await tab.close();
+        furtherTabs = [];
       } catch (error) {
         (error as Error).message += `\nSEED=${SEED}, after: ${history.join(', ')}`;
         throw error;
