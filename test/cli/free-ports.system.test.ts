@@ -7,7 +7,7 @@ import { useProjectFolder } from '../support/project-folder.ts';
 
 describe('a project with port 0', function () {
   this.timeout(120_000);
-  const { at, write } = useProjectFolder();
+  const { at, run, write } = useProjectFolder();
 
   /** Starts and stops the project's broker, and returns the ports that it has printed. */
   async function startAndStop(content: object) {
@@ -44,6 +44,19 @@ describe('a project with port 0', function () {
       expect(await startAndStop(content)).to.deep.equal({ ports: moved.ports, notes: [] });
     });
   }
+
+  it('keeps its variables true when start -d restarts it after an edit', async () => {
+    const readVariables = async (settings: object): Promise<string> => {
+      write('blumfeld.json', JSON.stringify({ port: 0, schemaRegistry: 8081, settings }));
+      const { code, stderr } = await runCommand(['start', '-d'], { TMPDIR: at('') }, at('')).ended;
+      expect(code, stderr).to.equal(0);
+      return (await run('status --env')).stdout;
+    };
+
+    const variables = await readVariables({});
+    expect(variables).to.include('SCHEMA_REGISTRY_URL=');
+    expect(await readVariables({ 'num.partitions': 2 })).to.equal(variables);
+  });
 
   it("keeps the registry's port while another branch has no registry", async () => {
     const { ports } = await startAndStop({ schemaRegistry: true });

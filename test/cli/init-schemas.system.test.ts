@@ -1,8 +1,9 @@
 /** `init` keeps the schema registry, so that a clone's `start` serves the same schemas. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
 
@@ -141,6 +142,17 @@ describe('blumfeld init beside a schema registry', function () {
     });
     expect(read('kafka-schemas-2/orders-value.avsc')).to.include('9223372036854775807');
     expect([read('schemas/orders-value.avsc'), read('kafka-schemas')]).to.deep.equal(['of the user\n', 'of the user\n']);
+  });
+
+  it('reads the schemas of a cluster through a broker that does not lead their topic', async () => {
+    await using cluster = await Cluster.start({ brokers: 2, schemaRegistry: true });
+    await call(cluster.schemaRegistryUrl, toPath('orders-value'), { schema: '"string"' });
+
+    for (const address of cluster.bootstrapServers.split(',')) {
+      await run(`init --bootstrap-server ${address}`);
+      expect(read(readProject().schemas?.['orders-value'] ?? '')).to.equal('"string"\n');
+      rmSync(at('blumfeld.json'));
+    }
   });
 
   it('keeps a registry that has no subjects yet', async () => {

@@ -86,6 +86,7 @@ describe('the advice about starting', function () {
     [{ schemas: { 'orders-value': 'o.avsc' } }, '', '--port 0'],
     [{ control: 9070, schemaRegistry: 8081, forContainers: 'kafka:29092' }, '', '--port 0'],
     [{ schemaRegistry: 8081, brokers: 2 }, '', '--port 0'],
+    [{}, '--for-containers=kafka:29092', '--port 0 --for-containers'],
     [{}, '--schema-registry 8081 --control 9070', '--port 0 --schema-registry 0 --control 0'],
   ] as const) {
     it(`names the checkout that has the ports of ${JSON.stringify(content)} ${givenFlags}, and the flags for free ones`, async () => {
@@ -98,7 +99,7 @@ describe('the advice about starting', function () {
       const output = await run(`start -d ${givenFlags}`, 1);
       expect(quote(output, /the Blumfeld \w+ of (.*); take/)).to.equal(at('first'));
       expect(quote(output, /take free ports with (.*), or stop it/)).to.equal(advisedFlags);
-      await run(`start -d ${advisedFlags}`);
+      await run(`start -d ${givenFlags} ${advisedFlags}`);
       await run('stop');
 
       await run(quote(output, /or stop it: \S+ (stop .*)/));

@@ -2,6 +2,7 @@
  * Adds to the error about a port in use which Blumfeld has the port, and which flags choose other
  * ones.
  */
+import { splitAddress } from '../../basics/host-and-port.ts';
 import { HttpPortError, PortInUseError } from '../../config/port-in-use-error.ts';
 import {
   type Description,
@@ -70,7 +71,11 @@ function listMovingFlags(
       origin !== undefined && origin.kind !== 'file' && usedPorts.has(wanted[option]?.port ?? 0)
     );
   });
-  return ['port' as const, ...namedOptions].map((option) => `--${getFlagName(option)} 0`);
+  const flags = ['port' as const, ...namedOptions].map((option) => `--${getFlagName(option)} 0`);
+
+  const containerFlag = findOrigin(description, 'forContainers')?.text;
+  const hasContainerPort = usedPorts.has(splitAddress(containerFlag ?? '').port ?? 0);
+  return hasContainerPort ? [...flags, '--for-containers'] : flags;
 }
 
 export function listPorts(ready: ReadyState | undefined): Set<number> {
