@@ -20,7 +20,8 @@ describe('records with old timestamps', function () {
     const { code, stderr } = await run(['produce', 'stopped', '--json'], linesOf(1, 193, 1));
     expect([code, stderr]).to.deep.equal([
       1,
-      "blumfeld: Line 2 is 8d 1h old, and topic stopped keeps records for 7d, so the broker would delete it; add --now to write the present time, or raise the topic's retention.ms\n",
+      "blumfeld: Line 2 is 8d 1h old, and topic stopped keeps records for 7d, so the broker would delete it; add --now to write the present time, or raise the topic's retention.ms\n" +
+        'Not stored: any input after line 1\nStored: all other lines (1)\n',
     ]);
     expect(await broker.messages('stopped')).to.have.length(1);
   });
