@@ -240,7 +240,10 @@ describe('blumfeld produce and consume', function () {
 
   it('report an invalid line, format or position', async () => {
     const line = await run(['produce', 'three', '--json'], '{"value":"a"}\n{"key":"b"}\n');
-    expect([line.code, line.stderr]).to.deep.equal([1, 'blumfeld: Line 2 has no value\n']);
+    expect([line.code, line.stderr]).to.deep.equal([
+      1,
+      'blumfeld: Line 2 has no value\nNot stored: any input after line 1\nStored: all other lines (1)\n',
+    ]);
     expect((await run(['consume', 'three', '--format', '%s\\n'])).stdout.toString()).to.match(/^a$/m);
     const bytes = await run(['produce', 'three', '--json'], '{"value":{"base64":"AQ*ID"}}\n');
     expect([bytes.code, bytes.stderr]).to.deep.equal([1, 'blumfeld: Line 1 has a value that is not valid base64\n']);
