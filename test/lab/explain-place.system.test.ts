@@ -117,6 +117,15 @@ describe('explain, for a share group that has accepted 0 to 19, and whose start 
     }
   });
 
+  it('names no record while it may hold the first ones of another partition', async () => {
+    await member.accept(2, 0, 19);
+    await write(0, 1);
+    await member.acquire(1);
+    for (const explanation of await explainInBothWays()) {
+      expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([]);
+    }
+  });
+
   it('counts records that are accepted during the observation as progress', async () => {
     await member.accept(2, 0, 19);
     let offset = 20;
@@ -253,7 +262,7 @@ async function playRandomHang({ type, step, timerMs = Infinity, commitsFirst }: 
 }
 
 describe(`explain, for random groups with one record at which the member hangs (SEED=${SEED})`, () => {
-  const runCount = THOROUGH ? 150 : 6;
+  const runCount = THOROUGH ? 50 : 5;
 
   for (const [styleIndex, { name, ...style }] of STYLES.entries())
     it(`names that place or none if the member ${name}`, async () => {

@@ -138,7 +138,7 @@ const countUnlocatedRecords = (
 
 export interface ShareProgress extends Progress {
   readonly finishedRanges?: readonly FinishedRange[];
-  /** Whether the group may have finished the record at `committedOffset`, and others after it. */
+  /** Whether the first unfinished record may be another one than that at `committedOffset`. */
   readonly isPositionUnknown?: boolean;
 }
 
@@ -155,7 +155,11 @@ export async function skipFinishedRecords(
 
   return progress.map((partition) => {
     const { committedOffset, endOffset, lag } = partition;
-    if (committedOffset < 0 || endOffset === null || committedOffset > endOffset) return partition;
+    if (endOffset === null || committedOffset > endOffset) return partition;
+    // The start offset is first stored with an acknowledgement, so a member may hold records already.
+    if (committedOffset < 0) {
+      return { ...partition, isPositionUnknown: endOffset !== partition.startOffset };
+    }
 
     const finishedRanges = rangesByPartition?.get(toPartitionKey(partition)) ?? [];
     if (lag === 0) return { ...partition, finishedRanges, committedOffset: endOffset };

@@ -70,7 +70,9 @@ export async function locateStall(
   const waitingPartitions = memberPartitions.filter(
     (partition) =>
       overdueKeys.has(toPartitionKey(partition)) ||
-      (hasLag(partition) && isUnexplained(partition) && !workingMemberIds.has(partition.memberId)),
+      ((hasLag(partition) || partition.isPositionUnknown === true) &&
+        isUnexplained(partition) &&
+        !workingMemberIds.has(partition.memberId)),
   );
   const refetchedPartitions = overduePartitions.filter((partition) =>
     isFetchRepeated(partition, observation.memberActivity),
