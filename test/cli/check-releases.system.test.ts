@@ -149,6 +149,10 @@ describe('The report on releases', function () {
     ]);
   });
 
+  it('names @EmbeddedKafka among the causes of an unused broker', async () => {
+    expect((await runScript(['run'], '')).stderr).to.match(/no Kafka client used the broker.*@EmbeddedKafka/);
+  });
+
   describe('with a patch release', () => {
     const join = send('joinGroup', 1, JOIN);
 
@@ -204,8 +208,8 @@ describe('The report on releases', function () {
     });
 
     it('names the group protocols that the release lacks, unless the group has got a request', async () => {
-      const cause = 'The release has no group.protocol=consumer';
-      expect((await run('kafka:3.6', lookUp + fail)).stderr).to.include(cause);
+      const cause = 'The broker serves no group.protocol=consumer';
+      for (const like of ['kafka:3.6', 'kafka:3.9']) expect((await run(like, lookUp + fail)).stderr).to.include(cause);
 
       const describeGroup = send('describeGroups', 0, { groups: ['billing'] });
       expect((await run('kafka:3.6', lookUp + describeGroup + fail)).stderr).not.to.include(cause);

@@ -4,7 +4,7 @@
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { RequestContext, Handler } from '../context.ts';
+import type { BrokerServices, RequestContext, Handler } from '../context.ts';
 import { buildErrorResponse } from '../refusals/table.ts';
 
 export type GroupProtocol = Parameters<RequestContext['groups']['reportRefusedProtocol']>[0];
@@ -17,7 +17,7 @@ const FEATURE_BY_PROTOCOL = {
 
 export function isGroupProtocolEnabled(
   protocol: GroupProtocol,
-  { image, configs, olderRelease }: RequestContext,
+  { image, configs, olderRelease }: BrokerServices,
 ): boolean {
   const feature = FEATURE_BY_PROTOCOL[protocol];
   const storedLevel = image.featureLevel(feature);

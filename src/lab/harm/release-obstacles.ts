@@ -3,7 +3,7 @@
  * one of their requests, or lacks their group protocol.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { formatListWithConjunction } from '../../basics/shortened.ts';
+import { isGroupProtocolEnabled } from '../../api/shared/group-protocols.ts';
 import { APIS, type ApiName } from '../../wire/generated/apis.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
@@ -26,10 +26,10 @@ const CONSUMER_APIS: ReadonlySet<ApiName> = new Set([
 const APIS_WITHOUT_GROUPS: ReadonlySet<ApiName> = new Set(['produce', 'fetch', 'metadata']);
 
 const GROUP_PROTOCOLS = [
-  { api: APIS.consumerGroupHeartbeat, name: 'group.protocol=consumer' },
-  { api: APIS.streamsGroupHeartbeat, name: 'group.protocol=streams' },
-  { api: APIS.shareGroupHeartbeat, name: 'share groups' },
-];
+  { protocol: 'consumer', api: APIS.consumerGroupHeartbeat, name: 'group.protocol=consumer' },
+  { protocol: 'streams', api: APIS.streamsGroupHeartbeat, name: 'group.protocol=streams' },
+  { protocol: 'share', api: APIS.shareGroupHeartbeat, name: 'share groups' },
+] as const;
 
 const MAX_NAMES = 1000;
 
@@ -37,6 +37,7 @@ export class ReleaseObstacleTracker {
   readonly #refusedClientIds = new Set<string>();
   /** Undefined for a group for which the broker has got more than a lookup. */
   readonly #possibleHarmByGroup = new Map<string, Harm | undefined>();
+  #lackingProtocolNames: readonly string[] | undefined;
 
   recordRefusedVersion({ servedApi, clientId }: ParsedRequestHeader): void {
     if (!CONSUMER_APIS.has(servedApi.name) || this.#refusedClientIds.size >= MAX_NAMES) return;
@@ -51,8 +52,12 @@ export class ReleaseObstacleTracker {
     const { olderRelease: release } = services;
     if (release === undefined || APIS_WITHOUT_GROUPS.has(header.servedApi.name)) return;
 
-    const lackingProtocols = GROUP_PROTOCOLS.filter(({ api }) => !release.apis.has(api.key));
-    if (lackingProtocols.length === 0) return;
+    // A release in which a protocol is off may advertise an early version that clients no longer have.
+    const protocolNames = (this.#lackingProtocolNames ??= GROUP_PROTOCOLS.filter(
+      ({ protocol, api }) =>
+        !release.apis.has(api.key) || !isGroupProtocolEnabled(protocol, services),
+    ).map(({ name }) => name));
+    if (protocolNames.length === 0) return;
 
     for (const resource of extractRequestedResources(header, services)) {
       if (resource.groupId === undefined) continue;
@@ -63,7 +68,6 @@ export class ReleaseObstacleTracker {
       } else if (!this.#possibleHarmByGroup.has(groupId)) {
         const clientId = truncateToLimitMemory(header.clientId);
         const subject = { clientId, groupId, timeMs: services.clock.now() };
-        const protocolNames = lackingProtocols.map(({ name }) => name);
         const harm = describeLackingProtocols(subject, release.name, protocolNames);
         setAndEvictOldest(this.#possibleHarmByGroup, groupId, harm, MAX_NAMES);
       }
@@ -89,7 +93,7 @@ const describeLackingProtocols = (
     kind: 'never-started',
     isCertain: false,
     cause: `${releaseName} may lack the group protocol of ${subject.clientId || 'a client'}`,
-    evidence: `${formatClient(subject.clientId)} looked up the coordinator of the group ${subject.groupId}, and never joined. The release has no ${formatListWithConjunction(protocolNames, Infinity, ' and no ')}`,
+    evidence: `${formatClient(subject.clientId)} looked up the coordinator of the group ${subject.groupId}, and never joined. The broker serves no ${protocolNames.join(', and no ')}`,
     remedy: 'If the client is set to one of these, use group.protocol=classic or a later release',
   });
 

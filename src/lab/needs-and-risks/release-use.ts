@@ -98,7 +98,9 @@ export class ReleaseUseTracker {
       if (result.logAppendTimeMs !== NO_TIMESTAMP) return;
 
       const { topic } = partition;
-      const aheadMs = new RecordBatch(records).maxTimestamp - clock.now();
+      // Some clients leave the batch's maximum to the broker, which may have set it only in a copy.
+      const batch = new RecordBatch(records);
+      const aheadMs = Math.max(batch.baseTimestamp, batch.maxTimestamp) - clock.now();
       if (aheadMs <= CURRENT_FUTURE_LIMIT_MS || !hasDefaultLimit(topic)) return;
 
       const row = this.#futureTimestamps.getOrAdd([topic], { topic, aheadMs });
