@@ -187,6 +187,45 @@ describe('an edit of blumfeld.json', function () {
     expect((await start(topicWith({}))).lines.join()).to.match(/^topic orders keeps retention.ms=-1, because 5 would remove/);
   });
 
+  for (const [config, value] of [
+    ['segment.ms', 100],
+    ['segment.bytes', 2_000_000],
+    ['max.compaction.lag.ms', 100],
+    ['min.cleanable.dirty.ratio', 0.1],
+  ] as const) {
+    it(`withholds ${config}=${value} from a compacted topic, whose records it would remove sooner`, async () => {
+      const withPolicies = (configs: object) => ({
+        topics: { orders: { configs: { 'cleanup.policy': 'compact', ...configs } }, bills: { configs } },
+      });
+      await start(withPolicies({}));
+      for (const topic of ['orders', 'bills']) await run(`produce ${topic} --key same one`);
+
+      const [applied, withheld] = (await start(withPolicies({ [config]: value }))).lines;
+      expect(applied).to.equal(`set ${config}=${value} of topic bills`);
+      expect(withheld).to.include(`topic orders keeps ${config}=`);
+    });
+  }
+
+  it('names a cluster id that the data does not have, and restarts nothing', async () => {
+    await start({ clusterId: 'first' });
+    const { lines, runningPid } = await start({ clusterId: 'second' });
+    expect(runningPid).to.be.a('string');
+    expect(lines).to.deep.equal(['the data keeps its cluster id first, not second; to start afresh, run blumfeld stop --delete']);
+    expect((await start({ clusterId: 'first' })).lines).to.deep.equal([]);
+  });
+
+  it('is not a seed that was saved on Windows, and names the file of a schema with a merge conflict', async () => {
+    const content = { topics: { orders: { seed: 'orders.jsonl' } }, ...SCHEMAS };
+    write('order.avsc', ORDER);
+    write('orders.jsonl', '{"value":{"id":1}}\n{"value":{"id":2}}\n');
+    await start(content);
+    write('orders.jsonl', '\ufeff{"value":{"id":1}}\r\n{"value":{"id":2}}');
+    expect((await start(content)).lines).to.deep.equal([]);
+
+    write('order.avsc', `<<<<<<< HEAD\n${ORDER}`);
+    expect((await run('start -d', 1)).stderr).to.include(at('order.avsc'));
+  });
+
   it('takes a shorter retention from a flag as it is', async () => {
     await start({ topics: { orders: 1 } });
     await run('produce orders one');
@@ -296,7 +335,7 @@ describe('an edit of blumfeld.json', function () {
   it('restarts no broker that has other flags, and none that would lose its login', async () => {
     await start({}, '--user alice:sesame');
     edit({ settings: { 'num.partitions': 2 } });
-    expect((await run('start -d', 1)).stderr).to.match(/but these differ: .*--user alice.*; stop it first/);
+    expect((await run('start -d', 1)).stderr).to.match(/but these differ: .*--user alice.*; repeat its flags, or stop it first/);
     expect((await run('start -d --user alice:sesame')).lines[0]).to.match(/^restarts the broker.*num.partitions/);
 
     await run('stop');

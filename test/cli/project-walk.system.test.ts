@@ -24,6 +24,7 @@ const TOPIC_CONFIGS = {
   'retention.ms': [1, 86_400_000, -1],
   'retention.bytes': [10, 1e9],
   'cleanup.policy': ['compact', 'delete', 'compact,delete'],
+  'segment.ms': [100, 9000],
   'max.message.bytes': [5000, 9000],
 };
 const SETTINGS = { 'num.partitions': [2, 3], 'log.retention.ms': [1, -1], 'log.cleanup.policy': ['compact'] };

@@ -62,9 +62,9 @@ export function compareWithRunning(request: DetachRequest, running: RunningProce
   const { project } = request.description;
   const [requestedDir = ''] = request.dataDirs;
   const isNode = request.dataDirs.some((path) => dataDir.startsWith(`${path}/`));
-  const createError = (reason: string): Error =>
+  const createError = (reason: string, alternative = ''): Error =>
     new Error(
-      `a ${state.kind} already runs in ${dataDir}${reason}; stop it first: ${formatStopCommand(isNode ? requestedDir : dataDir)}`,
+      `a ${state.kind} already runs in ${dataDir}${reason}; ${alternative}stop it first: ${formatStopCommand(isNode ? requestedDir : dataDir)}`,
     );
 
   const hasOtherKind = state.kind !== request.kind;
@@ -92,7 +92,11 @@ export function compareWithRunning(request: DetachRequest, running: RunningProce
   const isEdit = ({ label }: Difference): boolean =>
     givenLabels.every((labels) => labels !== undefined && !labels.includes(label));
   if (texts.length > 0 && !(differences.every(isEdit) && state.logFile !== undefined)) {
-    throw createError(`, but these differ: ${texts.join(', ')}`);
+    const lacksFlag = differences.some(({ label }) => ready.givenLabels?.includes(label));
+    throw createError(
+      `, but these differ: ${texts.join(', ')}`,
+      lacksFlag ? 'repeat its flags, or ' : '',
+    );
   }
   return texts;
 }

@@ -1,7 +1,7 @@
 /** Reads a seed: the first records of a topic, as lines of `produce --json --from-decoded --now`. */
 import { createHash } from 'node:crypto';
-import { InvalidText } from '../../basics/file-text.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
+import { decodeText, InvalidText } from '../../basics/file-text.ts';
+import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import { SIZE_LIMIT_CONFIGS } from '../../client/writer/topic-leaders.ts';
 import { splitCommaList } from '../../config/list.ts';
@@ -48,7 +48,18 @@ const SCHEMA_ID_PREFIX = Buffer.alloc(5);
 export function readSeedFile(topic: SeededTopic): SeedFile {
   try {
     const bytes = new NodeFiles().readFile(topic.seed);
-    return { topic, bytes, digest: createHash('sha256').update(bytes).digest('hex') };
+
+    // Git for Windows checks the same seed out with other line ends. `parseSeed` names invalid text.
+    const text = tryOrUndefined(() =>
+      decodeText(bytes, topic.seed).replaceAll('\r\n', '\n').trimEnd(),
+    );
+    return {
+      topic,
+      bytes,
+      digest: createHash('sha256')
+        .update(text ?? bytes)
+        .digest('hex'),
+    };
   } catch (error) {
     throw new SettingsError(`${describeFile(topic)} cannot be read: ${getErrorMessage(error)}`);
   }

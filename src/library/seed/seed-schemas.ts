@@ -45,7 +45,11 @@ export async function createSeedSchemaLoader({
   return async (subject) => {
     const fileSchema = fileSchemas.get(subject);
     if (fileSchema !== undefined) {
-      const codec = await loadCodec(subject, fileSchema, (other) => fileSchemas.get(other.subject));
+      const codec = await loadCodec(
+        `The file ${schemaRegistry?.schemas?.[subject]} (schema of ${subject})`,
+        fileSchema,
+        (other) => fileSchemas.get(other.subject),
+      );
       return {
         subject,
         codec,
@@ -57,7 +61,7 @@ export async function createSeedSchemaLoader({
     if (latest === undefined) return undefined;
     return {
       subject,
-      codec: await loadCodec(subject, latest, (other) =>
+      codec: await loadCodec(`The schema of ${subject}`, latest, (other) =>
         profileSubjects
           ?.get(other.subject)
           ?.versions.find(({ version }) => version === other.version),
@@ -84,7 +88,7 @@ async function readFileSchemas(
 }
 
 async function loadCodec(
-  subject: string,
+  label: string,
   schema: NewSchema,
   findReferenced: (reference: NewSchema['references'][number]) => NewSchema | undefined,
 ): Promise<RecordCodec> {
@@ -109,8 +113,6 @@ async function loadCodec(
       references,
     });
   } catch (error) {
-    throw new SettingsError(
-      `The schema of ${subject} cannot encode the seed of its topic: ${getErrorMessage(error)}`,
-    );
+    throw new SettingsError(`${label} is no valid schema: ${getErrorMessage(error)}`);
   }
 }

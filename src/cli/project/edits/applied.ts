@@ -41,8 +41,12 @@ export const toTopicKey = (name: string, ...parts: readonly string[]): string =>
 
 export const SCHEMA_KEY_PREFIX = 'schema ';
 
-function listStatements({ topics, schemas }: Declared): Statements {
+export const CLUSTER_ID_KEY = 'clusterId';
+
+function listStatements({ topics, schemas, clusterId }: Declared): Statements {
   const statements: Record<string, string | number> = {};
+  if (clusterId !== undefined) statements[CLUSTER_ID_KEY] = clusterId;
+
   for (const { name, partitions, replicationFactor, configs } of topics) {
     statements[toTopicKey(name)] = name;
     statements[toTopicKey(name, 'partitions')] = partitions;

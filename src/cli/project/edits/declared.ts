@@ -14,6 +14,8 @@ export interface Declared {
   /** The topics of flags, which replace those of the file, and are only ever created. */
   readonly flagTopicNames: readonly string[];
   readonly schemas: SchemaFiles;
+  /** Only new data takes it. */
+  readonly clusterId: string | undefined;
   /** What topics inherit from the broker's settings. */
   readonly inherited: RemovalConfigs;
   /** Those among `inherited` that a flag sets. */
@@ -72,6 +74,7 @@ export function readDeclared(
     topics,
     flagTopicNames: ofFlags.map(({ value }) => (value as TopicToCreate).name),
     schemas: readSchemaFiles(Object.fromEntries(description.values.schemas), new NodeFiles()),
+    clusterId: description.values.clusterId,
     inherited,
     flagConfigNames: REMOVAL_CONFIGS.filter((name) => inherited[name] !== withoutFlags[name]),
   };

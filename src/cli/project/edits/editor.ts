@@ -19,6 +19,7 @@ import { formatLocalCommand } from '../../background/local-command.ts';
 import { warn } from '../../framework/warn.ts';
 import {
   type Applied,
+  CLUSTER_ID_KEY,
   listEditedKeys,
   mergeStatements,
   readApplied,
@@ -60,6 +61,8 @@ interface Edit {
   readonly report: Report;
   marking?: Promise<void>;
 }
+
+const REMEDY = 'run blumfeld stop --delete';
 
 const ignoreLine: Report = () => undefined;
 
@@ -145,6 +148,7 @@ export class ProjectEditor {
     await this.#markAsBegun(edit);
 
     const { topics, withheld } = await target.useKafka(async (kafka) => {
+      await this.#reportOtherClusterId(kafka, edit);
       const present = await this.#createMissingTopics(target, kafka, edit);
       return { topics: present, withheld: await this.#editTopics(kafka, present, edit) };
     });
@@ -242,10 +246,20 @@ export class ProjectEditor {
     return Object.fromEntries(withheld);
   }
 
+  async #reportOtherClusterId(kafka: Kafka, { keys, report }: Edit): Promise<void> {
+    const declaredId = this.#declared.clusterId;
+    if (declaredId === undefined || !keys.has(CLUSTER_ID_KEY)) return;
+
+    const { clusterId } = await kafka.sendToAnyBroker('metadata', { topics: [] });
+    if (clusterId === declaredId) return;
+    report(
+      `the data keeps its cluster id ${clusterId}, not ${declaredId}; to start afresh, ${REMEDY}`,
+    );
+  }
+
   async #reportChangedSeeds({ dataDir }: EditedKafka, { report }: Edit): Promise<void> {
     const directory = { files: new NodeFiles(), dataDir };
-    const remedy = 'run blumfeld stop --delete';
-    for (const line of await listChangedSeeds(this.#declared.topics, directory, remedy)) {
+    for (const line of await listChangedSeeds(this.#declared.topics, directory, REMEDY)) {
       report(line);
     }
   }

@@ -4,12 +4,22 @@ import type { Kafka } from '../../../client/kafka.ts';
 import type { Topic } from '../../../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../../client/partition-offsets.ts';
 
+/** These remove nothing by themselves. But a lower value ends the wait of what the limits would remove. */
+const PACE_CONFIGS = [
+  'segment.ms',
+  'segment.bytes',
+  'segment.index.bytes',
+  'max.compaction.lag.ms',
+  'min.cleanable.dirty.ratio',
+] as const;
+
 /** The policy is last, because it decides which of the others apply. */
 export const REMOVAL_CONFIGS = [
   'retention.ms',
   'retention.bytes',
   'min.compaction.lag.ms',
   'delete.retention.ms',
+  ...PACE_CONFIGS,
   'cleanup.policy',
 ] as const;
 
@@ -41,6 +51,10 @@ function toLimits(configs: RemovalConfigs) {
 function findLoweredLimits(present: RemovalConfigs, next: RemovalConfigs) {
   const presentLimits = toLimits(present);
   const { agesMs, bytes } = toLimits(next);
+  if (PACE_CONFIGS.some((name) => Number(next[name]) < Number(present[name]))) {
+    return { ageMs: Math.min(...agesMs), bytes };
+  }
+
   return {
     ageMs: Math.min(...agesMs.filter((ageMs, index) => ageMs < (presentLimits.agesMs[index] ?? 0))),
     bytes: bytes < presentLimits.bytes ? bytes : Infinity,

@@ -11,6 +11,9 @@ import {
   type OptionSummary,
 } from '../../background/option-summary.ts';
 
+/** The running process takes care of these itself. */
+const EDITED_OPTIONS: readonly string[] = ['topics', 'schemas', 'clusterId'];
+
 export function summarizeProject(
   summary: OptionSummary,
   { description, sources, topics }: Pick<DescribedSources, 'description' | 'sources' | 'topics'>,
@@ -22,8 +25,7 @@ export function summarizeProject(
   for (const { option, value, origin } of entries) {
     const label = getLabel(option, value);
     if (origin.kind !== 'file') givenLabels.add(label);
-    // The running process applies these edits itself.
-    else if (option === 'topics' || option === 'schemas') Reflect.deleteProperty(options, label);
+    else if (EDITED_OPTIONS.includes(option)) Reflect.deleteProperty(options, label);
     else if (option === 'like' && isProfilePath(value as string)) {
       const text = tryOrUndefined(() => readTextFile(new NodeFiles(), value as string));
       options[basename(value as string)] = computeOptionChecksum(text ?? '');
