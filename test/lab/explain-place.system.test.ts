@@ -51,28 +51,19 @@ describe('explain, for a consumer that hangs at offset 20 of partition 2', () =>
   it('names that record if the other partitions got theirs much later', async () => {
     await hangAndWriteAfter(80_000);
     for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([[{ partition: 2, offset: 20 }]]);
+      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([[{ partition: 2, offset: 20 }]]);
       expect(explanation.text).not.to.include('has committed no offset');
     }
   });
 
-  it('only guesses it if a commit timer could explain the gap', async () => {
-    await hangAndWriteAfter(20_000);
-    for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal({
-        claims: [],
-        guesses: [{ partition: 2, offset: 20 }],
-      });
-    }
-  });
-
-  it('says that it cannot tell if the partitions stopped together', async () => {
-    await hangAndWriteAfter(1);
-    for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal({ claims: [], guesses: [] });
-      expect(explanation.text).to.include('cannot tell').and.not.include('has committed no offset');
-    }
-  });
+  for (const gapMs of [1, 20_000])
+    it(`says that it cannot tell if the others got theirs ${gapMs} ms later, which a commit timer could explain`, async () => {
+      await hangAndWriteAfter(gapMs);
+      for (const explanation of await explainInBothWays()) {
+        expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([]);
+        expect(explanation.text).to.include('cannot tell').and.not.include('has committed no offset');
+      }
+    });
 
   it('does not blame an unusual record that came after the stop', async () => {
     await hangAndWriteAfter(80_000);
@@ -88,7 +79,7 @@ describe('explain, for a consumer that hangs at offset 20 of partition 2', () =>
     };
     const explanation = await broker.explain(GROUP);
     expect(explanation.causes[0]?.cause).to.equal('A consumer reads the same records of orders-2 again and again');
-    expect(readNamedPlaces(explanation).claims).to.deep.equal([[{ partition: 2, offset: 20 }]]);
+    expect(readNamedPlaces(explanation)).to.deep.equal([[{ partition: 2, offset: 20 }]]);
   });
 });
 
@@ -106,14 +97,14 @@ describe('explain, for a share group that has accepted 0 to 19, and whose start 
   it('names the first record that is not accepted', async () => {
     await member.accept(2, 0, 19);
     for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([[{ partition: 2, offset: 20 }]]);
+      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([[{ partition: 2, offset: 20 }]]);
     }
   });
 
   it('does not guess an unusual record that was accepted before an earlier one', async () => {
     await member.accept(2, 1, 19);
     for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([[{ partition: 2, offset: 0 }]]);
+      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([[{ partition: 2, offset: 0 }]]);
     }
   });
 
@@ -122,7 +113,7 @@ describe('explain, for a share group that has accepted 0 to 19, and whose start 
     await write(0, 1);
     await member.acquire(1);
     for (const explanation of await explainInBothWays()) {
-      expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([]);
+      expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([]);
     }
   });
 
@@ -141,7 +132,7 @@ describe('explain, for a share group that has accepted 0 to 19, and whose start 
         ? Promise.reject(new Refusal('conflict', 'not authorized'))
         : kafka.sendToAnyBroker(api, request);
     const explanation = await explainRemotely(broker, GROUP, undefined, { sendToAnyBroker });
-    expect(readNamedPlaces(explanation).claims, explanation.text).to.deep.equal([]);
+    expect(readNamedPlaces(explanation), explanation.text).to.deep.equal([]);
     expect(explanation.text).to.include('no progress');
   });
 });
@@ -267,7 +258,6 @@ describe(`explain, for random groups with one record at which the member hangs (
   for (const [styleIndex, { name, ...style }] of STYLES.entries())
     it(`names that place or none if the member ${name}`, async () => {
       const below = numbersFrom(SEED * STYLES.length + styleIndex);
-      const { timerMs = 0 }: Style = style;
       let namedCount = 0;
 
       for (let run = 0; run < runCount; run++) {
@@ -279,11 +269,9 @@ describe(`explain, for random groups with one record at which the member hangs (
             partition === planted.partition && [planted.offset, reportedOffsets[partition]].includes(offset);
 
           for (const explanation of await explainInBothWays()) {
-            const { claims, guesses } = readNamedPlaces(explanation);
+            const claims = readNamedPlaces(explanation);
             const message = `run ${run}, planted ${JSON.stringify(planted)}: ${explanation.text}`;
             for (const places of claims) expect(places.some(isPlanted), message).to.equal(true);
-            // A guess says that it holds only for a consumer that commits often.
-            if (timerMs <= 5000) expect(guesses.every(isPlanted), message).to.equal(true);
             if (claims.some((places) => places.length === 1)) namedCount++;
           }
         } finally {

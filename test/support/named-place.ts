@@ -15,22 +15,15 @@ const findPlaces = (text: string, pattern: RegExp): readonly Place[] =>
     offset: Number(groups?.['offset']),
   }));
 
-/**
- * `claims` has a list for each cause that sends the user to records: one of them should be the culprit. `guesses` are the
- * places in the causes' possibilities.
- */
-export function readNamedPlaces({ causes }: Explanation): {
-  readonly claims: readonly (readonly Place[])[];
-  readonly guesses: readonly Place[];
-} {
-  const claims = causes.map(({ cause, remedy }) => {
+/** Returns a list for each cause or possibility that sends the user to records. One of each list should be the culprit. */
+export function readNamedPlaces({ causes }: Explanation): readonly (readonly Place[])[] {
+  const claims = causes.flatMap(({ cause, remedy, possibilities = [] }) => {
     const headlinePlaces = findPlaces(cause, PLACE_PATTERN);
-    return headlinePlaces.length > 0
-      ? headlinePlaces
-      : [...findPlaces(remedy, COMMAND_PATTERN), ...findPlaces(remedy, PLACE_PATTERN)];
+    const remedyPlaces = [...findPlaces(remedy, COMMAND_PATTERN), ...findPlaces(remedy, PLACE_PATTERN)];
+    return [
+      headlinePlaces.length > 0 ? headlinePlaces : remedyPlaces,
+      ...possibilities.map((text) => findPlaces(text, PLACE_PATTERN)),
+    ];
   });
-  return {
-    claims: claims.filter((places) => places.length > 0),
-    guesses: causes.flatMap(({ possibilities = [] }) => findPlaces(possibilities.join(' '), PLACE_PATTERN)),
-  };
+  return claims.filter((places) => places.length > 0);
 }

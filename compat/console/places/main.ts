@@ -107,10 +107,10 @@ async function checkGroup(plan: Plan): Promise<void> {
     await sleep(pauseMs);
     const question = { group: name };
     for (const explanation of await Promise.all([broker.explain(question), explainViaKafkaProtocol(question, kafka)])) {
-      const { claims, guesses } = readNamedPlaces(explanation);
-      if (!claims.every((places) => places.some(isPlanted)) || !guesses.every(isPlanted)) mistakes.push(explanation.text);
+      const claims = readNamedPlaces(explanation);
+      if (!claims.every((places) => places.some(isPlanted))) mistakes.push(explanation.text);
 
-      const vagueOutcome = claims.length + guesses.length > 0 ? 'guessed or among several' : 'none';
+      const vagueOutcome = claims.length > 0 ? 'among several' : 'none';
       const outcome = claims.some((places) => places.length === 1) ? 'named' : vagueOutcome;
       if (pauseMs === QUESTION_PAUSES_MS.at(-1)) outcomes.push({ kind: `${client} ${protocol} ${style}`, outcome });
     }

@@ -193,21 +193,14 @@ export const getStallPlace = ({ first, lastCommittedRecords }: Stall) =>
  * again, waits for more bytes, or does not fetch.
  */
 export function explainStall(stall: Stall, observation: GroupObservation): Cause {
-  const { partitions, first, lead, lastCommittedRecords } = stall;
+  const { partitions } = stall;
   const { memberActivity, progress } = observation;
   const place = getStallPlace(stall);
 
   const checkLogRemedy = buildCheckLogRemedy(stall, observation);
-  const isLeadOnlyShort = first === undefined && lastCommittedRecords.length === 0;
   const baseCause = {
     basis: 'seen',
     evidence: describeStallEvidence(stall, observation),
-    ...(isLeadOnlyShort &&
-      lead !== undefined && {
-        possibilities: [
-          `If the consumer commits more often than every ${formatSeconds(lead.leadMs)}, it has stopped at ${formatPlace(lead.partition)}`,
-        ],
-      }),
     remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
 
