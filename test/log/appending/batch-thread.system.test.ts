@@ -106,6 +106,6 @@ describe('the thread for large batches', () => {
     expect(isSame).to.deep.equal([true, true, true]);
     bytes[BATCH_HEADER_BYTES] = 0;
     const failure = await thread.findRecord(batch, wanted).catch((error: unknown) => error);
-    expect(failure).to.be.instanceOf(DecodeError).with.property('message', 'zstd: not a frame of zstd at byte 0');
+    expect(failure).to.be.instanceOf(DecodeError).with.property('message', 'zstd: Unknown frame descriptor at byte 0');
   });
 });

@@ -175,8 +175,9 @@ describe('Validating extreme records', () => {
       baseTimestamp: NOW,
       maxTimestamp: NOW,
     } as const;
-    // The frame declares one byte more than 256 MiB.
-    const invalid = refused(assembleBatch(Buffer.concat([Buffer.from('28b52ffd800001000010', 'hex')], 10_000), header));
+    // Runs of 128 KiB, and a last one of one byte, are one byte more than 256 MiB.
+    const frame = Buffer.from(`28b52ffd0058${'02001000'.repeat(2048)}0b000000`, 'hex');
+    const invalid = refused(assembleBatch(frame, header));
     expect(invalid).to.include({ error: ErrorCode.MESSAGE_TOO_LARGE, exceedsNonKafkaLimit: true, message: invalid.reason });
   });
 

@@ -37,6 +37,12 @@ describe('zstd frames', () => {
     expect(() => decompressZstd(Buffer.concat([ABC, ABC]), 5)).to.throw(ExpansionError);
   });
 
+  it('may expand from a few bytes to megabytes, up to the limit', () => {
+    const runs = bytes('28b52ffd0058', '02001061'.repeat(40), '010000');
+    expect(decompressZstd(runs, 5 * MIB).equals(Buffer.alloc(5 * MIB, 'a'))).to.equal(true);
+    expect(() => decompressZstd(runs, 5 * MIB - 1)).to.throw(ExpansionError);
+  });
+
   it('must not be followed by other data', () => {
     const fillsOutputBuffer = bytes('28b52ffd0058', '030002', '61');
     expect(decompressZstd(fillsOutputBuffer, MIB)).to.have.length(16 * 1024);
