@@ -72,11 +72,11 @@ describe('the image', () => {
     expect(dockerfileOf('own-base', ['0.tar.gz'], CONFIG).split('\n')).to.deep.equal([
       'FROM debian:stable-slim AS gcc',
       'RUN apt-get update && apt-get install -y libatomic1 && ' +
-        'cp /usr/lib/*-linux-gnu/libatomic.so.1 /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /tmp',
+        'cp /usr/lib/*-linux-gnu/libatomic.so.1 /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /opt',
       'FROM own-base',
       'USER root',
-      'COPY --from=gcc /tmp/libatomic.so.1 /usr/local/bin/',
-      'COPY --from=gcc /tmp/copyright /tmp/GPL-3 /usr/share/doc/libatomic/',
+      'COPY --from=gcc /opt/libatomic.so.1 /usr/local/bin/',
+      'COPY --from=gcc /opt/copyright /opt/GPL-3 /usr/share/doc/libatomic/',
       'ADD 0.tar.gz /',
       'ENV A=1',
       'LABEL title="a \\"name\\""',

@@ -36,11 +36,11 @@ export function dockerfileOf(base: string, files: readonly string[], config: Con
     // Node.js needs libatomic, which few images have. The base may lack apt, and so may this machine.
     `FROM ${USUAL_BASE} AS gcc`,
     'RUN apt-get update && apt-get install -y libatomic1 && ' +
-      `cp /usr/lib/*-linux-gnu/${LIBATOMIC} /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /tmp`,
+      `cp /usr/lib/*-linux-gnu/${LIBATOMIC} /usr/share/doc/libatomic1/copyright /usr/share/common-licenses/GPL-3 /opt`,
     `FROM ${base}`,
     'USER root',
-    `COPY --from=gcc /tmp/${LIBATOMIC} /usr/local/bin/`,
-    'COPY --from=gcc /tmp/copyright /tmp/GPL-3 /usr/share/doc/libatomic/',
+    `COPY --from=gcc /opt/${LIBATOMIC} /usr/local/bin/`,
+    'COPY --from=gcc /opt/copyright /opt/GPL-3 /usr/share/doc/libatomic/',
     ...files.map((file) => `ADD ${file} /`),
     ...config.Env.map((variable) => `ENV ${variable}`),
     ...Object.entries(config.Labels).map(([label, value]) => `LABEL ${label}=${JSON.stringify(value)}`),

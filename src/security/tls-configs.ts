@@ -142,7 +142,7 @@ export function loadTlsOptions(
   const { keys, entries } = loadStore('keystore', configs, files) ?? { keys: [], entries: [] };
   const identities = selectPreferredKeys(keys).map(({ key, chain }) => ({
     certificates: chain.map(toPem).join(''),
-    key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: key.export({ type: 'pkcs8', format: 'pem' }),
   }));
   const trustStore = loadStore('truststore', configs, files);
   const trustedCertificates = trustStore?.trustedCertificates.map(toPem);

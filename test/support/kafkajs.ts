@@ -20,7 +20,7 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
   compress: (encoder: Encoder) => compressFrame(encoder.buffer),
   decompress: (data: Buffer) => decompressFrame(data),
 });
-// The broker uses the zstd of Node.js, so another one judges it. From release 2 on, this package downloads its binaries from GitHub.
+// The broker uses the zstd of Node.js, so another one judges it. From release 2 on, npm lacks the binaries of this package.
 CompressionCodecs[CompressionTypes.ZSTD] = () => ({
   compress: (encoder: Encoder) => zstdCompress(encoder.buffer),
   decompress: (data: Buffer) => zstdDecompress(data),

@@ -128,7 +128,7 @@ export function createCertificate(options: CertificateOptions): CertificateWithK
 
   return {
     certificate: new X509Certificate(toDer(certificate)).toString(),
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
   };
 }
 

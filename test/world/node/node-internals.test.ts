@@ -1,6 +1,6 @@
 /**
- * What src/world/node takes from Node.js without a promise in its manual. A failure here means that Node.js has changed, and names
- * the function to adapt.
+ * What src/world/node takes from Node.js without a promise in its manual. A failure here means that Node.js has changed,
+ * and names the function to adapt.
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, Socket } from 'node:net';
@@ -54,7 +54,7 @@ describe('The undocumented parts of sockets in Node.js', () => {
   });
 
   it('keep the order of several `_write` at once, and call each back once, as writeBypassingStream needs', async () => {
-    // The first piece is more than the system takes from a socket that nobody reads, so the others are written while it waits.
+    // The system takes only a part of the first piece, so the others are written while it waits.
     const pieces = [32 * 1024 * 1024, 1, 100_000, 7].map((size, index) => Buffer.alloc(size, index + 1));
     const calls: unknown[] = [];
     for (const [index, piece] of pieces.entries()) writeBypassingStream(accepted, piece, (error) => calls.push(error ?? index));
