@@ -1,7 +1,7 @@
 /** Starts a real browser for tests of the console. These tests are skipped if no browser is installed. */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type Browser, type BrowserContextOptions, chromium, firefox, type Page } from 'playwright-core';
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { needs } from './skips.ts';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
@@ -24,12 +24,9 @@ function installedBrowser(): string | undefined {
 
 /** Skips the suite if no browser is installed. Call this function first in `before`. */
 export async function startBrowser(suite: Mocha.Context): Promise<Browser> {
-  const { FIREFOX: firefoxPath, BACK_FORWARD_CACHE: backForwardCache } = process.env;
-  if (firefoxPath !== undefined) return firefox.launch({ channel: 'moz-firefox', executablePath: firefoxPath });
-
   const executablePath = installedBrowser();
   needs(suite, 'Chromium, in the PATH or in CHROMIUM', executablePath !== undefined);
-  const ignoreDefaultArgs = backForwardCache === undefined ? [] : ['--disable-back-forward-cache'];
+  const ignoreDefaultArgs = process.env['BACK_FORWARD_CACHE'] === undefined ? [] : ['--disable-back-forward-cache'];
   return chromium.launch({ executablePath, args: ['--no-sandbox'], ignoreDefaultArgs });
 }
 
