@@ -34,7 +34,10 @@ export async function startFastHour(controlUrl: string): Promise<FastHour> {
   const upgradedSockets: Socket[] = [];
   server.on('upgrade', (request) => {
     upgradedSockets.push(request.socket);
-    void sendOverWebSocket(request, streamHour(isOver));
+    request.socket.on('error', () => undefined);
+    sendOverWebSocket(request, streamHour(isOver)).catch((error: Error) => {
+      console.log(`  the page has closed its stream: ${error.message}`);
+    });
   });
   // On a busy machine, the end of an idle connection can cross the next request. So the proxy never ends one of the
   // page, and reuses none to the broker.
