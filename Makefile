@@ -23,7 +23,6 @@ installed := node_modules/.package-lock.json
 codecs := build/.codecs
 compiled := build/.compiled
 built := build/.built
-unchecked := build/.unchecked
 command := build/bin/main.cjs
 node_stamp := build/.node-$(shell node --version 2> /dev/null)
 rooms := src test protocol packaging compat
@@ -33,9 +32,10 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
+# Node.js runs the tests from their sources.
 # The name of a test file says which command runs it: see "Test files" in CONTRIBUTING.md.
-tests := $(sort $(patsubst %.ts,build/%.js,$(filter test/%.test.ts,$(sources))))
-plain_tests := $(foreach file,$(tests),$(if $(suffix $(file:.test.js=)),,$(file)))
+tests := $(sort $(filter test/%.test.ts,$(sources)))
+plain_tests := $(foreach file,$(tests),$(if $(suffix $(file:.test.ts=)),,$(file)))
 
 .PHONY: help run test test-system test-long quick build check compat consistency fuzz mutate bench image binary clients release clean
 
@@ -46,26 +46,26 @@ help: ## lists the targets
 run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on localhost:9092, with its data in ./data, after a build if necessary (HOST=, PORT=, DATA=)
 	@BLUMFELD_MAKE_RUN=true exec node $(command) start --port $(PORT) --data-dir $(DATA) $(if $(HOST),--host $(HOST))
 
-test: $(if $(wildcard $(compiled)),$(built),$(unchecked)) ## runs the tests of the rooms, and kafkajs against a broker
+test: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the tests of the rooms, and kafkajs against a broker
 	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/test-durations.txt $(plain_tests)
 	@echo 'Left out: types, format and lint (make check); commands, parts of the laboratory, prove, long random searches, most clusters,' \
 		'older data, packaging and examples (make test-system); long proofs (make test-long); the browser and other clients (make compat).'
 
 test-system: $(built) ## runs the costly tests: commands, parts of the laboratory, prove, long random searches, most clusters, older data, packaging, examples
-	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.system.test.js,$(tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.system.test.ts,$(tests))
 
 test-long: $(built) ## runs the tests that wait for many minutes, which CI leaves out
-	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.long.test.js,$(tests))
+	@MAKEFLAGS= ORDER=$${ORDER:-random} $(path) mocha --reporter-option durations=build/$@-durations.txt $(filter %.long.test.ts,$(tests))
 
-quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
-	@$(path) mocha --jobs 2 $$(node build/test/support/quick.js)
+quick: $(codecs) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
+	@$(path) mocha --jobs 2 $$(node test/support/quick.ts)
 
 build: $(built) ## generates the codecs and compiles everything into build/
 
 check: $(built) ## checks types, format, lint and the rules in test/house.check.test.ts
 	@$(path) biome format .
 	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
-	@$(path) mocha --no-parallel --reporter dot $(filter %.check.test.js,$(tests))
+	@$(path) mocha --no-parallel --reporter dot $(filter %.check.test.ts,$(tests))
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka
 	@compat/run
@@ -74,7 +74,7 @@ consistency: $(built) ## checks transactions during faults, for an hour each wit
 	@CONSISTENCY_SECONDS=$(SECONDS) compat/run consistency
 
 fuzz: $(built) ## tests random and damaged requests, handshakes and files for ten minutes, and disk errors at every operation
-	@THOROUGH=1 $(path) mocha --no-config build/test/hostile/disk-errors.system.test.js
+	@THOROUGH=1 $(path) mocha --no-config test/hostile/disk-errors.system.test.ts
 	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/run fuzz
 
 mutate: $(built) ## plants mistakes in the changed lines, and lists those that no test notices (WITH=)
@@ -112,7 +112,7 @@ $(codecs): build/lz4-block.wasm $(contract)
 	@$(path) npm run --silent codecs
 	@touch $@
 
-# The compiler does not delete the output of removed source files. Old tests would still run, so that output is deleted here.
+# The compiler does not delete the output of removed source files. Old tests would still run in compat, so it is deleted here.
 $(compiled): $(codecs) $(sources) tsconfig.json
 	@echo "Compiling (about a minute the first time, later a few seconds)" >&2
 	@$(path) tsc -p tsconfig.json
@@ -138,9 +138,3 @@ $(command): $(codecs) $(shipped) $(node_stamp) tsconfig.json tsconfig.package.js
 	@echo "Compiling and bundling the broker" >&2
 	@$(path) tsc -p tsconfig.package.json $(if $(has_types),,--declaration false)
 	@node build/packaging/bundle.js $(if $(has_types),,--without-types)
-
-# The first `make test` needs neither declarations nor checked types, which take four fifths of the compiler's time.
-$(unchecked): $(sources) tsconfig.json $(command)
-	@echo "Compiling the tests" >&2
-	@$(path) tsc -p tsconfig.json --noCheck --composite false --declaration false --incremental --tsBuildInfoFile build/unchecked.tsbuildinfo
-	@touch $@

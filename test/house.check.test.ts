@@ -40,9 +40,7 @@ const packaging = filesBelow('packaging', '.ts');
 /** Shell scripts have no ending. */
 const scripts = ['Makefile', '.ci/run', ...filesBelow('compat', '').filter((path) => !basename(path).includes('.'))];
 const code = new Map([...codeFiles, ...packaging].map((path) => [path, withoutComments(readFileSync(path, 'utf8'))]));
-const MOCHA_PLUGINS = (JSON.parse(readFileSync('.mocharc.json', 'utf8')) as { require: string[] }).require.map((path) =>
-  path.replace(/^build\/(.*)js$/, '$1ts'),
-);
+const MOCHA_PLUGINS = (JSON.parse(readFileSync('.mocharc.json', 'utf8')) as { require: string[] }).require;
 const documents = filesBelow('.', '.md');
 const sources = codeFiles.filter((path) => path.startsWith('src/'));
 
@@ -56,6 +54,7 @@ function importsOf(path: string, text: string): Import[] {
   for (const match of text.matchAll(/^\s*import\s+'([^']+)'/gm)) add(match[1] ?? '', false);
   for (const match of text.matchAll(/\bimport\(\s*'([^']+)'\s*\)/g)) add(match[1] ?? '', false);
   for (const match of text.matchAll(/new URL\(\s*'(\.[^']+\.(?:ts|js))'/g)) add((match[1] ?? '').replace(/\.js$/, '.ts'), false);
+  for (const match of text.matchAll(/\blocateModule\('([^']+)'/g)) add(`./${match[1]}.ts`, false);
   for (const match of text.matchAll(/\b(?:url|path)OfModule\('([^']+\.ts)'\)/g)) add(match[1] ?? '', false);
   return found;
 }

@@ -5,12 +5,12 @@ import { expect } from 'chai';
 import { listFolder } from '../packaging/folders.ts';
 import { listProjectFiles } from './support/project-files.ts';
 
-const filesIn = (commands: string): string[] => commands.match(/build\/test\/\S+\.test\.js/g) ?? [];
+const filesIn = (commands: string): string[] => commands.match(/\btest\/\S+\.test\.ts/g) ?? [];
 const filesOf = (target: string): string[] => filesIn(execFileSync('make', ['--dry-run', target], { encoding: 'utf8' }));
 
 /** The suite for CI repeats one file of the suite `browser`. */
 function browserFiles(): string[] {
-  const patterns = filesIn(readFileSync('compat/console/suites', 'utf8'));
+  const patterns = filesIn(readFileSync('compat/console/suites', 'utf8').replaceAll('.test.js', '.test.ts'));
   return [...new Set(filesIn(execFileSync('sh', ['-c', `echo ${patterns.join(' ')}`], { encoding: 'utf8' })))];
 }
 
@@ -18,7 +18,7 @@ describe('the test targets', () => {
   it('run each test file exactly once: in the command that its suffix names', () => {
     const all = listFolder('test', { recursive: true })
       .filter((name) => !name.startsWith('fixtures/') && /\.(?:tests?|spec)\.(?:\w+\.)*[cm]?[jt]sx?$/.test(name))
-      .map((name) => `build/test/${name.replace(/tsx?$/, 'js')}`);
+      .map((name) => `test/${name}`);
     const runFiles = [...['test', 'check', 'test-system', 'test-long'].flatMap(filesOf), ...browserFiles()];
 
     expect(
@@ -29,12 +29,12 @@ describe('the test targets', () => {
   });
 
   it('keep kafkajs against a broker in make test', () => {
-    const files = ['produce', 'consume', 'transactions', 'stop'].map((name) => `build/test/e2e/${name}.test.js`);
+    const files = ['produce', 'consume', 'transactions', 'stop'].map((name) => `test/e2e/${name}.test.ts`);
     expect(filesOf('test')).to.include.members(files);
   });
 
   it('keep a test of each room in make test', () => {
-    const testedRooms = filesOf('test').map((file) => file.split('/')[2]);
+    const testedRooms = filesOf('test').map((file) => file.split('/')[1]);
     expect(testedRooms).to.include.members(listFolder('src'));
   });
 

@@ -7,8 +7,10 @@
  *
  * An unhandled rejection would terminate a broker's process, so here it fails the current test. Mocha alone would ignore it.
  */
-import type { Context, RootHookObject } from 'mocha';
+import { join, relative } from 'node:path';
+import type { Context, RootHookObject, Suite } from 'mocha';
 import { FOLDER_VARIABLE, startReports } from './file-report.ts';
+import { MODULE_EXTENSION } from './locations.ts';
 import './only-this-machine.ts';
 import { endChildren } from './own-children.ts';
 import { SEED } from './property.ts';
@@ -75,9 +77,17 @@ Reflect.deleteProperty(process.env, FOLDER_VARIABLE);
 const report = reports === undefined ? undefined : startReports(reports);
 let own: readonly string[] | undefined;
 
+/** A compiled test would get its own copy of these helpers, with another seed, and may be older than its source. */
+function refuseCompiledTests(root: Suite | undefined): void {
+  const path = root?.suites.map(({ file = '' }) => relative('.', file)).find((one) => one.startsWith(join('build', 'test')));
+  if (path !== undefined && MODULE_EXTENSION === '.ts')
+    throw new Error(`${path} is compiled; run its source, ${relative('build', path).replace(/js$/, 'ts')}`);
+}
+
 export const mochaHooks: RootHookObject = {
-  beforeAll() {
+  beforeAll(this: Context) {
     own ??= process.getActiveResourcesInfo();
+    refuseCompiledTests(this.test?.parent);
   },
   async afterAll(this: Context) {
     if (RUNS_ALONE) {

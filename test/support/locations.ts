@@ -1,4 +1,4 @@
-/** Finds files for tests, which run either from `build` or, with a recent Node.js, from their sources. */
+/** Finds files for tests, which run from their sources, and from `build` in the suites of compat. */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 

@@ -5,10 +5,10 @@ import type { ConsoleFileReader } from '../../control/pages.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 
 /**
- * Where the pages may be, relative to this file's folder or one of its ancestors. `bin/console` is
- * for code that runs unbundled, outside the folder `bin`.
+ * Where the pages may be, relative to this file's folder or one of its ancestors. The last is for
+ * code that runs unbundled, from a checkout.
  */
-const CANDIDATE_FOLDERS = ['console', 'bin/console'];
+const CANDIDATE_FOLDERS = ['console', 'build/bin/console'];
 
 export function createConsoleFileReader(): ConsoleFileReader {
   const files = new NodeFiles();

@@ -6,7 +6,8 @@
  * Every call blocks until the real function has returned, so a fault or a wait is in force when the
  * test goes on. A returned promise settles later, and the test's functions are called later.
  */
-import { fileURLToPath, URL } from 'node:url';
+import { fileURLToPath } from 'node:url';
+import { locateModule } from '../../basics/module-url.ts';
 import { isError } from '../../basics/thrown.ts';
 import { LOG_LEVELS, type Logger } from '../../server/logger.ts';
 import { BlockingThread } from '../../world/node/node-blocking-thread.ts';
@@ -57,7 +58,7 @@ export class BrokerThread {
   #deathCause: Error | undefined;
 
   constructor() {
-    const path = fileURLToPath(new URL('./thread-main.js', import.meta.url));
+    const path = fileURLToPath(locateModule('thread-main', import.meta.url));
     const environment = { ...process.env, TMPDIR: this.directory, TEMP: this.directory };
     this.#thread = new BlockingThread(path, environment, {
       onEvent: (message) => this.#handleMessage(message),
