@@ -1,5 +1,4 @@
 /** The connections of all users to one of the compared clusters. Repeats requests after errors that pass by themselves. */
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { extractResponseErrors } from '../../src/lab/client-errors.ts';
 import { type ApiName, APIS, type ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -67,7 +66,7 @@ export class Side {
     const version = Math.min(this.#versions.get(key) ?? 0, LAST_VERSIONS[name] ?? maxVersion);
     // ACLs name this address, and localhost may stand for another one.
     const to = { ...address(server), host: '127.0.0.1' };
-    const client = getOrAdd(this.#clients, `${server} ${user} ${clientId}`, () => new UserClient(to, user));
+    const client = this.#clients.getOrInsertComputed(`${server} ${user} ${clientId}`, () => new UserClient(to, user));
     const isFinal = (answer: Answer<N>): boolean => !errorsOf(answer).some((error) => PASSING.test(error));
     return until(
       `${name} of ${user}`,

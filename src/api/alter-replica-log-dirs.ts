@@ -11,7 +11,6 @@
  * - Paths must be equal to those in DescribeLogDirs. Other paths get LOG_DIR_NOT_FOUND. If a
  *   partition is repeated, its last directory applies.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 
@@ -37,7 +36,7 @@ function groupPathsByTopic({
   for (const { path, topics: directoryTopics } of dirs) {
     for (const { name, partitions } of directoryTopics) {
       for (const index of partitions) {
-        getOrAdd(pathsByTopic, name, () => new Map()).set(index, path);
+        pathsByTopic.getOrInsertComputed(name, () => new Map()).set(index, path);
       }
     }
   }

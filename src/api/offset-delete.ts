@@ -4,7 +4,6 @@
  *
  * The response lists an unknown topic even if the request contains none of its partitions.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request, Response } from './context.ts';
 
@@ -13,7 +12,7 @@ type OffsetDeletePartitionResult = Response<'offsetDelete'>['topics'][number]['p
 export const offsetDelete: Handler<'offsetDelete'> = async (request, context) => {
   const resultsByTopic = new Map<string, OffsetDeletePartitionResult[]>();
   const getOrAddResults = (topic: string): OffsetDeletePartitionResult[] => {
-    return getOrAdd(resultsByTopic, topic, () => []);
+    return resultsByTopic.getOrInsertComputed(topic, () => []);
   };
 
   const topics: Request<'offsetDelete'>['topics'][number][] = [];

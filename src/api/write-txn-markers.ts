@@ -8,7 +8,6 @@
  * - A producer id beyond 2^53 is refused with INVALID_PRODUCER_ID_MAPPING, since no broker assigns
  *   such an id.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 
@@ -74,8 +73,8 @@ function* groupResultsByProducer(
 ): Iterable<Response<'writeTxnMarkers'>['markers'][number]> {
   const resultsByProducerId = new Map<bigint, Map<string, Map<number, ErrorCode>>>();
   for (const { producerId, name, partitionIndex, errorCode } of results) {
-    const topics = getOrAdd(resultsByProducerId, producerId, () => new Map());
-    const errorByPartition = getOrAdd(topics, name, () => new Map());
+    const topics = resultsByProducerId.getOrInsertComputed(producerId, () => new Map());
+    const errorByPartition = topics.getOrInsertComputed(name, () => new Map());
     errorByPartition.set(partitionIndex, errorCode);
   }
 

@@ -23,7 +23,6 @@ import { FetchSessions, computeSessionSlots } from '../partition/fetch-sessions.
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { Interception } from '../lab/interception.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { EventLoopMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
@@ -535,8 +534,7 @@ async function openServices(
       advertisedByListener: nodeListeners.listenerConfigs.advertisedByListener,
     }),
     getWorkerThread: <Work, Result>(kind: string) => {
-      const thread = getOrAdd(
-        threadsByKind,
+      const thread = threadsByKind.getOrInsertComputed(
         kind,
         () => new WorkThread(kind, world.threads, clock),
       );

@@ -7,7 +7,6 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { chunkBySize } from '../basics/chunk-by-size.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -108,7 +107,7 @@ class MergingClient implements Kafka {
   }
 
   supportsApi(name: ApiName, version = 0): Promise<boolean> {
-    return getOrAdd(this.#supportByApi, `${name} ${version}`, () =>
+    return this.#supportByApi.getOrInsertComputed(`${name} ${version}`, () =>
       this.#client.supportsApi(name, version),
     );
   }
@@ -168,7 +167,7 @@ class MergingClient implements Kafka {
 
   #findCoordinator(key: string): Promise<ApiResponse<'findCoordinator'>> {
     const keyType = GROUP_KEY_TYPE;
-    return getOrAdd(this.#coordinatorByGroupId, key, async () => {
+    return this.#coordinatorByGroupId.getOrInsertComputed(key, async () => {
       if (!(await this.supportsApi('findCoordinator', FIND_COORDINATORS_VERSION))) {
         return this.#send(undefined, 'findCoordinator', { key, keyType }, {});
       }
@@ -232,7 +231,7 @@ class MergingClient implements Kafka {
     subjects: ReadonlyMap<unknown, Subject>,
     send: (allSubjects: readonly Subject[]) => MergedRequest['response'],
   ): MergedRequest {
-    const candidates = getOrAdd(this.#unsentRequests, key, () => []);
+    const candidates = this.#unsentRequests.getOrInsertComputed(key, () => []);
     let merged = candidates.find(({ subjectByName }) =>
       [...subjects].every(([name, subject]) =>
         isDeepStrictEqual(subjectByName.get(name) ?? subject, subject),

@@ -3,7 +3,6 @@
  * suspended or cut off. Slow work is not limited: a request that takes long gives up only if its
  * node does not respond to a trivial probe either.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { Clock } from '../world/clock.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
 
@@ -89,7 +88,7 @@ export class SharedProbes<T> {
     send: () => Promise<T>,
   ): Promise<T | undefined> {
     const key = toProbeKey(nodeId, timeout);
-    return getOrAdd(this.#pendingByKey, key, async () => {
+    return this.#pendingByKey.getOrInsertComputed(key, async () => {
       const pendingResponse = send().finally(() => {
         this.#pendingByKey.delete(key);
         this.#overdueKeys.delete(key);

@@ -1,6 +1,5 @@
 /** Sends requests to a cluster, and gives up on brokers and controllers that stay silent. */
 import { pingBroker } from '../admin/cluster-state.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiResponse, ApiRequest, Kafka, RequestOptions } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -49,8 +48,7 @@ export function withUnresponsiveBrokerTimeout(
 ): Kafka {
   if (timeout === undefined) return kafka;
 
-  const probeState = getOrAdd(
-    probeStateByOwner,
+  const probeState = probeStateByOwner.getOrInsertComputed(
     owner,
     (): ClusterProbeState => ({
       livenessProbes: new SharedProbes(),

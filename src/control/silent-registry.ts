@@ -1,5 +1,4 @@
 /** Gives up on a schema registry that stays silent, such as that of a suspended broker. */
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { Failure } from './failure.ts';
 import {
@@ -17,7 +16,7 @@ export async function withUnresponsiveRegistryTimeout(
 ) {
   if (registry === undefined || timeout === undefined) return pendingResponse;
 
-  const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
+  const livenessProbes = probesByRegistry.getOrInsertComputed(registry, () => new SharedProbes());
   // An error response also shows that the registry is alive. The probe does not use this request's
   // abort signal, because other requests share it.
   const probeLiveness = () =>

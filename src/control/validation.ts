@@ -4,7 +4,6 @@
  */
 import { type TObject, type TProperties, type TSchema, Type } from 'typebox';
 import { Check, Convert, Errors } from 'typebox/value';
-import { getOrAdd } from '../basics/map-entries.ts';
 import { truncateText } from '../basics/shortened.ts';
 import { Failure } from './failure.ts';
 
@@ -37,7 +36,7 @@ export function parseParameters(
   schemas: TProperties,
   rawParameters: Readonly<Record<string, string>>,
 ): Record<string, unknown> {
-  const schema = getOrAdd(parameterSchemas, schemas, () => Type.Object(schemas));
+  const schema = parameterSchemas.getOrInsertComputed(schemas, () => Type.Object(schemas));
   const convertedParameters = Convert(schema, { ...rawParameters });
   validateAgainstSchema(schema, convertedParameters, 'the request', 'parameter');
   return convertedParameters as Record<string, unknown>;
@@ -53,7 +52,7 @@ function validateAgainstSchema(
   rootLabel: string,
   memberLabel: string,
 ): void {
-  const strictSchema = getOrAdd(strictSchemas, schema, () => toStrictSchema(schema));
+  const strictSchema = strictSchemas.getOrInsertComputed(schema, () => toStrictSchema(schema));
   if (Check(strictSchema, value)) return;
 
   const errors = Errors(strictSchema, value);

@@ -1,5 +1,4 @@
 /** Registers the schemas of copied records in the registry of the target. */
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry, SubjectVersion } from '../registry/client/schema-registry.ts';
 import { formatSubject, parseSubject, resolveRelativeSubject } from '../registry/subject.ts';
 import { ignoreNotFound } from '../registry/client/registry-requests.ts';
@@ -62,7 +61,7 @@ export function createSubjectMatcher(
   const matchByKey = new Map<string, Promise<boolean>>();
 
   return (id, subject) =>
-    getOrAdd(matchByKey, `${id} ${subject}`, async () => {
+    matchByKey.getOrInsertComputed(`${id} ${subject}`, async () => {
       const registry = await getRegistry();
       const versions = registry ? await listSchemaVersions(registry, id, subject) : [];
       return findSubjectVersion(versions, subject) !== undefined;

@@ -3,7 +3,6 @@
  * protocol does not describe segments, so the number of records beyond `retention.bytes` is
  * computed from the average size of a record.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
 import {
@@ -136,7 +135,7 @@ function createReplicaLookup(
 ) {
   const offsetsByTimestamp = new Map<number, Promise<ReadonlyMap<string, number>>>();
   const fetchOffsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
-    return getOrAdd(offsetsByTimestamp, timestamp, () =>
+    return offsetsByTimestamp.getOrInsertComputed(timestamp, () =>
       listOffsetsFromLeaders(
         kafka,
         partitionsWithLeader,
@@ -175,7 +174,7 @@ function resolveRetentionRules(
 async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
   const configsByOwner = new Map<string, Map<string, string>>();
   const addConfig = (owner: string, name: string, value: string | null): void => {
-    if (value !== null) getOrAdd(configsByOwner, owner, () => new Map()).set(name, value);
+    if (value !== null) configsByOwner.getOrInsertComputed(owner, () => new Map()).set(name, value);
   };
 
   const topicResources = topics.map(({ name }) => ({

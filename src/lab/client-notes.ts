@@ -3,7 +3,6 @@
  * these notes.
  */
 import type { RequestContext, Handler, HandlerTable, Request, Response } from '../api/context.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
@@ -95,7 +94,7 @@ const createEmptyActivity = (): ConnectionActivity => ({
 });
 
 export const getConnectionActivity = (connection: object): ConnectionActivity =>
-  getOrAdd(activityByConnection, connection, createEmptyActivity);
+  activityByConnection.getOrInsertComputed(connection, createEmptyActivity);
 
 export function trackRequestApi(connection: object, api: ApiName): void {
   const activity = getConnectionActivity(connection);
@@ -111,7 +110,7 @@ export function countLaterRequests(connection: object, api: ApiName): () => numb
   const activity = getConnectionActivity(connection);
   activity.counterByFailedApi ??= new Map();
 
-  const counter = getOrAdd(activity.counterByFailedApi, api, () => ({ count: 0 }));
+  const counter = activity.counterByFailedApi.getOrInsertComputed(api, () => ({ count: 0 }));
   return createCountReader(counter, counter.count);
 }
 

@@ -1,7 +1,6 @@
 /** Finds the groups whose committed offsets may expire when the clock is advanced. */
 import { listGroups, type ListedGroup } from '../admin/groups.ts';
 import type { BrokerServices } from '../api/context.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { toPartitionKey } from '../client/partition-offsets.ts';
 import { readRecentCoordinatorRecords } from '../inspect/explain/history.ts';
@@ -68,7 +67,7 @@ async function readGroupTimes(
 ): Promise<ReadonlyMap<string, GroupTimes>> {
   const timesByGroup = new Map<string, GroupTimes>();
   const getTimes = (groupId: string): GroupTimes =>
-    getOrAdd(timesByGroup, groupId, () => ({ commitMsByPartition: new Map() }));
+    timesByGroup.getOrInsertComputed(groupId, () => ({ commitMsByPartition: new Map() }));
 
   const records = readRecentCoordinatorRecords('', OFFSETS_TOPIC, partition, kafka);
   for await (const { key, value, timeMs } of records) {

@@ -6,7 +6,6 @@
  */
 import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { RemoteBrokerClient, RemoteBrokerApi } from '../host/coordinators.ts';
 import { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
@@ -141,7 +140,9 @@ export function createDelegatingClient(
   const clientsByBroker = new WeakMap<LocalBroker, Kafka>();
   const getCurrentClient = (): Kafka => {
     const broker = findBroker();
-    return getOrAdd(clientsByBroker, broker, () => createInProcessClient(wrapBroker(broker)));
+    return clientsByBroker.getOrInsertComputed(broker, () =>
+      createInProcessClient(wrapBroker(broker)),
+    );
   };
 
   const { clock, random } = getCurrentClient();

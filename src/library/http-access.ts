@@ -5,7 +5,6 @@
  */
 import { parseRegistryAddress } from '../registry/client/registry-address.ts';
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import {
   CONTAINER_LISTENER_NAME,
@@ -103,7 +102,7 @@ export async function loadHttpAccess(
 
   const accessByAddress = new Map<string, HttpAccess>();
   return (localAddress) =>
-    getOrAdd(accessByAddress, localAddress, () => {
+    accessByAddress.getOrInsertComputed(localAddress, () => {
       const hosts = boundHosts
         .filter(({ addresses }) => addresses.includes(toNormalizedAddressKey(localAddress)))
         .map(({ host }) => host);

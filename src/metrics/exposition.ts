@@ -2,7 +2,6 @@
  * Writes metrics in the text format 0.0.4 of Prometheus or as OpenMetrics. Samples can be added in
  * any order; the text groups them by metric.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 
 export type MetricType = 'counter' | 'gauge' | 'summary' | 'untyped';
 
@@ -51,7 +50,7 @@ export class MetricsExposition {
   add(metric: Metric, value: number | undefined, labels = '', suffix = ''): void {
     if (value === undefined) return;
 
-    const family = getOrAdd(this.#familiesByName, metric.name, () => ({
+    const family = this.#familiesByName.getOrInsertComputed(metric.name, () => ({
       metric,
       fullChunks: [],
       currentChunk: '',

@@ -2,7 +2,6 @@
  * The log configs of each topic. Topics with equal configs share one object, because there may be
  * thousands of them.
  */
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
@@ -63,6 +62,6 @@ export class LogConfigCache {
 
   #intern(config: LogConfig): LogConfig {
     const serializedConfig = JSON.stringify(config);
-    return getOrAdd(this.#internedConfigs, serializedConfig, () => config);
+    return this.#internedConfigs.getOrInsertComputed(serializedConfig, () => config);
   }
 }

@@ -3,7 +3,6 @@
  * here validates a part of the file, and provides the JSON Schema for that part.
  */
 import { VALID_NAMES_BY_ACL_FIELD, type AclWithEnumNames } from '../admin/acls.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { toConfigDisplayValue } from '../config/value.ts';
 import { COMPATIBILITY_LEVELS, type SchemaReference } from '../registry/entities.ts';
@@ -146,7 +145,7 @@ export function* findTopicNameCollisions(
 ): Iterable<readonly [name: string, reason: string]> {
   const firstNameByKey = new Map<string, string>();
   for (const name of names) {
-    const firstName = getOrAdd(firstNameByKey, unifyCollisionChars(name), () => name);
+    const firstName = firstNameByKey.getOrInsertComputed(unifyCollisionChars(name), () => name);
     if (firstName !== name) yield [name, `the name collides with ${firstName}`];
   }
 }
@@ -300,7 +299,7 @@ const QUOTAS_SHAPE = withConversion(createListShape(QUOTA_SHAPE), (quotas, path)
   const firstIndexByEntity = new Map<string, number>();
   for (const [index, { user, clientId, ip }] of quotas.entries()) {
     const entityKey = JSON.stringify({ user, clientId, ip });
-    const firstIndex = getOrAdd(firstIndexByEntity, entityKey, () => index);
+    const firstIndex = firstIndexByEntity.getOrInsertComputed(entityKey, () => index);
     if (firstIndex !== index) {
       throw new WrongValue(
         [...path, index],

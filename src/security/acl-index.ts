@@ -3,7 +3,7 @@
  * wildcard.
  */
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
-import { appendToMultiMap, getOrAdd } from '../basics/map-entries.ts';
+import { appendToMultiMap } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
 import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-range.ts';
 
@@ -79,7 +79,7 @@ export class AclIndex {
 
     const key = toAclKey(acl.principal, acl.host);
     appendToMultiMap(pattern, key, acl);
-    getOrAdd(this.#aclsByKey, key, () => new Set()).add(acl);
+    this.#aclsByKey.getOrInsertComputed(key, () => new Set()).add(acl);
   }
 
   remove(acl: IndexedAcl): void {

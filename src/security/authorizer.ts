@@ -7,7 +7,6 @@
  * is true.
  */
 import { toNormalizedAddressKey } from '../basics/java-address.ts';
-import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import {
@@ -116,7 +115,10 @@ export class StandardAuthorizer {
     if (acl === undefined) return;
     const indexedAcl = toIndexedAcl(acl);
     this.#aclsById.set(id, indexedAcl);
-    const index = getOrAdd(this.#indexByResourceType, acl.resourceType, () => new AclIndex());
+    const index = this.#indexByResourceType.getOrInsertComputed(
+      acl.resourceType,
+      () => new AclIndex(),
+    );
     index.add(indexedAcl);
   }
 

@@ -4,7 +4,6 @@
  * Acknowledged metadata must survive every fault, and so must committed offsets, with one exception: a power failure can lose
  * offsets that the broker acknowledged before it synced them.
  */
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import type { Settings } from './layouts.ts';
 import { PartitionModel } from './partition-model.ts';
 import { demand } from './violation.ts';
@@ -75,7 +74,7 @@ export class ClusterModel {
   }
 
   private commitsOf(key: string): Committed {
-    return getOrAdd(this.committed, key, () => ({ floor: -1, uncertain: new Set<number>() }));
+    return this.committed.getOrInsertComputed(key, () => ({ floor: -1, uncertain: new Set<number>() }));
   }
 
   /** Returns the offset for the next commit. Each commit has a different offset. */

@@ -1,5 +1,4 @@
 /** Members of a classic group that share partitions and commit offsets, and another client that commits without joining. */
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
@@ -74,7 +73,7 @@ export class Groups implements Checker {
   /** `indexes` are those of the array `targets`. */
   assigned(group: string, generation: number, memberId: string, indexes: readonly number[]): void {
     for (const index of indexes) {
-      const owner = getOrAdd(this.owners, `${group} ${generation} ${index}`, () => memberId);
+      const owner = this.owners.getOrInsertComputed(`${group} ${generation} ${index}`, () => memberId);
       demand(owner === memberId, () => `generation ${generation} of ${group}: ${owner} and ${memberId} own partition ${index}`);
     }
     this.stored.set(group, Math.max(generation, this.stored.get(group) ?? -1));

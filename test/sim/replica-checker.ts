@@ -6,7 +6,6 @@
  * - The leader of the newest epoch has all of these batches.
  * - An intact replica never loses one of them.
  */
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { Partition } from '../../src/partition/partition.ts';
@@ -143,7 +142,7 @@ export class ReplicaChecker extends Observer implements Checker {
     const skipped = this.missingIn(partition, Math.min(result.heldTo, partition.log.gapOffset ?? Infinity));
     demand(skipped === undefined, () => `${placeOf(replica)} has later records, and lacks ${skipped}`);
     if (!isLeader) return result;
-    const other = getOrAdd(known.leaders, leaderEpoch, () => node.id);
+    const other = known.leaders.getOrInsertComputed(leaderEpoch, () => node.id);
     demand(other === node.id, () => `${placeOf(replica)} leads at epoch ${leaderEpoch}, and so does node ${other}`);
     if (leaderEpoch < known.newestEpoch) return result;
     known.newestEpoch = leaderEpoch;
@@ -185,7 +184,7 @@ export class ReplicaChecker extends Observer implements Checker {
       startOffset: 0,
       deletedTo: 0,
     });
-    return getOrAdd(this.committed, `${topicId}-${index}`, fresh);
+    return this.committed.getOrInsertComputed(`${topicId}-${index}`, fresh);
   }
 }
 

@@ -2,7 +2,6 @@
  * What the members of a share group have received and acknowledged. No record has two owners at once, and none returns after a
  * confirmed acknowledgement. `share-outcomes.ts` checks how each record has ended.
  */
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { AcknowledgeType } from '../../src/partition/share/acknowledge.ts';
 import { modelOf, type Target } from './cluster-model.ts';
 import type { Link } from './link.ts';
@@ -71,7 +70,7 @@ export class ShareModel {
   }
 
   historyOf(target: Target, offset: number): RecordHistory {
-    return getOrAdd(this.histories, this.nameOf(target, offset), () => ({
+    return this.histories.getOrInsertComputed(this.nameOf(target, offset), () => ({
       owners: new Set<Delivery>(),
       sentTypes: new Set<number>(),
       highestCount: 0,

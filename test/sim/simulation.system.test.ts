@@ -3,7 +3,6 @@
  * `TRACE=1` prints every step. `compat/searches/new-seeds.ts` checks that the seeds reach every fault and event.
  */
 import { expect } from 'chai';
-import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { someOf, THOROUGH } from '../support/property.ts';
 import { SeedSearch } from './seed-search.ts';
 import { CALM_EVERY, WORKLOADS, workloadOf } from './simulation.ts';
@@ -23,7 +22,7 @@ describe('a simulated world', function () {
 
   /** Several tests need the same seeds, and a seed takes seconds. */
   const runOnce = (seed: number, fault?: string): Promise<string> =>
-    getOrAdd(runByName, `${seed} ${fault}`, () => search.run(seed, fault));
+    runByName.getOrInsertComputed(`${seed} ${fault}`, () => search.run(seed, fault));
 
   it('keeps every promise', async () => {
     let previousHash: string | undefined;

@@ -7,7 +7,6 @@ import { isAbsolute, normalize } from 'node:path';
 import { readTextFile } from '../../basics/file-text.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Environment } from '../../basics/environment.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
@@ -134,7 +133,7 @@ function createFileProvider(files: Files, isAllowed: (path: string) => boolean):
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
 
-    const values = getOrAdd(propertiesByPath, path, () =>
+    const values = propertiesByPath.getOrInsertComputed(path, () =>
       parseProperties(
         readProvidedFile(files, path, `Could not read properties from file ${path}`),
         path,

@@ -2,7 +2,6 @@
  * Collects warnings about settings. Those with the same cause and source share a sentence. Secrets
  * are hidden.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { pluralize } from '../../basics/plural.ts';
 import { isClientAuthSetting, resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
@@ -128,7 +127,7 @@ export class SettingsWarnings {
 
   addForSetting(name: string, origin: string, problem: SettingProblem): void {
     const key = `${origin}\n${problem.singular}`;
-    const group = getOrAdd(this.#groupsByOriginAndProblem, key, () => ({
+    const group = this.#groupsByOriginAndProblem.getOrInsertComputed(key, () => ({
       origin,
       problem,
       names: new Set<string>(),

@@ -1,5 +1,4 @@
 /** Describes what production lacks, with the commands that would add it. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { formatToolOperation } from '../../inspect/explain/rights.ts';
 import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/needs-and-risks/acl-text.ts';
@@ -112,7 +111,7 @@ export function listLacks(
   const limitedPatterns = new Map<string, string>();
   const withLimitedPattern = (lack: Lack): Lack => ({
     ...lack,
-    testOnly: getOrAdd(limitedPatterns, `${lack.resourceType} ${lack.testOnly}`, () =>
+    testOnly: limitedPatterns.getOrInsertComputed(`${lack.resourceType} ${lack.testOnly}`, () =>
       limitToType(lack.testOnly, lack.resourceType, uses),
     ),
   });

@@ -1,5 +1,4 @@
 /** The mappings of `--test-name`, with which a run is compared under production's names. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { createNameLookup, isExactMapping, type NameMapping } from '../../basics/name-mapping.ts';
 import { appendOmittedCount, formatTruncatedList } from '../../basics/shortened.ts';
 import type { UsedRight } from '../../lab/needs-and-risks/needed-acls.ts';
@@ -196,8 +195,8 @@ export function applyTestNames(usage: RunUsage, { givenMappings, mappings }: Tes
     if (match.isDoubtful) doubtfulNames.add(toPattern(testName));
     if (match.derivedMapping !== undefined) derivedTopics.set(match.name, match.derivedMapping);
     if (match.name !== testName) {
-      const testNamesByName = getOrAdd(testNamesByType, resourceType, () => new Map());
-      getOrAdd(testNamesByName, match.name, () => new Set()).add(testName);
+      const testNamesByName = testNamesByType.getOrInsertComputed(resourceType, () => new Map());
+      testNamesByName.getOrInsertComputed(match.name, () => new Set()).add(testName);
     }
     return match.name;
   }

@@ -2,7 +2,6 @@
  * Selects the records of `consume --filter`. An expression always sees keys and values as
  * `--readable` prints them, so that the flags for the output do not change what matches.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { continueWith, type MaybePromise } from '../../basics/maybe-promise.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -172,7 +171,10 @@ export class ConsumeFilter {
   }
 
   #decodeWith(codec: RecordCodec, data: Uint8Array, format?: DataFormat): DecodedPart {
-    const jsonNames = getOrAdd(this.#jsonNamesByCodec, codec, () => codec.listJsonNames?.() ?? []);
+    const jsonNames = this.#jsonNamesByCodec.getOrInsertComputed(
+      codec,
+      () => codec.listJsonNames?.() ?? [],
+    );
     const decode = (options: DecodeOptions): string => {
       const json = codec.decode(data, options);
       return format === undefined ? json : jsonToDisplayText(format, json);

@@ -3,7 +3,6 @@
  * schemas of their topic.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { continueWith, type MaybePromise } from '../../basics/maybe-promise.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
@@ -252,7 +251,7 @@ export class RecordSchemas {
     topicRecord: TopicRecord,
   ): MaybePromise<SchemaWithCodec | undefined> {
     const { topic } = topicRecord;
-    const subjects = getOrAdd(this.#subjectsByTopic, topic, () => ({
+    const subjects = this.#subjectsByTopic.getOrInsertComputed(topic, () => ({
       key: `${topic}-key`,
       value: `${topic}-value`,
     }));
@@ -298,7 +297,7 @@ export class RecordSchemas {
    * A schema that has been found before is returned at once.
    */
   findSchema(id: number | string, subject: string): SchemaWithCodec | SchemaLookup {
-    const lookupById = getOrAdd(this.#lookupsBySubject, subject, () => new Map());
+    const lookupById = this.#lookupsBySubject.getOrInsertComputed(subject, () => new Map());
     const cached = lookupById.get(id);
     if (cached !== undefined && !(cached.lookup instanceof Promise)) return cached.lookup;
 

@@ -1,6 +1,5 @@
 /** Prepares the topics of the target for a copy, and finishes or removes them after it. */
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { alterConfigsOfResources, describeConfigsOfResources } from '../../admin/configs.ts';
@@ -214,7 +213,7 @@ function throwOnError(
 }
 
 function addChange(changes: ConfigChanges, topic: string, config: string, value?: string): void {
-  getOrAdd(changes, topic, () => new Map()).set(config, value);
+  changes.getOrInsertComputed(topic, () => new Map()).set(config, value);
 }
 
 function sendConfigChanges(changes: ConfigChanges, target: Kafka) {

@@ -2,7 +2,6 @@
  * Rewrites the schema ids in the `--input` records of `blumfeld prove`. The input file has the ids
  * of the registry from which it was exported, but each run starts its own registry, with other ids.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage, tryOrUndefined } from '../../basics/thrown.ts';
 import type { Broker } from '../../library/broker.ts';
 import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
@@ -281,7 +280,7 @@ const getCachedVersions = (
   { registry, versionsBySubject }: TargetRegistry,
   subject: string,
 ): Promise<readonly SchemaVersion[]> =>
-  getOrAdd(versionsBySubject, subject, () => fetchVersions(registry, subject));
+  versionsBySubject.getOrInsertComputed(subject, () => fetchVersions(registry, subject));
 
 async function fetchVersions(
   registry: SchemaRegistry,

@@ -142,8 +142,8 @@ export const START_COMMAND = defineCommand({
         ? await (await import('./last-ports.ts')).withLastPorts(options, lastStart.ports)
         : options;
 
-    const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
-    const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
+    const { promise: fatalExit, resolve: signalFatalExit } = Promise.withResolvers<number>();
+    const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<number>();
     const recorder = new StateRecorder('broker', logFile);
     let isStarted = false;
     let graceTimer: Timer | undefined;
@@ -282,17 +282,6 @@ function listChosenPorts(broker: Broker, options: StartOptions): ChosenPorts {
 
 const hasContainerPort = ({ forContainers }: StartOptions): boolean =>
   typeof forContainers === 'string' && forContainers.includes(':');
-
-function createDeferred<T>(): {
-  readonly promise: Promise<T>;
-  readonly resolve: (value: T) => void;
-} {
-  let resolve: (value: T) => void = () => undefined;
-  const promise = new Promise<T>((resolvePromise) => {
-    resolve = resolvePromise;
-  });
-  return { promise, resolve };
-}
 
 async function reportReady(
   broker: Broker,

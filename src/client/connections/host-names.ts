@@ -5,7 +5,6 @@
  * Invariants: a name has at most one look-up in progress. Of the names that have failed slowly,
  * only one is looked up at a time.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Network } from '../../world/network.ts';
 import { startDelay } from '../../world/pause.ts';
@@ -43,7 +42,7 @@ class HostLookupCache {
   }
 
   async resolveAddresses(host: string): Promise<Addresses> {
-    const entry = getOrAdd(this.#entriesByHost, host, () => ({
+    const entry = this.#entriesByHost.getOrInsertComputed(host, () => ({
       expiresAtMs: -Infinity,
       hasFailedSlowly: false,
     }));
@@ -106,7 +105,7 @@ export function resolveHostAddresses(
   clock: Clock,
   host: string,
 ): Promise<Addresses> {
-  const cacheByClock = getOrAdd(cachesByResolver, network, () => new WeakMap());
-  const cache = getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock));
+  const cacheByClock = cachesByResolver.getOrInsertComputed(network, () => new WeakMap());
+  const cache = cacheByClock.getOrInsertComputed(clock, () => new HostLookupCache(network, clock));
   return cache.resolveAddresses(host);
 }

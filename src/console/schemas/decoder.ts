@@ -4,7 +4,6 @@
  * own policy permits this, but forbids network requests. The page terminates a worker that does not
  * finish a record.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type {
   DecodeOptions,
@@ -123,7 +122,7 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
     const { codecId, encoding, work: operation } = task;
     // Only a DataFormat has the property `wrappers`, so it tells a chosen format from a schema of
     // the registry.
-    const codecPromise = getOrAdd(codecsById, codecId, () =>
+    const codecPromise = codecsById.getOrInsertComputed(codecId, () =>
       'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
     );
     return { id, content: runOperation(operation, await codecPromise) };
@@ -142,7 +141,7 @@ function runOperation(
       jsonWithNumericTimes: operation.addsNumericTimes
         ? codec.decode(operation.decode, { ...operation, hasNumericTimes: true })
         : undefined,
-      jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.listJsonNames?.()),
+      jsonNames: jsonNamesByCodec.getOrInsertComputed(codec, () => codec.listJsonNames?.()),
     };
   }
   if ('show' in operation) {

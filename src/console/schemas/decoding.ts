@@ -1,5 +1,4 @@
 /** Sends records to the worker that converts them. The worker is started for the first record. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   DecoderResult,
   DecodedRecord,
@@ -80,7 +79,7 @@ export const parseSchemaOutline = (schema: string, isAvro = false): Promise<Sche
  * ids cannot serve for this, because each registry context uses the same ids.
  */
 export const getCodecId = (encoding: SchemaOrDataFormat): number =>
-  getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
+  codecIdByEncoding.getOrInsertComputed(encoding, () => ++lastId);
 
 const runCodecOperation = (
   encoding: SchemaOrDataFormat,

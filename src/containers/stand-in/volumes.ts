@@ -2,7 +2,6 @@
  * Stands in for Docker's volumes if there is no real container engine. Only their descriptions are
  * kept here, and no data.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { TextResponse } from '../../world/node/node-http-proxy.ts';
 import { VOLUME_NAME_PATTERN } from '../container/mounts.ts';
 import { createId } from '../container/container.ts';
@@ -89,7 +88,7 @@ export class StandInVolumes {
       throw new EngineError(400, `${volume.Name} is not a valid name for a volume`);
     }
     return toJsonResponse(
-      getOrAdd(this.byName, volume.Name, () => volume),
+      this.byName.getOrInsertComputed(volume.Name, () => volume),
       201,
     );
   }

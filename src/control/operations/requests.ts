@@ -1,6 +1,5 @@
 /** Lists and streams the requests of clients. */
 import { type Static, Type } from 'typebox';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
@@ -202,8 +201,7 @@ export const REQUEST_OPERATIONS = [
 const samplerByLaboratory = new WeakMap<Laboratory, RequestSampler>();
 
 function getOrCreateSampler(laboratory: Laboratory): RequestSampler {
-  return getOrAdd(
-    samplerByLaboratory,
+  return samplerByLaboratory.getOrInsertComputed(
     laboratory,
     // Ids begin at the time, because a page that outlives this process must not get another request
     // for an id that it shows.

@@ -1,6 +1,5 @@
 /** The shapes of the values in Avro's JSON encoding. */
 import type { Json, JsonObject } from '../../basics/json-text.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { once } from '../../basics/once.ts';
 import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
 import { parseAvroType } from '../../registry/records/avro.ts';
@@ -46,7 +45,7 @@ export const buildAvroShape = (schema: SchemaWithReferences): ValueShape =>
   getTypeShape(parseAvroType(schema));
 
 const getTypeShape = (type: AvroType): ValueShape =>
-  getOrAdd(shapeByType, type, () => findConnectShape(type) ?? buildTypeShape(type));
+  shapeByType.getOrInsertComputed(type, () => findConnectShape(type) ?? buildTypeShape(type));
 
 /** Connect's converters for Avro write the name of Connect's type beside that of Avro. */
 function findConnectShape(type: AvroType): ValueShape | undefined {

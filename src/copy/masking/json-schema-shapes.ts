@@ -1,7 +1,6 @@
 /** The shapes of the values of a JSON schema. A member's name is data, unless the schema declares it. */
 import { Stack } from 'typebox/schema';
 import { isArray, type Json, JsonNumber, printJson } from '../../basics/json-text.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { once } from '../../basics/once.ts';
 import { toUnscaledInteger } from '../../registry/formats/json/decimal.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
@@ -64,9 +63,9 @@ class SchemaShapes {
   /** The same subschemas give the same shape, so a recursive schema has a limited number. */
   getShape(schemas: Conjunction): ValueShape {
     const ids = schemas.map(({ keywords }) =>
-      getOrAdd(this.#idByKeywords, keywords, () => this.#idByKeywords.size),
+      this.#idByKeywords.getOrInsertComputed(keywords, () => this.#idByKeywords.size),
     );
-    return getOrAdd(this.#shapeByIds, ids.join(), () => this.#buildShape(schemas));
+    return this.#shapeByIds.getOrInsertComputed(ids.join(), () => this.#buildShape(schemas));
   }
 
   #buildShape(schemas: Conjunction): ValueShape {

@@ -10,7 +10,6 @@ import {
   parseJson,
   printJson,
 } from '../../basics/json-text.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { findEnvelope, maskEnvelopeSchema } from './connect-envelope.ts';
@@ -209,9 +208,9 @@ export class PartMasker {
     }
 
     this.#resultsByVariants ??= new Map();
-    const resultByJson = getOrAdd(this.#resultsByVariants, variants, () => new Map());
+    const resultByJson = this.#resultsByVariants.getOrInsertComputed(variants, () => new Map());
     const visibleCountBefore = this.#visibleCount;
-    const result: VariantResult = getOrAdd(resultByJson, json, () => ({
+    const result: VariantResult = resultByJson.getOrInsertComputed(json, () => ({
       masked: this.#tryVariants(json, variants, place),
       visibleCount: this.#visibleCount - visibleCountBefore,
     }));

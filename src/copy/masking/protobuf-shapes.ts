@@ -1,7 +1,6 @@
 /** The shapes of the values in Protobuf's JSON format. A hidden field is not set. */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import { isObject, type Json } from '../../basics/json-text.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { loadMessageType } from '../../registry/records/protobuf.ts';
 import { getJsonForm, type ProtobufTypes } from '../../registry/records/protobuf-types.ts';
@@ -51,7 +50,7 @@ export function buildProtobufShape(
 }
 
 const getMessageShape = (types: ProtobufTypes, type: Type): ValueShape =>
-  getOrAdd(shapeByType, type, () => buildMessageShape(types, type));
+  shapeByType.getOrInsertComputed(type, () => buildMessageShape(types, type));
 
 function buildMessageShape(types: ProtobufTypes, type: Type): ValueShape {
   switch (getJsonForm(type)) {
@@ -85,7 +84,7 @@ function selectAnyShape(types: ProtobufTypes, json: Json): ValueShape {
   if (typeof url !== 'string') return buildRecordShape(() => []);
 
   const type = types.resolveTypeUrl(url, '');
-  return getOrAdd(anyShapeByType, type, () =>
+  return anyShapeByType.getOrInsertComputed(type, () =>
     buildRecordShape(() => [
       [
         '@type',

@@ -1,5 +1,4 @@
 /** Stops a copy if a long value that a flag hides is still readable elsewhere in its record. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { UnsafeCopy } from './errors.ts';
 import type { MaskingFindings } from './part-masker.ts';
@@ -25,7 +24,7 @@ export function refuseRemainingValues({ hiddenTexts, readableTexts }: MaskingFin
     const text = originalText.toLowerCase();
     placeByText.set(text, place);
     visitWindows(text.slice(0, MIN_LONG_LENGTH), (hash) => {
-      getOrAdd(lengthsByHash, hash, () => new Set()).add(text.length);
+      lengthsByHash.getOrInsertComputed(hash, () => new Set()).add(text.length);
     });
   }
   if (placeByText.size === 0) return;

@@ -3,7 +3,6 @@
  * so that both read a schema alike.
  */
 import { isObject, type Json } from '../../basics/json-text.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { RecordCodec, SchemaWithReferences } from '../../registry/records/codec.ts';
 import type { DataFormat, WrapperFormatName } from '../../registry/records/plain/data-format.ts';
 import type { PartFormat } from './record-masker.ts';
@@ -35,8 +34,11 @@ export function getSchemaShape(
   schema: SchemaWithReferences,
   message?: string,
 ): Promise<ValueShape> {
-  const shapeByMessage = getOrAdd(shapesBySchema, schema, (): ShapeByMessage => new Map());
-  return getOrAdd(shapeByMessage, message, () => loadSchemaShape(schema, message));
+  const shapeByMessage = shapesBySchema.getOrInsertComputed(
+    schema,
+    (): ShapeByMessage => new Map(),
+  );
+  return shapeByMessage.getOrInsertComputed(message, () => loadSchemaShape(schema, message));
 }
 
 /** Builds the shape, and imports only the code for this schema type. */

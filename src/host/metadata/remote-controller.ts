@@ -10,7 +10,7 @@
  * `upToDate` waits until this broker's metadata contains every change that the controller has
  * committed.
  */
-import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type {
   ControllerOperation,
   ControllerOperations,
@@ -395,7 +395,7 @@ export class RemoteController implements Controller, Metadata {
     const { nodeId: brokerId, brokerEpoch } = this;
     const topicsByDirectoryId = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
-      const topics = getOrAdd(topicsByDirectoryId, directoryId, () => new Map());
+      const topics = topicsByDirectoryId.getOrInsertComputed(directoryId, () => new Map());
       appendToMultiMap(topics, topicId, partitionIndex);
     }
 

@@ -3,7 +3,6 @@
  * turn of the event loop share a request, as in Kafka's AssignmentsManager.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { mustCatchUpBeforeDirAssignment } from '../../machine/metadata/lost-replicas.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
@@ -127,7 +126,7 @@ export class ReplicaAssignments {
       // Queue the assignments again, unless a newer one for the same partition was queued
       // meanwhile.
       for (const [key, { assignment }] of sentEntries) {
-        getOrAdd(this.#queuedByPartition, key, () => ({ assignment, callbacks: [] }));
+        this.#queuedByPartition.getOrInsertComputed(key, () => ({ assignment, callbacks: [] }));
       }
     } finally {
       for (const [i, [, { callbacks }]] of sentEntries.entries()) {

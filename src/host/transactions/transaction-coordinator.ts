@@ -7,7 +7,6 @@
  * KIP-664, KIP-890, KIP-939.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   TransactionFollowUp,
   TransactionDescription,
@@ -222,7 +221,10 @@ export class TransactionCoordinator {
    * Calls `listener` when a transaction of this id completes. The returned function unsubscribes.
    */
   onCompleted(transactionalId: string, listener: () => void): () => void {
-    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set());
+    const listeners = this.#completionListenersById.getOrInsertComputed(
+      transactionalId,
+      () => new Set(),
+    );
     listeners.add(listener);
 
     return () => {

@@ -10,7 +10,6 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
@@ -59,8 +58,7 @@ export function moveConsumersToClearedOffsets(
   runningBroker: RunningBroker,
   endOffsets: EndOffsetsByPartition,
 ): void {
-  const consumers = getOrAdd(
-    laggingConsumersByBroker,
+  const consumers = laggingConsumersByBroker.getOrInsertComputed(
     runningBroker.services,
     () => new LaggingConsumers(runningBroker),
   );

@@ -7,7 +7,6 @@ import {
   listGroups,
 } from '../../admin/groups.ts';
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { compareTopicPartitions, toPartitionKey } from '../../client/partition-offsets.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
@@ -100,7 +99,7 @@ async function advanceEmptyGroups(
 
   const endsByTopic = new Map<string, Map<number, PartitionOffset>>();
   for (const end of [...endsByPartition.values()].sort(compareTopicPartitions)) {
-    getOrAdd(endsByTopic, end.topic, () => new Map()).set(end.partition, end);
+    endsByTopic.getOrInsertComputed(end.topic, () => new Map()).set(end.partition, end);
   }
 
   const allGroupIds = emptyGroups.map(({ groupId }) => groupId);

@@ -22,7 +22,6 @@ import {
   formatPartitionName,
   SCHEMAS_TOPIC,
 } from '../../wire/topic-name.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import {
   type Action,
@@ -384,7 +383,9 @@ function createClientRelevanceRater(
   const groupsByClient = new Map<string, Set<string>>();
   for (const client of knownClients) {
     if (client.lastRequestedGroup === undefined) continue;
-    getOrAdd(groupsByClient, toClientKey(client), () => new Set()).add(client.lastRequestedGroup);
+    groupsByClient
+      .getOrInsertComputed(toClientKey(client), () => new Set())
+      .add(client.lastRequestedGroup);
   }
   const errorsByClient = Map.groupBy(errors, toClientKey);
 

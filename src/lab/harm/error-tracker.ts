@@ -2,7 +2,6 @@
  * Finds errors after which a client gave up: keeps each error that a client got until that client
  * asks about the same resource again.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
 import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
@@ -133,7 +132,7 @@ export class ErrorTracker {
     if (!isInCluster && this.#errorByKey.size === 0) return undefined;
 
     const { api, clientId, monotonicMs } = request;
-    const { budget, undecodedAtMsByClient } = getOrAdd(this.#stateByApi, api, () => ({
+    const { budget, undecodedAtMsByClient } = this.#stateByApi.getOrInsertComputed(api, () => ({
       budget: new WorkBudget(BUDGET_RESOURCES, BUDGET_RESOURCES_PER_SECOND),
       undecodedAtMsByClient: new Map<string, number>(),
     }));

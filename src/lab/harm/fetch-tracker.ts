@@ -2,7 +2,6 @@
  * Notes the offset at which each connection begins to read a partition, and the recently written
  * records that it skipped by starting at the end.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -184,8 +183,7 @@ export class FetchTracker {
    */
   observeFetch(request: ObservedRequest): ResponseListener {
     const { clientId, connection, monotonicMs } = request;
-    const state = getOrAdd(
-      this.#stateByConnection,
+    const state = this.#stateByConnection.getOrInsertComputed(
       connection,
       (): ConnectionState => ({
         fetchingConnection: { clientId, topics: [], lastAtMs: monotonicMs },

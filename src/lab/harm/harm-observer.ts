@@ -9,7 +9,6 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
@@ -61,8 +60,7 @@ const observerByLoggers = new WeakMap<object, HarmObserver>();
 
 /** Returns the one observer of this node. Call it again after each restart. */
 export function observeHarms(runningBroker: RunningBroker): HarmObserver {
-  const observer = getOrAdd(
-    observerByLoggers,
+  const observer = observerByLoggers.getOrInsertComputed(
     runningBroker.services.loggers,
     () => new HarmObserver(runningBroker),
   );
@@ -261,7 +259,7 @@ export class HarmObserver implements TrackerContext {
   }
 
   #registerConnection({ connection, monotonicMs }: ObservedRequest): ObservedConnection {
-    return getOrAdd(this.#connections, connection, () => {
+    return this.#connections.getOrInsertComputed(connection, () => {
       connection.onClosed(this.#recordClosedConnection.bind(this, connection));
       return {
         connection,

@@ -1,5 +1,5 @@
 /** Follows each new member of a consumer group to its assignment and its committed offsets. */
-import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
@@ -135,7 +135,7 @@ export class MemberTracker {
       memberId === '' ? this.#beginMember(request, groupId, topics) : this.#findMember(memberId);
     if (member === undefined) return undefined;
     this.#recordActivity(member, request);
-    getOrAdd(this.#joinedAtMsByMember, member, () => request.monotonicMs);
+    this.#joinedAtMsByMember.getOrInsertComputed(member, () => request.monotonicMs);
     if (member.assignedTopics !== undefined) return undefined;
 
     const delayMs = this.#context.services.settings.int(REBALANCE_DELAY_SETTING);

@@ -5,7 +5,6 @@
  * A client with several requests under way may send one before it has read the throttle time. Such
  * a client is blamed only for bytes that arrive long after the response.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ClientConnection } from '../broker-access.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
 import type { ObservedRequest, TrackerContext } from './observed-request.ts';
@@ -47,7 +46,7 @@ export class ThrottleTracker {
     const { remainingThrottleMs = 0 } = connection as Partial<ClientConnection>;
     if (remainingThrottleMs <= 0) return;
 
-    const state = getOrAdd(this.#stateByConnection, connection, () => ({
+    const state = this.#stateByConnection.getOrInsertComputed(connection, () => ({
       hasOverlappingRequests: false,
       hasWaited: false,
       hasSentLate: false,

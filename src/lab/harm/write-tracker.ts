@@ -3,7 +3,6 @@
  * boundaries and partitions, so it is recognised by the keys and values of its records.
  */
 import type { AppendResult, Partition } from '../../api/context.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { crc32c } from '../../wire/crc32c.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
@@ -75,7 +74,7 @@ export class WriteTracker {
   recordMetadataRequest({ clientId, monotonicMs }: ObservedRequest): void {
     if (!this.#context.isInCluster && this.#unstoredWrites.size === 0) return;
 
-    const requests = getOrAdd(this.#metadataRequestsByClient, clientId, () => {
+    const requests = this.#metadataRequestsByClient.getOrInsertComputed(clientId, () => {
       this.observationCount++;
       return { clientId, timesAtMs: [], droppedAtMs: 0 };
     });
@@ -93,7 +92,7 @@ export class WriteTracker {
     const monotonicMs = this.#context.readMonotonicMs();
     const batch = new RecordBatch(records);
     if (!result.isDuplicate) {
-      const recentBatches = getOrAdd(this.#recentBatchesByPartition, partition, () => []);
+      const recentBatches = this.#recentBatchesByPartition.getOrInsertComputed(partition, () => []);
       if (recentBatches.length === 0 && !this.#writtenTopics.has(partition.topic)) {
         this.#writtenTopics.add(partition.topic);
         this.observationCount++;
@@ -120,7 +119,7 @@ export class WriteTracker {
     const sameWrite = writes?.get(batch.crc);
     if (sameWrite !== undefined && canStillBeStored(sameWrite)) this.#removeWrite(topic, batch.crc);
 
-    const storedRecords = getOrAdd(this.#storedRecordsByTopic, topic, () => {
+    const storedRecords = this.#storedRecordsByTopic.getOrInsertComputed(topic, () => {
       this.observationCount++;
       return { topic, unhashedWriteAtMs: 0, batches: [] };
     });
@@ -276,7 +275,7 @@ export class WriteTracker {
             lastError: lastError ?? firstAttempt.lastError,
             notLeaderAttempts: addAttempts(firstAttempt.notLeaderAttempts, write.notLeaderAttempts),
           };
-    getOrAdd(this.#unstoredWrites, topic, () => new Map()).set(crc, mergedWrite);
+    this.#unstoredWrites.getOrInsertComputed(topic, () => new Map()).set(crc, mergedWrite);
     this.observationCount += countObservations(mergedWrite);
   }
 

@@ -3,7 +3,6 @@
  * requests. Used by `prove` and the report on a failed test.
  */
 import type { TopicReference } from '../../api/access/required-permissions.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { RiskTracker, TrackedClient } from './risk-tracker.ts';
@@ -48,8 +47,7 @@ function* replayRequests(requests: readonly RecordedRequest[]): StepwiseTask<Ris
     for (const [id, name] of pairTopicIdsWithNames(request, recordedRequest.topics)) {
       topicsById.set(id, { name });
     }
-    const client = getOrAdd(
-      clientsByConnection,
+    const client = clientsByConnection.getOrInsertComputed(
       `${nodeId} ${connectionId} ${clientId}`,
       () => new TrackedClient(clientId, topicsById),
     );

@@ -8,7 +8,6 @@ import {
   type TopicReference,
 } from '../../api/access/required-permissions.ts';
 import type { Request } from '../../api/context.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ACKS_ALL, JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
@@ -216,7 +215,10 @@ export class RiskTracker {
 
     for (const position of readFetchPositions(request, client.topicsById)) {
       const { topic, partition, partitionName, offset } = position;
-      const fetchedPartitions = getOrAdd(fetchedPartitionsByTopic, topic, () => new Set());
+      const fetchedPartitions = fetchedPartitionsByTopic.getOrInsertComputed(
+        topic,
+        () => new Set(),
+      );
       if (this.#firstFetches.hasDroppedRows || fetchedPartitions.has(partition)) continue;
       fetchedPartitions.add(partition);
 

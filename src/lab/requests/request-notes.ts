@@ -1,6 +1,5 @@
 /** Annotations that record what a fault, `clear()` or `--worst-case` did to a request. */
 import type { MutableConnection } from '../../api/dispatching.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { ProduceSummary } from '../needs-and-risks/produce-summary.ts';
@@ -49,8 +48,11 @@ export function createRequestAnnotations(
   connection: MutableConnection,
   correlationId: number,
 ): RequestAnnotations {
-  const annotationsByCorrelationId = getOrAdd(annotationsByConnection, connection, () => new Map());
-  return getOrAdd(annotationsByCorrelationId, correlationId, () => ({}));
+  const annotationsByCorrelationId = annotationsByConnection.getOrInsertComputed(
+    connection,
+    () => new Map(),
+  );
+  return annotationsByCorrelationId.getOrInsertComputed(correlationId, () => ({}));
 }
 
 export function deleteRequestAnnotations(

@@ -3,7 +3,6 @@
  * counts the others. Failures have limits of their own, so that successes cannot displace them.
  */
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { Reader } from '../../wire/reader.ts';
@@ -217,7 +216,7 @@ function countUnsampledRequest(
   nodeId: number,
   hasFailed: boolean,
 ): void {
-  const count = getOrAdd(unsampledCounts, key, () => {
+  const count = unsampledCounts.getOrInsertComputed(key, () => {
     changeSignal.wake();
     return {
       nodeId,

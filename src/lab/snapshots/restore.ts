@@ -3,7 +3,6 @@
  * records. The metadata log is never truncated, so that no producer id is assigned twice.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEachInGrowingSteps, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/lifecycle/log-copy.ts';
@@ -70,7 +69,10 @@ export async function copyLogFromSnapshot(
   // The copy is named like a deleted partition, so that the next startup removes it after a crash.
   const folderName = generateDeletedOrStrayDirName(topic, index, 'delete', random);
   const folder = `${logDirectory.path}/${folderName}`;
-  const restoredLogs = getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map());
+  const restoredLogs = partitions.restoredLogsByTopicId.getOrInsertComputed(
+    topicId,
+    () => new Map(),
+  );
   restoredLogs.set(index, { ...offsets, folder, logDirectory });
 
   await cloneLogCopy(files, sourceFolder, folder);

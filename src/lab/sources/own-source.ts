@@ -3,7 +3,6 @@
  * are neither hit by faults nor recorded.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -90,7 +89,7 @@ export function createLocalClusterInspectionSource(
     new Map(
       getBrokers().map((broker) => [
         broker.services.nodeId,
-        getOrAdd(clientsByBroker, broker, () => createInProcessClient(broker)),
+        clientsByBroker.getOrInsertComputed(broker, () => createInProcessClient(broker)),
       ]),
     );
 
@@ -180,7 +179,7 @@ function createNotLeaderError(partitionName: string, leaderId: number, nodeId: n
 const metadataSignals = new WeakMap<BrokerServices['controller'], Set<ChangeSignal>>();
 
 const getMetadataSignals = ({ controller }: BrokerServices): Set<ChangeSignal> =>
-  getOrAdd(metadataSignals, controller, () => {
+  metadataSignals.getOrInsertComputed(controller, () => {
     const signalSet = new Set<ChangeSignal>();
     controller.onChange(() => signalSet.forEach((changeSignal) => changeSignal.wake()));
     return signalSet;

@@ -3,7 +3,6 @@
  * HTTP. `own-source.ts` reads the logs of brokers in this process, and `kafka-source.ts` sends
  * requests to any cluster.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { isRetriableRequestError } from '../../client/retries.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
@@ -189,5 +188,5 @@ export async function getRecordDecoder({ kafka }: InspectionSource): Promise<Rec
   const { RecordDecoder: RecordDecoderClass } = await import(
     '../../registry/records/record-decoder.ts'
   );
-  return getOrAdd(decoders, kafka, () => new RecordDecoderClass(kafka));
+  return decoders.getOrInsertComputed(kafka, () => new RecordDecoderClass(kafka));
 }

@@ -5,7 +5,6 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import {
@@ -121,7 +120,8 @@ function indexByPartitionName<T extends ClientPartitions>(
 ): ReadonlyMap<string, T[]> {
   const eventsByName = new Map<string, T[]>();
   for (const event of events) {
-    for (const name of event.partitionNames) getOrAdd(eventsByName, name, () => []).push(event);
+    for (const name of event.partitionNames)
+      eventsByName.getOrInsertComputed(name, () => []).push(event);
   }
   return eventsByName;
 }

@@ -2,7 +2,6 @@
  * Tracks the actions of the broker (steps) that `--worst-case` is delaying, and their timers. A
  * request "meets" a delay if it asks about the delay's subject, such as a partition.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { StepDelay } from '../../partition/worst-case-delays.ts';
 import type { Clock } from '../../world/clock.ts';
 import {
@@ -81,8 +80,7 @@ export class PendingSteps {
     const timing = getDelayTiming(delay, event, this.#hasOtherBrokers());
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;
-    const stepsBySubject = getOrAdd(
-      this.#stepsByDelayAndSubject,
+    const stepsBySubject = this.#stepsByDelayAndSubject.getOrInsertComputed(
       delay,
       () => new Map<string, PendingStep>(),
     );

@@ -1,5 +1,4 @@
 /** Remembers the races: client requests that have run into a delay of `--worst-case`. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import type { Harm } from '../harm/harm.ts';
@@ -43,7 +42,7 @@ export class RaceRegistry {
 
   /** Adds a race. It replaces an earlier one with the same delay, client, API and resource. */
   add(race: Race): void {
-    const races = getOrAdd(this.#racesByDelay, race.delay, () => new Map());
+    const races = this.#racesByDelay.getOrInsertComputed(race.delay, () => new Map());
     const key = JSON.stringify([
       race.clientId,
       race.api,

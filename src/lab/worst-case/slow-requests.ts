@@ -5,7 +5,6 @@
  * meanwhile, as a healthy cluster does.
  */
 import type { ResponseChunks } from '../../api/dispatching.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { getRequestAnnotations } from '../requests/request-notes.ts';
 import { DELAYS } from './delays.ts';
@@ -63,7 +62,7 @@ export function forwardWithOptionalDelays(
 
     return waitForOptionalDelay(pendingSteps, delay, request)?.then(() => {
       if (connection.hasQueuedRequests !== true) return;
-      getOrAdd(sharedDelaysByConnection, connection, () => new Set()).add(delay);
+      sharedDelaysByConnection.getOrInsertComputed(connection, () => new Set()).add(delay);
     });
   };
 

@@ -8,7 +8,6 @@
  * member of a group has sent OffsetFetch. A consumer without a group was connected before the
  * write, and has done nothing but find its brokers.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -144,7 +143,7 @@ export class StartingConsumers {
 
   #getOrAddHistories({ header, connection }: ClientRequest) {
     const firstRequestAtMs = this.#clock.monotonic();
-    const connectionHistory = getOrAdd(this.#historyByConnection, connection, () => ({
+    const connectionHistory = this.#historyByConnection.getOrInsertComputed(connection, () => ({
       firstRequestAtMs,
       mayBeConsumer: true,
       listedPartitions: new WeakSet(),

@@ -3,7 +3,6 @@
  * like clients of a listener on the same address. The ACLs of a topic apply to its subjects.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { isSameSecret } from '../../basics/same-secret.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { RegistryError } from '../../registry/errors.ts';
@@ -100,7 +99,10 @@ export function createRegistryAuthenticator(
       return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
     }
 
-    const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
+    const login = loginByHost.getOrInsertComputed(
+      broker,
+      () => new PasswordLogin(sasl, broker.services),
+    );
     const principal = await login.authenticate(request.headers['authorization'] ?? '');
     if (principal === undefined) throw unauthorizedError();
     return principal;

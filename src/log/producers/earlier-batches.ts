@@ -9,7 +9,6 @@
  * twice. Timestamps cannot shorten a search, since a client may set new ones when it repeats a
  * batch.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { isIdempotent } from '../../wire/produced-records.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import { StorageFailure } from '../../world/files.ts';
@@ -206,8 +205,7 @@ function addBatchToRange(log: LogState, range: SearchedRange, batch: RecordBatch
   if (batch.producerEpoch < producerEpoch) range.producerIdsWithEarlierEpoch.add(producerId);
   if (batch.producerEpoch !== producerEpoch || batch.isControl) return;
 
-  const rangeEntry = getOrAdd(
-    range.entriesByProducerId,
+  const rangeEntry = range.entriesByProducerId.getOrInsertComputed(
     producerId,
     () => new ProducerEntry(producerId),
   );

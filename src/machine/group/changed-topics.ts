@@ -3,7 +3,6 @@
  * topics. The machines of all partitions get the same `TopicsChange`, so they share one index of
  * it.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { TopicsChange } from '../machine.ts';
 import type { TopicOffsets } from './stored-offsets.ts';
 import type { TopicNames } from './topic-names.ts';
@@ -24,7 +23,7 @@ function buildIndex({
 }
 
 const getIndex = (change: TopicsChange) =>
-  getOrAdd(indexByChange, change, () => buildIndex(change));
+  indexByChange.getOrInsertComputed(change, () => buildIndex(change));
 
 export const getChangedTopicNames = (change: TopicsChange): TopicNames =>
   getIndex(change).changedNames;

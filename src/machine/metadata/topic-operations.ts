@@ -1,6 +1,5 @@
 /** CreateTopics, DeleteTopics and CreatePartitions (Kafka's ReplicationControlManager). */
 import { findDuplicates } from '../../basics/duplicates.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -210,7 +209,7 @@ function createConfigDescriber(context: ControllerContext): ConfigDescriber {
   const descriptionByConfigs = new Map<string, ReturnType<ConfigDescriber>>();
 
   return (configs) =>
-    getOrAdd(descriptionByConfigs, JSON.stringify([...configs]), () =>
+    descriptionByConfigs.getOrInsertComputed(JSON.stringify([...configs]), () =>
       describeCreatedTopicConfigs(configs, layers).map(({ name, value, source }) => ({
         name,
         value,

@@ -4,7 +4,6 @@
  * while. It also bootstraps no new cluster while another voter may have a log; the code calls that
  * an objection of that voter. SPEC.md has the rules and their limits.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   selectListenerAddress,
   findRequestChannel,
@@ -82,8 +81,7 @@ export function deferElectionIfVoterMayHaveLog(quorum: Quorum): boolean {
       channel.nextSendAllowedAtMs = quorum.nowMs;
     }
 
-    const deadlineMs = getOrAdd(
-      quorum.objectionDeadlineMsByVoterId,
+    const deadlineMs = quorum.objectionDeadlineMsByVoterId.getOrInsertComputed(
       id,
       () => quorum.nowMs + getVoterResponseTimeoutMs(quorum.options.timeouts),
     );

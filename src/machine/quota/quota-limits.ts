@@ -10,7 +10,6 @@
  * Source: ClientQuotaManager.DefaultQuotaCallback in Apache Kafka, including its treatment of
  * clients without an id.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ClientQuotaImage } from '../metadata/image.ts';
 
 /**
@@ -63,7 +62,9 @@ export class QuotaLimits {
       if (user === undefined) hasClientIdQuotas = true;
       else if (clientId === undefined) hasUserQuotas = true;
       else hasUserClientIdQuotas = true;
-      getOrAdd(this.#quotasByUser, user, () => new Map()).set(clientId, { user, clientId, limit });
+      this.#quotasByUser
+        .getOrInsertComputed(user, () => new Map())
+        .set(clientId, { user, clientId, limit });
     }
 
     this.#hasClientIdQuotas = hasClientIdQuotas;

@@ -8,7 +8,6 @@
  * loaded only after the previous one has completed all writes.
  */
 import { assertNeverRejects } from '../../basics/never-rejects.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Partitions } from '../partitions.ts';
@@ -242,7 +241,7 @@ export class SharePartitions {
       partition,
       deadlines: this.#options.partitions.deadlines,
     });
-    const groupPartitions = getOrAdd(this.#partitionsByGroupId, groupId, () => new Map());
+    const groupPartitions = this.#partitionsByGroupId.getOrInsertComputed(groupId, () => new Map());
     groupPartitions.set(partitionKey(topicPartition), sharePartition);
 
     // Load the state only after the previous share partition's writes. An earlier load would

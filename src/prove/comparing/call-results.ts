@@ -3,7 +3,6 @@
  * ids count: each run accepts other calls, which changes serial numbers and sums even in a correct
  * service.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import type { OutputRecord, RecordDifference } from './comparison.ts';
 import { DELIVERY_FIELD_PATTERN } from './incidental.ts';
@@ -131,7 +130,7 @@ function collectRecordsById(
 ): ReadonlyMap<string, ReadonlySet<OutputRecord>> {
   const recordsById = new Map<string, Set<OutputRecord>>();
   for (const { id, record, field } of matches) {
-    if (idFields.includes(field)) getOrAdd(recordsById, id, () => new Set()).add(record);
+    if (idFields.includes(field)) recordsById.getOrInsertComputed(id, () => new Set()).add(record);
   }
   return recordsById;
 }

@@ -3,7 +3,6 @@
  * other runs with them. The rows that `--check` prints count as records of
  * `CHECK_OUTPUT_PSEUDO_TOPIC`.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 import { countDistinctRecords, findHarmlesslyChangedFields } from './incidental.ts';
@@ -281,7 +280,8 @@ function collectUncheckedKinds(
     records: readonly OutputRecord[],
   ): void => {
     for (const { topic } of records) {
-      for (const kind of kinds) getOrAdd(uncheckedKindsByTopic, topic, () => new Set()).add(kind);
+      for (const kind of kinds)
+        uncheckedKindsByTopic.getOrInsertComputed(topic, () => new Set()).add(kind);
     }
   };
 

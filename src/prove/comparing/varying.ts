@@ -3,7 +3,6 @@
  * two runs without injected failures. Only the other parts are compared later.
  */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 
 /**
@@ -41,7 +40,7 @@ export function detectVaryingFields(
     [...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]),
   );
   const markVarying = (topic: string, path: string): void => {
-    getOrAdd(varyingFields, topic, () => new Set()).add(path);
+    varyingFields.getOrInsertComputed(topic, () => new Set()).add(path);
   };
 
   for (const [topic, records] of firstByTopic) {
@@ -145,7 +144,7 @@ export function collectValuesByPath(
 ): ReadonlyMap<string, ReadonlySet<unknown>> {
   const valuesByPath = new Map<string, Set<unknown>>();
   const addValue = (path: string, value: unknown): void => {
-    getOrAdd(valuesByPath, path, () => new Set()).add(value);
+    valuesByPath.getOrInsertComputed(path, () => new Set()).add(value);
   };
 
   for (const record of records) {

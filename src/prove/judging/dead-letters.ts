@@ -3,7 +3,6 @@
  * numbers would not do: a write that timed out may be stored and also become a dead letter, which
  * would then hide the loss of another record.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { describeLostCall, listCallIds } from '../comparing/call-results.ts';
 import type { OutputRecord } from '../comparing/comparison.ts';
@@ -61,7 +60,7 @@ export function createLetterMatcher(
   // Identifies input records by their content, because nothing tells equal ones apart.
   const keysBySources = new Map<readonly OutputRecord[], ReadonlySet<string>>();
   const toKeys = (sources: readonly OutputRecord[]): ReadonlySet<string> =>
-    getOrAdd(keysBySources, sources, () => new Set(sources.map(toContentKey)));
+    keysBySources.getOrInsertComputed(sources, () => new Set(sources.map(toContentKey)));
 
   const subjects = letters.map((letter) => {
     const records = findRecords(letter);

@@ -2,7 +2,6 @@
  * Reads Avro's binary encoding, and writes its JSON encoding, but with decimals as numbers and
  * durations as text. The form of a field depends only on its type and on the options.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
   type ArrayType,
@@ -118,7 +117,7 @@ export class AvroReader {
 
   #printRecord(type: RecordType): void {
     const { fields } = type;
-    const prefixes = getOrAdd(fieldPrefixesByType, type, () =>
+    const prefixes = fieldPrefixesByType.getOrInsertComputed(type, () =>
       fields.map(({ name }, index) => encodePrefix(index === 0 ? '' : ',', name)),
     );
 
@@ -238,7 +237,9 @@ export class AvroReader {
     if (!hasUnionNames || branch.kind === 'null') return this.#printValue(branch);
 
     OUTPUT.writeBytes(
-      getOrAdd(branchPrefixByType, branch, () => encodePrefix('{', getUnionBranchName(branch))),
+      branchPrefixByType.getOrInsertComputed(branch, () =>
+        encodePrefix('{', getUnionBranchName(branch)),
+      ),
     );
     this.#printValue(branch);
     OUTPUT.writeByte(CLOSING_BRACE);

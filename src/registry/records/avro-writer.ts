@@ -2,7 +2,6 @@
  * Reads each form that `AvroReader` prints, and writes Avro's binary encoding. Also accepts records
  * without the fields that have defaults.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type AvroType,
   getUnionBranchName,
@@ -259,7 +258,7 @@ export class AvroWriter {
     const branchByUnion = cachedBranches ?? new Map<UnionType, Branch | Error>();
     if (isObject(json)) this.#branchCache.set(json, branchByUnion);
 
-    const branch = getOrAdd(branchByUnion, type, () =>
+    const branch = branchByUnion.getOrInsertComputed(type, () =>
       this.#findBestBranch(type, candidates, path),
     );
     if (branch instanceof Error) throw branch;

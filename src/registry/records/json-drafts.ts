@@ -3,7 +3,6 @@
  * at once, and knows only JavaScript's numbers, which lose digits.
  */
 import { createBareObject } from '../../basics/bare-object.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   compareNumbers,
   isMultipleOf,
@@ -37,7 +36,7 @@ export class NumberSubstitutes {
   toPlainValue(json: Json): unknown {
     return toPlainValue(json, (number) => {
       const value = this.#toDouble(number);
-      getOrAdd(this.#schemaNumberByValue, value, () => number);
+      this.#schemaNumberByValue.getOrInsertComputed(value, () => number);
       return value;
     });
   }
@@ -74,7 +73,7 @@ export class NumberSubstitutes {
     if (hasExactDouble(number)) return Number(number.text) || 0;
 
     const key = toNumberKey(number);
-    return getOrAdd(this.#substituteByKey, key, () => {
+    return this.#substituteByKey.getOrInsertComputed(key, () => {
       const substitute = FIRST_SUBSTITUTE + this.#numbers.length;
       this.#numbers.push(number);
 

@@ -6,7 +6,6 @@
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
 import { createBareObject } from '../../basics/bare-object.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { compareNumbers, toUnscaledInteger } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../../basics/json-text.ts';
@@ -140,7 +139,9 @@ function parseFields(
 ): ProtobufFieldValues {
   if (!isObject(json)) throw createMismatchError(path, `an object for ${type.name}`, json);
 
-  const { fieldByName, requiredFields } = getOrAdd(fieldIndexByType, type, () => indexFields(type));
+  const { fieldByName, requiredFields } = fieldIndexByType.getOrInsertComputed(type, () =>
+    indexFields(type),
+  );
   const message = createBareObject();
 
   for (const [name, value] of json) {

@@ -7,7 +7,6 @@ import protobuf, {
   type NamespaceBase,
   type Type,
 } from 'protobufjs/light.js';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type Declarations,
   type ProtoField,
@@ -31,7 +30,7 @@ export type ProtobufFieldValues = Readonly<Record<string, unknown>>;
  * some well-known types.
  */
 export const getJsonForm = (type: Type): JsonForm =>
-  getOrAdd(jsonFormByType, type, () => findJsonForm(type));
+  jsonFormByType.getOrInsertComputed(type, () => findJsonForm(type));
 
 export type JsonForm = 'fields' | 'text' | 'only field' | 'value' | 'any';
 
@@ -75,7 +74,7 @@ export class ProtobufTypes {
 
   /** Finds a message type by its full name, including the package. */
   getMessageType(name: string): Type {
-    return getOrAdd(this.#messageTypesByName, name, () =>
+    return this.#messageTypesByName.getOrInsertComputed(name, () =>
       this.#root.lookupType(name.replace(/^\.?/, '.')),
     );
   }

@@ -3,7 +3,6 @@
  * the schema.
  */
 import protobuf, { type Type } from 'protobufjs/light.js';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { getOwnValue } from '../../basics/own-value.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Declarations, ProtoMessage, ProtoFile } from '../formats/protobuf/file.ts';
@@ -24,7 +23,7 @@ export function createProtobufCodec({ schema, references }: SchemaWithReferences
   const types = new ProtobufTypes(file, references);
   const typeByIndexes = new Map<string, Type>();
   const getTypeAt = (indexes: readonly number[]): Type =>
-    getOrAdd(typeByIndexes, indexes.join(), () =>
+    typeByIndexes.getOrInsertComputed(indexes.join(), () =>
       types.getMessageType(resolveMessageName(file, indexes)),
     );
 

@@ -1,5 +1,4 @@
 /** Decodes the records that tests read, with the schemas stored in the topic `_schemas`. */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -71,7 +70,7 @@ export class RecordDecoder {
   #getCodec(id: number | string, subject: string): Promise<RecordCodec> {
     const version = this.#schemas.find(id, subject);
     if (version === undefined) throw new Error('it is not registered');
-    return getOrAdd(this.#codecByVersion, version, () =>
+    return this.#codecByVersion.getOrInsertComputed(version, () =>
       loadSchemaCodec(this.#schemas.withReferences(version)),
     );
   }

@@ -3,7 +3,6 @@
  * subjects from them.
  */
 import { tryParseJson } from '../../basics/json.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 import type { Declarations, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
@@ -13,7 +12,7 @@ const namesByVersion = new WeakMap<SchemaVersion, readonly string[]>();
 
 /** A Protobuf schema has a name for each of its messages, other schemas have at most one name. */
 export function getRecordNames(version: SchemaVersion): readonly string[] {
-  return getOrAdd(namesByVersion, version, () => parseRecordNames(version));
+  return namesByVersion.getOrInsertComputed(version, () => parseRecordNames(version));
 }
 
 function parseRecordNames({ schemaType, schema }: SchemaVersion): readonly string[] {

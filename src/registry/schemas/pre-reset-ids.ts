@@ -5,7 +5,6 @@
  */
 import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import { tryParseJson } from '../../basics/json.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaReference, SchemaVersion } from '../entities.ts';
 import { serializePreResetSchemaKey, HIGHEST_SCHEMA_IDS_RECORD_KEY } from '../state/record-key.ts';
 import { parsePreResetSchemaValue, serializePreResetSchemaValue } from '../state/record-value.ts';
@@ -83,7 +82,7 @@ function buildSchemaRecords(versions: Iterable<SchemaVersion>): readonly NewReco
       schemaType,
       references,
     ]);
-    getOrAdd(versionsBySchema, schemaKey, () => []).push(version);
+    versionsBySchema.getOrInsertComputed(schemaKey, () => []).push(version);
   }
 
   const chunks = [...versionsBySchema.values()].flatMap((versionsOfSchema) => [

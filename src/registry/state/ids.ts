@@ -1,7 +1,6 @@
 /**
  * The ids of one context: which versions have which id, and the highest id that was ever assigned.
  */
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 
 export class SchemaIdIndex {
@@ -26,14 +25,16 @@ export class SchemaIdIndex {
   add(version: SchemaVersion): void {
     const { id, guid } = version;
     this.#dropPreResetVersions(version);
-    getOrAdd(this.#versionsById, id, () => new Set()).add(version);
-    getOrAdd(this.#idsByGuid, guid, () => new Set()).add(id);
+    this.#versionsById.getOrInsertComputed(id, () => new Set()).add(version);
+    this.#idsByGuid.getOrInsertComputed(guid, () => new Set()).add(id);
     this.highestId = Math.max(this.highestId, id);
   }
 
   addPreResetVersion(version: SchemaVersion): void {
     this.#dropPreResetVersions(version);
-    getOrAdd(this.#preResetVersionsById, version.id, () => new Map()).set(version.subject, version);
+    this.#preResetVersionsById
+      .getOrInsertComputed(version.id, () => new Map())
+      .set(version.subject, version);
     this.highestId = Math.max(this.highestId, version.id);
   }
 

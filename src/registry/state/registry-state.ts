@@ -6,7 +6,6 @@
  * schema is deleted.
  */
 import { tryParseJson } from '../../basics/json.ts';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   RegistryConfig,
   CompatibilityLevel,
@@ -149,7 +148,7 @@ export class RegistryState {
   #recordKeySpelling(key: RecordKey, keyText: string): void {
     const canonicalKey = serializeRecordKey(key);
     if (keyText === canonicalKey || key.keytype === 'NOOP') return;
-    getOrAdd(this.#spellingsByCanonicalKey, canonicalKey, () => new Set()).add(keyText);
+    this.#spellingsByCanonicalKey.getOrInsertComputed(canonicalKey, () => new Set()).add(keyText);
   }
 
   #applySchema(
@@ -194,7 +193,7 @@ export class RegistryState {
     this.#getOrCreateIds(getSubjectContext(subject)).add(version);
     for (const reference of version.references) {
       const versionKey = toVersionKey(subject, reference);
-      getOrAdd(this.#referrersByVersionKey, versionKey, () => new Set()).add(version);
+      this.#referrersByVersionKey.getOrInsertComputed(versionKey, () => new Set()).add(version);
     }
   }
 
@@ -234,7 +233,7 @@ export class RegistryState {
   }
 
   #getOrCreateIds(context: string): SchemaIdIndex {
-    return getOrAdd(this.#idsByContext, context, () => new SchemaIdIndex());
+    return this.#idsByContext.getOrInsertComputed(context, () => new SchemaIdIndex());
   }
 
   /** All versions of a subject in ascending order, including soft-deleted ones. */

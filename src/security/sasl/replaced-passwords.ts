@@ -1,6 +1,5 @@
 /** Warns of the users in login modules whose password a stored SCRAM credential replaces. */
 import { pbkdf2Sync } from 'node:crypto';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { splitCommaList } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -30,7 +29,7 @@ export function describeReplacedPasswords(
     for (const [user, password] of logins) {
       const credential = image.scramCredential(user, hash.id);
       if (credential === undefined || hasPassword(credential, password, hash)) continue;
-      getOrAdd(mechanismsByUser, user, () => new Set<string>()).add(mechanism);
+      mechanismsByUser.getOrInsertComputed(user, () => new Set<string>()).add(mechanism);
     }
   }
 

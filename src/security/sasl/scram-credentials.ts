@@ -5,7 +5,6 @@
  */
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { getOrAdd } from '../../basics/map-entries.ts';
 import { parsePrincipal } from '../../wire/principal.ts';
 import { deriveScramKeys, type ScramKeys } from '../../wire/scram-keys.ts';
 import { computeTokenHmac } from '../../wire/token-hmac.ts';
@@ -81,13 +80,13 @@ export function createScramCredentialLookup(
       const storedCredential = image.scramCredential(user, hash.id);
       const password = passwords.get(user);
       if (storedCredential !== undefined || password === undefined) return storedCredential;
-      return getOrAdd(credentialByUser, user, () => deriveCredential(password, random));
+      return credentialByUser.getOrInsertComputed(user, () => deriveCredential(password, random));
     }
 
     const token = image.delegationTokens.get(user);
     if (token === undefined || !tokenSecret) return undefined;
 
-    const tokenCredential = getOrAdd(credentialByToken, token, () => {
+    const tokenCredential = credentialByToken.getOrInsertComputed(token, () => {
       const password = computeTokenHmac(token, tokenSecret).toString('base64');
       return deriveCredential(password, random);
     });

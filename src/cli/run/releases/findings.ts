@@ -5,7 +5,6 @@
 import type { OlderRelease } from '../../../api/context.ts';
 import { findTopicConfigProblem } from '../../../api/older/configs.ts';
 import { listReleases, parseOlderRelease } from '../../../api/older/release.ts';
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { formatCountWithNoun, pluralize } from '../../../basics/plural.ts';
 import { formatListWithConjunction } from '../../../basics/shortened.ts';
 import { formatClient } from '../../../lab/harm/harm.ts';
@@ -63,7 +62,7 @@ export function judgeReleases(use: RunReleaseUse | undefined): ReleaseJudgement 
   const releaseByName = new Map(releases.map((release) => [release.name, release]));
   const versions = use.versions.map((usedVersion) => {
     const name = usedVersion.release ?? `kafka:${RELEASE}`;
-    const imitatedRelease = getOrAdd(releaseByName, name, () => parseOlderRelease(name));
+    const imitatedRelease = releaseByName.getOrInsertComputed(name, () => parseOlderRelease(name));
     return judgeVersion(usedVersion, imitatedRelease, releases);
   });
   const versionsByClient = Map.groupBy(versions, ({ clientId }) => clientId);

@@ -1,5 +1,4 @@
 /** Merges what the clients have used of the protocol at all nodes of a run. */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import type {
   ClientUse,
   FutureTimestamp,
@@ -57,10 +56,15 @@ export class RunReleaseUseCollector {
 
     for (const format of releaseUse.messageFormats) this.#messageFormats.set(toKey(format), format);
     for (const config of releaseUse.topicConfigs) {
-      getOrAdd(this.#topicConfigs, toKey(config.clientId, config.name, config.value), () => config);
+      this.#topicConfigs.getOrInsertComputed(
+        toKey(config.clientId, config.name, config.value),
+        () => config,
+      );
     }
     for (const timestamp of releaseUse.futureTimestamps) {
-      const row = getOrAdd(this.#futureTimestamps, timestamp.topic, () => ({ ...timestamp }));
+      const row = this.#futureTimestamps.getOrInsertComputed(timestamp.topic, () => ({
+        ...timestamp,
+      }));
       row.aheadMs = Math.max(row.aheadMs, timestamp.aheadMs);
     }
     for (const gap of releaseUse.gaps) this.gaps.add(gap);
@@ -71,15 +75,18 @@ export class RunReleaseUseCollector {
     release: string | undefined,
     refusedKeys: ReadonlySet<string>,
   ): void {
-    const client = getOrAdd(this.#clients, clientId, () => ({
+    const client = this.#clients.getOrInsertComputed(clientId, () => ({
       software: new Set<string>(),
       requests: new Map<string, RequestCount>(),
     }));
     for (const name of software) client.software.add(name);
 
     for (const { api, version, count } of requests) {
-      getOrAdd(client.requests, toKey(api, version), () => ({ api, version, count: 0 })).count +=
-        count;
+      client.requests.getOrInsertComputed(toKey(api, version), () => ({
+        api,
+        version,
+        count: 0,
+      })).count += count;
 
       const isRefused = refusedKeys.has(toKey(clientId, api, version));
       const usedVersion = { clientId, api, version, release, isRefused };

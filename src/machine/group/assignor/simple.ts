@@ -3,7 +3,7 @@
  * partition gets at least one member, and several members if there are more members than
  * partitions. Members keep their previous partitions, up to their quota of an even distribution.
  */
-import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 
 export type ShareAssignorMember = Pick<AssignorMember, 'topicIds' | 'assignment'>;
@@ -82,7 +82,9 @@ function addToAssignment(
   topicPartition: TopicIdPartition | undefined,
 ): void {
   if (assignment === undefined || topicPartition === undefined) return;
-  getOrAdd(assignment, topicPartition.topicId, () => new Set()).add(topicPartition.partition);
+  assignment
+    .getOrInsertComputed(topicPartition.topicId, () => new Set())
+    .add(topicPartition.partition);
 }
 
 /**

@@ -2,7 +2,6 @@
  * Turns a classic group of consumers into a consumer group when the first member that uses the
  * consumer protocol (KIP-848) joins it.
  */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { TopicLookup } from '../../topics.ts';
 import type { Assignment } from '../assignor/assignor.ts';
@@ -203,7 +202,7 @@ function claimPartitions(
     const topic = topics.getByName(name);
     if (topic === undefined) continue;
 
-    const ownedPartitions = getOrAdd(claimedPartitions, topic.id, () => new Set());
+    const ownedPartitions = claimedPartitions.getOrInsertComputed(topic.id, () => new Set());
     for (const partition of partitions) {
       // The topic may have been created again with fewer partitions.
       if (partition < 0 || partition >= topic.partitions) continue;
@@ -212,7 +211,7 @@ function claimPartitions(
         hasOverlap = true;
       } else {
         ownedPartitions.add(partition);
-        getOrAdd(claimed, topic.id, () => new Set()).add(partition);
+        claimed.getOrInsertComputed(topic.id, () => new Set()).add(partition);
       }
     }
   }

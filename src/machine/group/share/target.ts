@@ -2,7 +2,6 @@
  * The target assignment of a share group. It contains only partitions whose state is initialized,
  * and is computed at most once per assignment interval.
  */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { type Assignment, NO_PARTITIONS, isSameAssignment } from '../assignor/assignor.ts';
 import { type ShareAssignorMember, assignShareGroupPartitions } from '../assignor/simple.ts';
 import { type EpochGroupSettings, hasAssignmentIntervalElapsed } from '../epoch-group.ts';
@@ -33,7 +32,10 @@ export function haveInitializedPartitionsChanged({
   const assignedPartitionsByTopicId = new Map<string, Set<number>>();
   for (const target of targetAssignments.values()) {
     for (const [topicId, partitions] of target) {
-      const assignedPartitions = getOrAdd(assignedPartitionsByTopicId, topicId, () => new Set());
+      const assignedPartitions = assignedPartitionsByTopicId.getOrInsertComputed(
+        topicId,
+        () => new Set(),
+      );
       for (const index of partitions) assignedPartitions.add(index);
     }
   }

@@ -2,7 +2,6 @@
  * State of a streams group that its records do not contain. It comes from heartbeats and is lost on
  * restart.
  */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import type { GroupRequestError } from '../refusal.ts';
@@ -49,7 +48,7 @@ const liveStatesByMachine = new WeakMap<GroupVolatileState, Map<string, StreamsG
 export function getStreamsLiveStates(
   volatile: GroupVolatileState,
 ): Map<string, StreamsGroupLiveState> {
-  return getOrAdd(liveStatesByMachine, volatile, () => new Map());
+  return liveStatesByMachine.getOrInsertComputed(volatile, () => new Map());
 }
 
 const NO_OFFSETS: MemberOffsets = { currentOffsets: new Map(), endOffsets: new Map() };
@@ -113,7 +112,10 @@ function indexOffsetsByTask(
 ): TaskOffsets | GroupRequestError {
   const offsetsBySubtopology = new Map<string, Map<number, bigint>>();
   for (const { subtopologyId, partition, offset } of offsets) {
-    const offsetByPartition = getOrAdd(offsetsBySubtopology, subtopologyId, () => new Map());
+    const offsetByPartition = offsetsBySubtopology.getOrInsertComputed(
+      subtopologyId,
+      () => new Map(),
+    );
     if (offsetByPartition.has(partition)) {
       const message = `Task offsets contain a duplicate entry for subtopology ${subtopologyId} and partition ${partition}.`;
       return { error: ErrorCode.INVALID_REQUEST, message };

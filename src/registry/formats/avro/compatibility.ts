@@ -2,7 +2,7 @@
  * Whether a reader with one schema can read data written with another, by the rules of Avro for
  * Java.
  */
-import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { ComparisonWorkLimitExceeded } from '../format.ts';
 import { printSchema } from './print.ts';
 import {
@@ -165,7 +165,7 @@ class Comparison {
   #findCandidateBranches(reader: UnionType, writer: AvroType): readonly AvroType[] {
     if (reader.branches.length <= LARGE_UNION_THRESHOLD) return reader.branches;
 
-    const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () =>
+    const branchesByName = this.#branchIndexByUnion.getOrInsertComputed(reader, () =>
       indexBranchesByName(reader),
     );
     if (!isNamedAvroType(writer)) {

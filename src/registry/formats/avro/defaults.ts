@@ -2,7 +2,6 @@
  * Checks that the default values of Avro fields match their types. It is used for new schemas only,
  * because registered ones may have invalid defaults.
  */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../../../basics/json-text.ts';
 import { printSchema } from './print.ts';
@@ -29,7 +28,7 @@ class DefaultValueValidator {
       return this.#matchesType(type, value);
     }
 
-    const resultByType = getOrAdd(this.#resultsByValue, value, () => new Map());
+    const resultByType = this.#resultsByValue.getOrInsertComputed(value, () => new Map());
     const cachedResult = resultByType.get(type);
     if (cachedResult !== undefined) return cachedResult;
 

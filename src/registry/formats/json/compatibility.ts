@@ -3,7 +3,6 @@
  * registry. These rules compare keywords, so they also refuse some changes that make no value
  * invalid.
  */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import {
   isExpensiveRe2Pattern,
   type Re2Pattern,
@@ -121,7 +120,7 @@ class Comparison {
     const cachedDifferences = this.#resultsByPair.get(reader)?.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
 
-    const writersInProgress = getOrAdd(this.#pairsInProgress, reader, () => new Set());
+    const writersInProgress = this.#pairsInProgress.getOrInsertComputed(reader, () => new Set());
     if (writersInProgress.has(writer)) {
       const earlierDifferences = this.#incompatiblePairs.get(reader)?.get(writer);
       this.hasAssumedCompatibility ||= earlierDifferences === undefined;
@@ -137,7 +136,7 @@ class Comparison {
     this.#depth--;
     writersInProgress.delete(writer);
 
-    const resultsByWriter = getOrAdd(this.#resultsByPair, reader, () => new Map());
+    const resultsByWriter = this.#resultsByPair.getOrInsertComputed(reader, () => new Map());
     resultsByWriter.set(writer, differences.slice(0, MAX_DIFFERENCES));
     return differences.slice(0, MAX_DIFFERENCES);
   }

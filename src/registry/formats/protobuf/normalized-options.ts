@@ -1,5 +1,4 @@
 /** Sorts options, merges the values of one extension, and writes names and numbers in one form. */
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import type { ProtoOption, ProtoValue } from './file.ts';
 import { type MessageFields, parseIntegerLiteral, resolveMessageType } from './message-codec.ts';
 import { mergeMessages } from './options-message.ts';
@@ -37,7 +36,7 @@ export function normalizeOptions(
       option.value,
     );
 
-    const group = getOrAdd(groupsByName, name, () => ({ extension, occurrences: [] }));
+    const group = groupsByName.getOrInsertComputed(name, () => ({ extension, occurrences: [] }));
     group.occurrences.push(
       extension === undefined ? option : { path: [{ name, isExtension: true }], value },
     );

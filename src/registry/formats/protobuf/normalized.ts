@@ -3,7 +3,6 @@
  * order, because records identify their message by its index.
  */
 import { compareStrings } from '../../../basics/compare-texts.ts';
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
   type EnumConstant,
@@ -165,7 +164,7 @@ function normalizeExtends(
   const fieldsByExtendee = new Map<string, ProtoField[]>();
   for (const { name, fields } of extendBlocks) {
     const fullName = `.${resolveType(name, scopeName, types).name}`;
-    getOrAdd(fieldsByExtendee, fullName, () => []).push(...fields);
+    fieldsByExtendee.getOrInsertComputed(fullName, () => []).push(...fields);
   }
 
   return [...fieldsByExtendee].map(([name, extensionFields]) => ({

@@ -3,7 +3,6 @@
  * the wire type of a field.
  */
 import { bytesToBase64 } from '../../../basics/browser-base64.ts';
-import { getOrAdd } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
 import {
   type ProtobufField,
@@ -41,7 +40,7 @@ function formatMessage(data: Uint8Array, depth: number): string {
   // `Array.from` parses all fields before any is formatted, so that no time is spent on nested
   // values if the bytes are not a message.
   for (const field of Array.from(readProtobufFields(data))) {
-    getOrAdd(textsByFieldNumber, field.number, () => []).push(formatField(field, depth));
+    textsByFieldNumber.getOrInsertComputed(field.number, () => []).push(formatField(field, depth));
   }
 
   const members = Array.from(textsByFieldNumber, ([number, values]) => {

@@ -5,7 +5,7 @@
  * least load.
  */
 import { compareStrings } from '../../../../basics/compare-texts.ts';
-import { appendToMultiMap, getOrAdd } from '../../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../../basics/map-entries.ts';
 import { sortLikeJavaHashMap, javaStringHash } from '../../../../wire/java-hash.ts';
 import type { TaskSet, TasksByRole } from '../tasks.ts';
 import { Heap } from '../../../heap.ts';
@@ -122,7 +122,7 @@ const buildTaskKey = (subtopologyId: string, taskNumber: number): string =>
 function groupBySubtopology(tasks: readonly StreamsTask[]): TaskSet {
   const taskSet = new Map<string, Set<number>>();
   for (const { subtopologyId: id, taskNumber } of tasks) {
-    getOrAdd(taskSet, id, () => new Set()).add(taskNumber);
+    taskSet.getOrInsertComputed(id, () => new Set()).add(taskNumber);
   }
   return taskSet;
 }
@@ -134,7 +134,10 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
   const stateCopiesByTaskKey = new Map<string, StateCopy[]>();
 
   const loads = orderedMembers.map(([memberId, memberSpec]) => {
-    const processLoad = getOrAdd(processes, memberSpec.processId, () => new ProcessLoad());
+    const processLoad = processes.getOrInsertComputed(
+      memberSpec.processId,
+      () => new ProcessLoad(),
+    );
     const member = new MemberLoad(memberId, processLoad);
     processLoad.members.push(member);
 
