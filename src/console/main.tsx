@@ -1,4 +1,5 @@
 /** Starts the console, the web page that Blumfeld serves on the port of its HTTP API. */
+import './older-browsers.ts';
 import { render } from 'preact';
 import { installLinkNavigation } from './navigation.ts';
 import { installKeyboardShortcuts } from './shell/keys.ts';

@@ -16,10 +16,7 @@ export interface RequestGate {
 export function createRequestGate(
   shouldBypass: (header: ParsedRequestHeader) => boolean,
 ): RequestGate {
-  let open = (): void => undefined;
-  const openPromise = new Promise<void>((resolve) => {
-    open = resolve;
-  });
+  const { promise: openPromise, resolve: open } = Promise.withResolvers<void>();
 
   const middleware: DispatchMiddleware = (next) => async (header, connection, isDuringShutdown) => {
     if (!shouldBypass(header)) {

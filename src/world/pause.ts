@@ -17,10 +17,7 @@ export function startDelay(
   delayMs: number,
   signal?: AbortSignal,
 ): CancellableDelay {
-  let resolvePromise = (): void => undefined;
-  const promise = new Promise<void>((resolve) => {
-    resolvePromise = resolve;
-  });
+  const { promise, resolve: resolvePromise } = Promise.withResolvers<void>();
 
   const abortHandlers = signal && getAbortHandlers(signal);
   const end = (): void => {

@@ -4,6 +4,7 @@
  * own policy permits this, but forbids network requests. The page terminates a worker that does not
  * finish a record.
  */
+import '../older-browsers.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type {
   DecodeOptions,

@@ -23,10 +23,7 @@ let resetCount = 0;
  * clients write again.
  */
 export function beginTopicReplacement({ services }: LocalBroker): () => void {
-  let complete = (): void => undefined;
-  const completion = new Promise<void>((resolve) => {
-    complete = resolve;
-  });
+  const { promise: completion, resolve: complete } = Promise.withResolvers<void>();
   replacementByBroker.set(services, { completion, complete });
 
   return () => {

@@ -222,10 +222,7 @@ export class LogCleaner {
     const { log, directory } = logToClean;
     let hasProgressed = true;
     let isAborted = false;
-    let resolveCompletion = (): void => undefined;
-    const completion = new Promise<void>((resolve) => {
-      resolveCompletion = resolve;
-    });
+    const { promise: completion, resolve: resolveCompletion } = Promise.withResolvers<void>();
 
     const abort = (): Promise<void> => {
       isAborted = true;
