@@ -81,6 +81,16 @@ export function DeleteSchemas({
       if (id !== displayedVersion.id) {
         throw new Error(`Nothing was deleted, because ${name} is another schema now.`);
       }
+    } else {
+      const current = await requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`);
+      const unseen = current.versions.find(
+        (one) => !versions.some((seen) => seen.version === one.version),
+      );
+      if (unseen !== undefined) {
+        throw new Error(
+          `Nothing was deleted, because ${name} has got version ${unseen.version} meanwhile.`,
+        );
+      }
     }
 
     await requestApi(encodeApiPath`subjects/${subject}`, {

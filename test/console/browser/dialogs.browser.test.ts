@@ -93,6 +93,20 @@ describe('dialogs and forms in the console', function () {
     expect(await (await fetch(`${broker.schemaRegistryUrl}/subjects/orders-value/versions`)).json()).to.deep.equal([1, 2, 4]);
   });
 
+  it('delete no subject that has got a version which they have not counted', async () => {
+    await register(1);
+    await open('/schemas/orders-value');
+    await chooseInMenu(page, 'Change the subject', 'Delete the subject');
+    await button('Delete', dialog()).click({ trial: true });
+    const release = await holdRequests();
+    await register(2);
+    await button('Delete', dialog()).click();
+    release();
+
+    await dialog().getByText('Nothing was deleted, because orders-value has got version 2').waitFor();
+    expect(await (await fetch(`${broker.schemaRegistryUrl}/subjects/orders-value/versions`)).json()).to.deep.equal([1, 2]);
+  });
+
   it('keep the text of a new version while a client registers one', async () => {
     await register(1);
     await open('/schemas/orders-value');
