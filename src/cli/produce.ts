@@ -143,6 +143,13 @@ export const PRODUCE_COMMAND = defineClientCommand({
   createAction(values, [topic, ...args]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
 
+    // Node.js has put this character in the place of such bytes, which are lost by now.
+    if (JSON.stringify([args, values.key, values.header]).includes('\ufffd')) {
+      throw new Error(
+        'An argument is not valid UTF-8, or has the character U+FFFD; pass such records on standard input',
+      );
+    }
+
     const valueArgs = values.tombstone ? selectTombstoneKeys(values, args) : args;
     if (valueArgs.length > 0 && values.delimiter !== FLAGS.delimiter.default) {
       throw new IneffectiveFlag('delimiter', 'with a VALUE; pass the records on standard input');

@@ -35,6 +35,16 @@ describe('blumfeld produce, after a failure,', function () {
     }
   });
 
+  it('stores no argument whose bytes Node.js has replaced, because they are not UTF-8', async () => {
+    await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    const latin1AsReceived = Buffer.from('café', 'latin1').toString();
+    for (const args of [[latin1AsReceived], ['--key', latin1AsReceived, 'a'], ['--header', `name=${latin1AsReceived}`, 'a']]) {
+      const { code, stderr } = await runClient(broker.bootstrapServers, ['produce', 'orders', '--raw', ...args]);
+      expect([code, stderr.includes('is not valid UTF-8')], stderr).to.deep.equal([2, true]);
+    }
+    expect(await broker.messages('orders')).to.deep.equal([]);
+  });
+
   it('names the lines that were not stored, also while its input stays open', async () => {
     await using broker = await Broker.start({ port: 0, topics: { orders: 1 }, settings: { 'message.max.bytes': '1000' } });
     const input = `a\nb\n${'x'.repeat(2000)}\nc\n`;
