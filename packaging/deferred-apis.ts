@@ -41,7 +41,8 @@ const TABLES = {
 const SECOND_PASS = {
   importer: fileURLToPath(new URL('../src/server/connection/failures.js', import.meta.url)),
   id: fileURLToPath(new URL('../src/wire/unreadable-request.js', import.meta.url)),
-  import: "import { findUnreadableField } from '../../wire/unreadable-request.js';",
+  names: ['findOverstatedSize', 'findUnreadableField'],
+  import: "import { findOverstatedSize, findUnreadableField } from '../../wire/unreadable-request.js';",
 };
 
 const IMPORT = /^import \{([^{}]+)\} from '\.\/([a-z-]+)\.js';/gm;
@@ -72,7 +73,7 @@ function deferSecondPass(codeByPath: Map<string, string>, context: PluginContext
     throw new Error(`${SECOND_PASS.importer} does not import the second pass; adapt packaging/deferred-apis.ts`);
 
   const part = emitPart(SECOND_PASS.id, 'unreadable-request', context);
-  const stub = `const findUnreadableField = (frame) => ${part}.findUnreadableField(frame);`;
+  const stub = SECOND_PASS.names.map((name) => `const ${name} = (...args) => ${part}.${name}(...args);`).join('');
   codeByPath.set(SECOND_PASS.importer, text.replace(SECOND_PASS.import, stub));
 }
 

@@ -377,7 +377,12 @@ function appendBatch(
 
   const { result } = attempt;
   if (result.ok) {
-    context.partitions.trafficHooks.onClientAppend?.(partition, records, result);
+    context.partitions.trafficHooks.onClientAppend?.(
+      partition,
+      records,
+      result,
+      context.clientId ?? '',
+    );
     const partitionResponse = buildProduceSuccess(index, result);
     produceState.isIdempotent ||= isIdempotent(records);
     if (acks !== 0) {

@@ -14,6 +14,7 @@ export interface TrafficMetricsHooks {
     partition: { readonly topic: string },
     records: Buffer,
     result: AppendResult & { ok: true },
+    clientId: string,
   ) => void;
   /**
    * Called when a fetch arrives. `results` may resolve later, or never if the client disconnects.

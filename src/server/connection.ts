@@ -25,6 +25,7 @@ import {
   reportErrorResponse,
   reportFailure,
   reportRejection,
+  reportUnfinishedFrame,
 } from './connection/failures.ts';
 import { ConnectionMachine, type ReceivedRequest, type Step } from './connection/machine.ts';
 import { RequestReader } from './connection/request-reader.ts';
@@ -577,6 +578,9 @@ export class ClientConnection implements SaslSessionConnection {
     this.#throttle?.cancel();
     this.#machine.dropPendingWork();
     this.#reader.close();
+
+    const { unfinishedFrame } = this.#reader.frames;
+    if (unfinishedFrame !== undefined) reportUnfinishedFrame(this.#options, this, unfinishedFrame);
 
     this.#options.interceptor?.onConnectionClosed(this, this.clientId, this.isClosedByClient);
     for (const listener of this.#closeListeners) listener();

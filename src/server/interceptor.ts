@@ -10,7 +10,8 @@ import type { Requester } from '../wire/requester.ts';
 /**
  * Why the broker closed a connection. `noLogin`: the client sent a request instead of logging in.
  * `request`: the request was unsupported, or has failed. `unreadable`: it has a malformed field.
- * `newerRequest`: only a later release of Kafka has the request or its version.
+ * `newerRequest`: only a later release of Kafka has the request or its version. `unfinished`: its
+ * size was too large, so the broker waited for more until the connection closed.
  */
 export type ConnectionCloseReason =
   | 'login'
@@ -21,6 +22,7 @@ export type ConnectionCloseReason =
   | 'request'
   | 'newerRequest'
   | 'unreadable'
+  | 'unfinished'
   | 'limit';
 
 /** What is known of a client. A connection that fails early has only an address. */

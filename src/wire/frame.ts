@@ -46,6 +46,11 @@ export function releaseFrame(frame: Buffer): void {
   if (frame.length >= NODE_POOL_THRESHOLD_BYTES) releaseBuffer(frame);
 }
 
+export interface UnfinishedFrame {
+  readonly receivedPart: Buffer;
+  readonly statedBytes: number;
+}
+
 export class FrameReader {
   readonly #maxFrameBytes: number;
   readonly #tryAdmitFrame: (frameBytes: number) => boolean;
@@ -84,6 +89,15 @@ export class FrameReader {
   /** Received bytes that are not in a frame yet. */
   get bufferedBytes(): number {
     return this.#unconsumedBytes;
+  }
+
+  /** The current frame, if some of its bytes have arrived. */
+  get unfinishedFrame(): UnfinishedFrame | undefined {
+    if (this.#filledBytes === 0) return undefined;
+    return {
+      receivedPart: this.#frame.subarray(0, this.#filledBytes),
+      statedBytes: this.#frameBytes,
+    };
   }
 
   /** Bytes allocated for the current frame. */

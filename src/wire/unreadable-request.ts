@@ -3,7 +3,8 @@
  * makes the same calls of `Reader` as the generated codecs, which do not know the names of fields.
  * The bundle loads this file at its first call (`packaging/deferred-apis.ts`).
  *
- * Invariants: no value of the request is kept or shown, except lengths. `MAX_STEPS` bounds the work.
+ * Invariants: no value of the request is kept or shown, except lengths and the client id.
+ * `MAX_STEPS` bounds the work.
  */
 import { DecodeError } from './decode-error.ts';
 import { getRequestHeaderVersion } from './generated/header-versions.ts';
@@ -21,11 +22,14 @@ export interface UnreadableRequest {
   readonly mistake: string;
   /** Like `mistake`, with the indexes, the field's position and what is wrong with it. */
   readonly message: string;
+  /** Empty if the request has none, or fails before its end. */
+  readonly clientId: string;
 }
 
 /** A pass ends after this many values, so that a huge request does not hold up other clients. */
 const MAX_STEPS = 200_000;
 const KEY_AND_VERSION_BYTES = 4;
+const CLIENT_ID_POSITION = 8;
 /** The name that Kafka's protocol guide gives to the end of each struct in a flexible version. */
 const TAGGED_FIELDS = '_tagged_fields';
 
@@ -58,6 +62,39 @@ interface Pass {
  * key, or has too many values before its mistake.
  */
 export function findUnreadableField(frame: Buffer): UnreadableRequest | undefined {
+  const { label, pass, error } = readRequest(frame) ?? {};
+  if (pass === undefined || error === undefined || pass.stepCount > MAX_STEPS) return undefined;
+
+  const prefix = `${label} cannot be read at`;
+  return {
+    mistake: `${prefix} ${formatPath(pass.path, () => '[]')}`,
+    message: `${prefix} ${formatPath(pass.path, (index) => `[${index}]`)}, which begins at byte ${pass.fieldPosition} of ${frame.length}: ${error.reason}`,
+    clientId: readClientId(frame),
+  };
+}
+
+/**
+ * `receivedPart` is the start of a frame that was never finished. If it is a whole request, the
+ * size was wrong. A client that ends within a write leaves a part that lacks a field.
+ */
+export function findOverstatedSize(
+  receivedPart: Buffer,
+  statedBytes: number,
+): UnreadableRequest | undefined {
+  const result = readRequest(receivedPart);
+  if (result === undefined || result.error !== undefined) return undefined;
+
+  return {
+    mistake: `${result.label} states too large a size`,
+    message: `${result.label} states the size ${statedBytes}, but is complete after the ${receivedPart.length} bytes that arrived`,
+    clientId: readClientId(receivedPart),
+  };
+}
+
+/** Returns undefined if the frame has no known API key. */
+function readRequest(
+  frame: Buffer,
+): { label: string; pass: Pass; error?: DecodeError } | undefined {
   if (frame.length < KEY_AND_VERSION_BYTES) return undefined;
 
   const key = frame.readInt16BE(0);
@@ -65,6 +102,7 @@ export function findUnreadableField(frame: Buffer): UnreadableRequest | undefine
   const layout = REQUEST_LAYOUT_BY_KEY[key];
   if (layout === undefined) return undefined;
 
+  const label = `${layout.name} version ${version}`;
   const pass: Pass = {
     reader: new Reader(frame),
     path: ['header'],
@@ -77,16 +115,21 @@ export function findUnreadableField(frame: Buffer): UnreadableRequest | undefine
     skipMessage(pass, REQUEST_HEADER_LAYOUT, getRequestHeaderVersion(key, version));
     pass.path.pop();
     skipMessage(pass, layout, version);
-    return undefined;
+    return { label, pass };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    if (pass.stepCount > MAX_STEPS) return undefined;
+    return { label, pass, error };
+  }
+}
 
-    const prefix = `${layout.name} version ${version} cannot be read at`;
-    return {
-      mistake: `${prefix} ${formatPath(pass.path, () => '[]')}`,
-      message: `${prefix} ${formatPath(pass.path, (index) => `[${index}]`)}, which begins at byte ${pass.fieldPosition} of ${frame.length}: ${error.reason}`,
-    };
+function readClientId(frame: Buffer): string {
+  if (frame.length < CLIENT_ID_POSITION) return '';
+
+  try {
+    return new Reader(frame, CLIENT_ID_POSITION).nullableString() ?? '';
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return '';
   }
 }
 

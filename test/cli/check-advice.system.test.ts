@@ -121,6 +121,7 @@ function runCheck({ actions, createRandomText }: Project, { topics, grants }: Cl
       listingClientIds: new Set(),
       apis: new Set(),
       refusedVersions: [],
+      topicConfigs: [],
       hasClients: true,
       isComplete: true,
       hasStrictBrokers: false,
@@ -133,6 +134,7 @@ function runCheck({ actions, createRandomText }: Project, { topics, grants }: Cl
     hasWorstCase: true,
     containerDelays: [],
     refusedRecords: [],
+    malformedRequests: [],
     testOnlyPatterns,
     testNames: resolveTestNames(listValues('--test-name').map(parseTestName), profile, testOnlyPatterns),
   });

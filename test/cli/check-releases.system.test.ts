@@ -29,7 +29,12 @@ const writeAhead = (topic: string, minutes: number): string =>
   `await (await open('producer')).send({ topic: '${topic}', messages: [{ value: 'a', timestamp: Date.now() + ${minutes} * 60000 - 1 }] });`;
 
 /** Returns a script that sends the request `count` times, and waits for each response or for the end of the connection. */
-function send(name: ApiName, version: number, body: object, { clientId = 'app', count = 1 } = {}): string {
+function send(
+  name: ApiName,
+  version: number,
+  body: object,
+  { clientId = 'app', count = 1, cutBytes = 0, extraSize = 0 } = {},
+): string {
   const api = APIS_WITH_ALL_VERSIONS[name] as Api;
   const writer = new Writer();
   writer.int32(0);
@@ -37,12 +42,12 @@ function send(name: ApiName, version: number, body: object, { clientId = 'app', 
   writeRequestHeader(writer, header, getRequestHeaderVersion(api.key, version));
   api.writeRequest(writer, body, version);
 
-  const frame = writer.concat();
-  frame.writeInt32BE(frame.length - 4);
+  const frame = writer.concat().subarray(0, -cutBytes || undefined);
+  frame.writeInt32BE(frame.length - 4 + extraSize);
   return `{
     const socket = require('net').connect(address.split(',')[0].split(':')[1], address.split(':')[0]);
     for (let i = 0; i < ${count}; i++) {
-      socket.write(Buffer.from('${frame.toString('hex')}', 'hex'));
+      socket.${extraSize === 0 ? 'write' : 'end'}(Buffer.from('${frame.toString('hex')}', 'hex'));
       await new Promise((resolve) => socket.removeAllListeners('close').once('data', resolve).once('close', resolve));
     }
     socket.destroy();
@@ -187,6 +192,38 @@ describe('The report on releases', function () {
     expect(code).to.equal(1);
   });
 
+  it('fails for a topic config that the release refuses, unless all do or the topic is of the tests', async () => {
+    const set = (resourceName: string, name: string, value: string): string =>
+      send('alterConfigs', 1, {
+        resources: [{ resourceType: 2, resourceName, configs: [{ name, value }] }],
+        validateOnly: false,
+      });
+    const file = writeProfile({ release: 'kafka:3.9', topics: { orders: 1 } });
+    const args = ['check', '--worst-case=0', '--like', file, '--like', 'kafka:4.4', '--test-only', 'scratch'];
+    const harmless = `await write('orders'); ${set('orders', 'misspelt', '1')} ${set('orders', 'segment.bytes', '1')} ${set('scratch', 'segment.bytes', '10000')}`;
+    expect((await runScript(args, harmless)).code).to.equal(0);
+
+    const { code, stderr } = await runScript(
+      args,
+      harmless + set('orders', 'segment.bytes', '10000') + set('orders', 'message.format.version', '2.8'),
+    );
+    expect(stderr)
+      .to.include('but kafka:4.4 refuses')
+      .and.include('segment.bytes=10000 for orders')
+      .and.include('message.format.version=2.8 for orders');
+    expect(code).to.equal(1);
+  });
+
+  it('fails for a request that cannot be read, or that states too large a size', async () => {
+    const cut = await check(['kafka:4.4'], `${send('metadata', 4, { topics: [] }, { cutBytes: 1 })} await write('orders')`);
+    expect(cut.stderr).to.include('but kafka:4.4 refuses a malformed request of app');
+    expect(cut.code).to.equal(1);
+
+    const short = await check(['kafka:4.4'], send('metadata', 4, { topics: [] }, { extraSize: 4 }));
+    expect(short.stderr).to.include('Metadata version 4 states the size').and.not.include('no Kafka client used');
+    expect(short.code).to.equal(1);
+  });
+
   describe('with a consumer that never starts', () => {
     const joinAndSync = `{
       const consumer = await open('consumer', { groupId: 'billing' });
@@ -251,6 +288,14 @@ describe('The report on releases', function () {
           .and.not.include('more than once');
         expect(code).to.equal(1);
       }
+    });
+
+    it('does not list a default that --override has replaced', async () => {
+      const override = ['--override', 'log.message.timestamp.after.max.ms=9223372036854775807'];
+      const args = ['check', '--worst-case=0', '--like', writeProfile(production), '--like', 'kafka:4.4', ...override];
+      const { code, stderr } = await runScript(args, writeAhead('invoices', 120));
+      expect(stderr).not.to.include('The defaults of');
+      expect(code).to.equal(0);
     });
 
     it('keeps a value that is not the former default', async () => {

@@ -1,4 +1,6 @@
 /** What the author of a client learns about its mistakes: from the log, the report, `explain` and the recorded requests. */
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
@@ -114,6 +116,38 @@ describe('The mistakes of a client', function () {
       ]);
     });
 
+    it('keep the client id if the header fails after it', async () => {
+      await start();
+      await sendUnreadable(frame.subarray(0, 13));
+      expect(listHarms()[0]?.evidence).to.include(
+        'app was disconnected: Produce version 9 cannot be read at header._tagged_fields',
+      );
+    });
+
+    it('are named if the size is too large, but not if the client ends within a write', async () => {
+      await start();
+      const withSize = (size: number, bytes: Buffer): Buffer => {
+        const prefix = Buffer.alloc(4);
+        prefix.writeInt32BE(size);
+        return Buffer.concat([prefix, bytes]);
+      };
+      const sendAndEnd = (bytes: Buffer) =>
+        once(
+          createConnection(Number(kafka.bootstrapServers.split(':').at(-1)), '127.0.0.1')
+            .end(bytes)
+            .resume(),
+          'close',
+        );
+
+      for (let end = 0; end < frame.length; end++) await sendAndEnd(withSize(frame.length, frame.subarray(0, end)));
+      expect([listHarms(), warnings]).to.deep.equal([[], []]);
+
+      await sendAndEnd(withSize(frame.length + 4, frame));
+      const reason = `Produce version 9 states the size ${frame.length + 4}, but is complete after the ${frame.length} bytes that arrived`;
+      expect(listHarms().map(({ evidence }) => evidence)).to.deep.equal([`app got no response: ${reason}`]);
+      expect(warnings[0]).to.include(reason);
+    });
+
     it('take bounded memory', async () => {
       await start();
       for (let index = 0; index < 250; index++) {
@@ -160,6 +194,36 @@ describe('The mistakes of a client', function () {
         expect(harms.map(({ evidence }) => evidence).join('\n')).to.include(reason);
       }
       expect(harms.map(({ remedy }) => remedy).join()).to.not.include('key');
+    });
+
+    for (const brokers of [1, 2]) {
+      it(`stay if another client writes the same records, with ${brokers} brokers`, async () => {
+        kafka = await Cluster.start({ brokers, topics: { orders: 1 }, settings: FEW_PARTITIONS });
+        observers = await startHarmObservers(kafka);
+        const leader = connect((await requestMetadata()).topics[0]?.partitions[0]?.leaderId);
+        const produceAs = (clientId: string, records: Buffer) => leader.call('produce', toProduceRequest(records), 9, clientId);
+        const future = changeBatch((batch) => [27, 35].map((position) => batch.writeBigInt64BE(2n ** 50n, position)));
+        const refusedBatches = [...MISTAKES.map(([records]) => records), future];
+
+        await produceAs('healthy', batchOf(['a', 'b']));
+        for (const [index, records] of refusedBatches.entries()) await produceAs(`app-${index}`, records);
+        await produceAs('twin', withChecksum(crc32));
+        await produceAs('healthy', batchOf(['a', 'b']));
+
+        const certainHarms = listHarms().filter(({ kind, isCertain }) => kind === 'lost-write' && isCertain);
+        expect(certainHarms.flatMap(({ clientIds }) => clientIds)).to.have.members([
+          ...refusedBatches.map((_, index) => `app-${index}`),
+          'twin',
+        ]);
+      });
+    }
+
+    it('count as retried only as far as the writes of the same client show it', async () => {
+      await start();
+      for (const records of [withChecksum(crc32), withCount(3), batchOf(['a', 'b'])]) await produce(records);
+
+      expect(listHarms().map(({ isCertain }) => isCertain)).to.deep.equal([false]);
+      expect(listHarms()[0]?.evidence).to.include('but has 2. A later write of this client may have been a retry');
     });
 
     it('are one entry if only their values differ', async () => {

@@ -212,6 +212,7 @@ describe('the message on an unreadable request', function () {
     const frame = requestFrame('produce', 3, 1, { acks: 1, timeoutMs: 0, topicData: [{ name: 't', partitionData }] }).subarray(4);
 
     expect(findUnreadableField(frame.subarray(0, -1))).to.deep.equal({
+      clientId: 'test',
       mistake: 'Produce version 3 cannot be read at topicData[].partitionData[].records',
       message:
         'Produce version 3 cannot be read at topicData[0].partitionData[1].records, which begins at byte 65 of 88: 20 bytes wanted, 19 left',

@@ -12,7 +12,7 @@ import { toTestNamesPath } from '../../broker/like/checked-profile.ts';
 import { loadProfile, withoutInitialRebalanceDelays } from '../../broker/like/imitation.ts';
 import { splitCommaList } from '../../config/list.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
-import { resolveWorstCase } from '../../library/description/broker-sources.ts';
+import { resolveWorstCase, toSettingsSources } from '../../library/description/broker-sources.ts';
 import { findOrigin, type OptionValues } from '../../library/description/description.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
 import type { Profile } from '../../profile/profile.ts';
@@ -37,7 +37,7 @@ import { createRunDirectories, type RunDirectories } from '../run/summaries.ts';
 import { EXIT_CODE_BY_RESULT } from './conclusion.ts';
 import { moveToRelease, separateTargetRelease, withRepeatableLike } from './other-release.ts';
 import { describeProduction, type Production } from './production.ts';
-import { isRefusedRecord, listRefusedRecords } from './refusals.ts';
+import { isRefusedRecord, listMalformedRequests, listRefusedRecords } from './refusals.ts';
 import { parseTestName, resolveTestNames } from './test-names.ts';
 import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
@@ -72,7 +72,12 @@ export const CHECK_COMMAND = defineCommand({
     const { values } = description;
     const { like } = values;
     const savedProfile = await loadSavedProfile(values);
-    const moved = savedProfile && targetRelease && moveToRelease(savedProfile, targetRelease);
+    const { ofProject, overrides } = toSettingsSources(description);
+    const overriddenNames = new Set(
+      [...ofProject, overrides].flatMap((source) => [...source.values.keys()]),
+    );
+    const moved =
+      savedProfile && targetRelease && moveToRelease(savedProfile, targetRelease, overriddenNames);
     const profile = moved?.profile ?? savedProfile;
     const production = profile && describeProduction(profile, values.principal);
     const testOnlyPatterns = values.testOnly.flatMap((text) => splitCommaList(text));
@@ -117,6 +122,7 @@ export const CHECK_COMMAND = defineCommand({
       hasWorstCase: broker.worstCase !== undefined,
       containerDelays: endedRun.containerDelays ?? [],
       refusedRecords: listRefusedRecords(directories),
+      malformedRequests: listMalformedRequests(directories, broker.like),
       testOnlyPatterns,
       testNames,
     });

@@ -4,12 +4,9 @@ import type { Comparison } from './comparison.ts';
 import { formatNames } from './coverage.ts';
 import { formatResource, type Lack } from './lacks.ts';
 import type { Production } from './production.ts';
-import {
-  describeRefusedVersions,
-  hasOnlyAskedForVersions,
-  type RefusingTopics,
-} from './refusals.ts';
+import { hasOnlyAskedForVersions, listReleaseRefusals, type RefusingTopics } from './refusals.ts';
 import type { TestNames } from './test-names.ts';
+import { createTestOnlyMatcher } from './test-only.ts';
 import type { RunUsage } from './usage.ts';
 
 export const EXIT_CODE_BY_RESULT = { passed: 0, failed: 1, unchecked: 2 } as const;
@@ -39,6 +36,7 @@ export interface CheckedRun {
   readonly containerDelays: readonly string[];
   /** The refusals of records that production's limits would cause. */
   readonly refusedRecords: readonly Harm[];
+  readonly malformedRequests: readonly Harm[];
   readonly testOnlyPatterns: readonly string[];
   readonly testNames: TestNames;
 }
@@ -51,17 +49,27 @@ const createFailure = (run: CheckedRun, reasons: readonly string[]): Conclusion 
   summary: `${describeTests(run)}, ${run.exitCode === 0 ? 'but' : 'and'} ${reasons.join(', and ')}`,
 });
 
-const listVersionReasons = ({ usage: { refusedVersions }, release }: CheckedRun): string[] =>
-  release === undefined || refusedVersions.length === 0
-    ? []
-    : [describeRefusedVersions(refusedVersions, release)];
+function listReleaseReasons({
+  usage,
+  malformedRequests,
+  release,
+  testOnlyPatterns,
+}: CheckedRun): string[] {
+  if (release === undefined) return [];
+
+  const isTestOnly = createTestOnlyMatcher(testOnlyPatterns);
+  const refusals = listReleaseRefusals(usage, malformedRequests, release, (topic) =>
+    isTestOnly(topic, 'ALTER_CONFIGS'),
+  );
+  return refusals.length === 0 ? [] : [`${release} refuses ${formatNames(refusals)}`];
+}
 
 /** Decides the result of a run in which no client has named a topic or a group. */
 export function concludeWithoutUsage(run: CheckedRun): Conclusion {
   const { usage, release, exitCode } = run;
 
-  const versionReasons = listVersionReasons(run);
-  if (versionReasons.length > 0) return createFailure(run, versionReasons);
+  const releaseReasons = listReleaseReasons(run);
+  if (releaseReasons.length > 0) return createFailure(run, releaseReasons);
   if (release !== undefined && exitCode !== 0 && hasOnlyAskedForVersions(usage)) {
     return createFailure(run, [
       `their clients only asked for the versions of ${release}; they may not support that release`,
@@ -85,7 +93,7 @@ export function conclude(
   const refusedTopics = formatNames(refusingTopics.certain);
   const reasons = [
     ...listLackReasons(lacks),
-    ...listVersionReasons(run),
+    ...listReleaseReasons(run),
     ...(refusedTopics === '' ? [] : [`production refuses a record for ${refusedTopics}`]),
   ];
   if (reasons.length > 0) return createFailure(run, reasons);

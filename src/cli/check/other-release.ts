@@ -62,6 +62,7 @@ const findDefault = ({ defaults, brokerConfigs }: OlderRelease, name: string) =>
 export function moveToRelease(
   profile: Profile,
   target: OlderRelease,
+  overriddenNames: ReadonlySet<string>,
 ): { readonly profile: Profile; readonly notes: readonly string[] } {
   const source = parseOlderRelease(profile.release ?? RELEASE);
   const gaps = new Map(
@@ -81,7 +82,7 @@ export function moveToRelease(
       if (!isDefault) gaps.set(`settings.${name}`, `${target.name} has no such config`);
     } else if (isDefault && value !== targetDefault) {
       settings.delete(name);
-      changedDefaults.push(`${name}=${targetDefault}`);
+      if (!overriddenNames.has(name)) changedDefaults.push(`${name}=${targetDefault}`);
     }
   }
 

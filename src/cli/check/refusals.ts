@@ -1,30 +1,26 @@
 /**
  * Finds what production would refuse although no topic or right is missing: records that break a
- * topic's limits, and unsupported versions of requests.
+ * topic's limits, malformed requests, and the versions and topic configs that its release lacks.
  */
+import { findTopicConfigProblem } from '../../api/older/configs.ts';
+import { listReleases, parseOlderRelease } from '../../api/older/release.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
+import { ERRORS_OF_TOPIC_CONFIGS } from '../../lab/harm/write-tracker.ts';
 import type { RefusedVersion } from '../../lab/needs-and-risks/client-requests.ts';
-import type { ErrorName } from '../../wire/generated/errors.ts';
 import { buildRunReport } from '../run/report.ts';
 import type { RunDirectories } from '../run/summaries.ts';
-import { formatNames } from './coverage.ts';
 import type { TestOnlyMatcher } from './test-only.ts';
-import type { RunUsage } from './usage.ts';
+import { hasProductionRelease, type RunUsage } from './usage.ts';
 
-/**
- * The errors with which a topic's configs refuse a record. CORRUPT_MESSAGE is how older releases
- * answer a record without a key in a compacted topic.
- */
-const ERRORS_OF_TOPIC_CONFIGS: ReadonlySet<string | undefined> = new Set<ErrorName>([
-  'CORRUPT_MESSAGE',
-  'INVALID_RECORD',
-  'INVALID_TIMESTAMP',
-  'MESSAGE_TOO_LARGE',
-  'RECORD_LIST_TOO_LARGE',
-]);
-
-export const isRefusedRecord = ({ kind, error, isInjected }: Harm): boolean =>
-  kind === 'lost-write' && ERRORS_OF_TOPIC_CONFIGS.has(error) && isInjected !== true;
+export const isRefusedRecord = ({ kind, error, mistake, isInjected }: Harm): boolean => {
+  // With this error, the mistake is in the retry, and not in the batch.
+  const isMalformed = mistake !== undefined && error !== 'NOT_LEADER_OR_FOLLOWER';
+  return (
+    kind === 'lost-write' &&
+    (isMalformed || ERRORS_OF_TOPIC_CONFIGS.has(error)) &&
+    isInjected !== true
+  );
+};
 
 /**
  * Lists the records that a topic's configs have refused. Counts only the brokers that use the
@@ -33,6 +29,18 @@ export const isRefusedRecord = ({ kind, error, isInjected }: Harm): boolean =>
 export const listRefusedRecords = (directories: RunDirectories): readonly Harm[] =>
   buildRunReport(directories, undefined, ({ setup }) => setup?.profile === 'checked').harms.filter(
     isRefusedRecord,
+  );
+
+/** Lists the requests that could not be read. `release` is the value of `--like`. */
+export const listMalformedRequests = (
+  directories: RunDirectories,
+  release: string | undefined,
+): readonly Harm[] =>
+  buildRunReport(directories, undefined, ({ setup }) =>
+    hasProductionRelease(setup, release),
+  ).harms.filter(
+    ({ kind, error, mistake }) =>
+      kind === 'refusal' && error === undefined && mistake !== undefined,
   );
 
 export interface RefusingTopics {
@@ -60,10 +68,32 @@ export function findRefusingTopics(
 
 const formatVersion = ({ api, version }: RefusedVersion): string => `${api} version ${version}`;
 
-export const describeRefusedVersions = (
-  refusedVersions: readonly RefusedVersion[],
+/** Names the requests and topic configs of the run that `release` refuses. */
+export function listReleaseRefusals(
+  { refusedVersions, topicConfigs }: RunUsage,
+  malformedRequests: readonly Harm[],
   release: string,
-): string => `${release} refuses ${formatNames(refusedVersions.map(formatVersion))}`;
+  isTestTopic: (topic: string) => boolean,
+): string[] {
+  const checkedRelease = parseOlderRelease(release);
+  const refusedConfigs = topicConfigs.filter(
+    (config) =>
+      !isTestTopic(config.topic) &&
+      findTopicConfigProblem(config, checkedRelease) !== undefined &&
+      // A test may send a config that every release refuses on purpose.
+      listReleases().some((other) => findTopicConfigProblem(config, other) === undefined),
+  );
+
+  return [
+    ...refusedVersions.map(formatVersion),
+    ...refusedConfigs.map(({ name, value, topic }) => `${name}=${value} for ${topic}`),
+    ...malformedRequests.flatMap(({ clientIds }) =>
+      clientIds.map(
+        (clientId) => `a malformed request of ${clientId || 'a client without client.id'}`,
+      ),
+    ),
+  ];
+}
 
 /**
  * A hint that the clients do not support the broker's release: most clients give up after

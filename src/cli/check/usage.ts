@@ -8,6 +8,8 @@ import type {
   RequestedTopic,
 } from '../../lab/needs-and-risks/client-requests.ts';
 import { UsedRights } from '../../lab/needs-and-risks/needed-acls.ts';
+import type { UsedTopicConfig } from '../../lab/needs-and-risks/release-use.ts';
+import type { NodeSummary } from '../../library/run/run-directory.ts';
 import { REGISTRY_USED_FILE } from '../../library/run/registry-use.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from '../run/summaries.ts';
 import type { Usage } from './comparison.ts';
@@ -34,7 +36,18 @@ export interface RunUsage extends Usage {
    */
   readonly apis: ReadonlySet<string>;
   readonly refusedVersions: readonly RefusedVersion[];
+  /** The topic configs that clients have asked those brokers for. */
+  readonly topicConfigs: readonly UsedTopicConfig[];
 }
+
+/** `release` is the value of `--like`. */
+export const hasProductionRelease = (
+  setup: NodeSummary['setup'],
+  release: string | undefined,
+): boolean =>
+  setup !== undefined &&
+  setup.profile !== 'strict' &&
+  (setup.profile === 'checked' || setup.like === release);
 
 /**
  * Merges the summaries of all brokers of the run. `release` is the Kafka release that `--like`
@@ -49,6 +62,7 @@ export function collectUsage(
   const usedProfiles = new Set<string>();
   const requestedTopics: (readonly RequestedTopic[])[] = [];
   const requestNotes: ClientRequestNotes[] = [];
+  const topicConfigs: (readonly UsedTopicConfig[])[] = [];
   const listingClientIds: (readonly string[])[] = [];
   let isComplete = runBrokers.exists() && fixtures.exists();
 
@@ -73,8 +87,9 @@ export function collectUsage(
       requestedTopics.push(setup.requestedTopics, clientRequests.requestedTopics);
       listingClientIds.push(clientRequests.listingClientIds);
 
-      const hasProductionRelease = setup.profile === 'checked' || setup.like === release;
-      if (hasProductionRelease) requestNotes.push(clientRequests);
+      if (!hasProductionRelease(setup, release)) continue;
+      requestNotes.push(clientRequests);
+      topicConfigs.push(reviewNotes.releaseUse?.topicConfigs ?? []);
     }
   }
 
@@ -85,6 +100,7 @@ export function collectUsage(
     listingClientIds: new Set(listingClientIds.flat()),
     apis: new Set(requestNotes.flatMap(({ apis }) => apis)),
     refusedVersions: requestNotes.flatMap(({ refusedVersions }) => refusedVersions),
+    topicConfigs: topicConfigs.flat(),
     hasClients: usedProfiles.size > 0,
     isComplete,
     hasStrictBrokers: usedProfiles.has('strict'),

@@ -17,7 +17,7 @@ const PROTOCOL_MISMATCH_REMEDY =
   "Set the client's security.protocol to that of the listener, or connect to another listener";
 
 const ADVICE_BY_CLOSE_REASON: {
-  readonly [R in Exclude<ConnectionCloseReason, 'noLogin' | 'unreadable'>]: Advice;
+  readonly [R in Exclude<ConnectionCloseReason, 'noLogin' | 'unreadable' | 'unfinished'>]: Advice;
 } = {
   login: {
     cause: 'A client fails to log in',
@@ -60,6 +60,13 @@ export function getRefusedConnectionAdvice(
       cause: `A client's ${mistake}`,
       remedy:
         "Compare this field, and those before it, with that version in Kafka's protocol guide. If the client is not your own, update its library",
+    };
+  }
+  if (closeReason === 'unfinished') {
+    return {
+      cause: `A client's ${mistake}`,
+      remedy:
+        'The size counts the bytes after it, without its own four. If the client is not your own, update its library',
     };
   }
   if (closeReason !== 'noLogin') return ADVICE_BY_CLOSE_REASON[closeReason];

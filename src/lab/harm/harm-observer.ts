@@ -157,8 +157,8 @@ export class HarmObserver implements TrackerContext {
 
     // Records writes with a hook on the partitions, which also sees the records that test functions
     // append.
-    services.partitions.trafficHooks.onClientAppend = (partition, records, result) =>
-      this.#period.writes.recordAppend(partition, records, result);
+    services.partitions.trafficHooks.onClientAppend = (partition, records, result, clientId) =>
+      this.#period.writes.recordAppend(partition, records, result, clientId);
 
     clientErrors.onBeforeClear = () => {
       const period = this.#collectForRun();

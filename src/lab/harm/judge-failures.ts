@@ -7,7 +7,7 @@ import { createHarm, formatClient, type Harm, toList } from './harm.ts';
 import type { LastError, ObservedPeriod, UnstoredWrite } from './observations.ts';
 import { formatReason } from './refusals.ts';
 import { getErrorRemedy } from './remedies.ts';
-import { canStillBeStored } from './write-tracker.ts';
+import { canBeRetriedBy, canStillBeStored, isRefusedForContent } from './write-tracker.ts';
 
 const OUT_OF_ORDER = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
 
@@ -30,13 +30,21 @@ export function findLostWrites(
     const storedRecords = storedRecordsByTopic.get(write.topic) ?? [];
     const laterBatches = storedRecords
       .flatMap(({ batches }) => batches)
-      .filter(({ monotonicMs }) => monotonicMs > write.monotonicMs);
+      .filter(
+        ({ monotonicMs, clientId }) =>
+          monotonicMs > write.monotonicMs && canBeRetriedBy(write, clientId),
+      );
     const storedHashes = new Set(laterBatches.flatMap(({ recordHashes }) => recordHashes));
     const lostCount = write.recordHashes?.filter((hash) => !storedHashes.has(hash)).length;
     if (lostCount === 0) return [];
 
+    // `unhashedWriteAtMs` names no client. For this broker, `hasUncomparedRetry` is more exact.
+    const uncomparedRecords = isRefusedForContent(write)
+      ? storedRecords.filter((records) => !period.storedRecords.includes(records))
+      : storedRecords;
     const mayBeStored =
-      storedRecords.some(({ unhashedWriteAtMs }) => unhashedWriteAtMs > write.monotonicMs) ||
+      write.hasUncomparedRetry === true ||
+      uncomparedRecords.some(({ unhashedWriteAtMs }) => unhashedWriteAtMs > write.monotonicMs) ||
       (lostCount === undefined && laterBatches.length > 0);
     const isCertain = !mayBeStored && !write.isHeld;
     const harm = describeLostWrite(write, lostCount ?? write.recordCount, isCertain);
@@ -90,7 +98,11 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
     sentences.push('No retry has stored it');
   }
   if (!isCertain && !write.isHeld) {
-    sentences.push('The topic got too many records to look for a retry');
+    sentences.push(
+      write.mistake === undefined
+        ? 'The topic got too many records to look for a retry'
+        : 'A later write of this client may have been a retry',
+    );
   }
 
   const recordsText = formatCountWithNoun(lostCount, 'record');

@@ -157,6 +157,8 @@ export interface UnstoredWrite extends FailureOrigin {
    * were not decoded.
    */
   recordHashes: readonly number[] | undefined;
+  /** Whether this broker has stored a batch that may be a retry, and could not compare the two. */
+  hasUncomparedRetry?: boolean;
   /** Whether the request had acks=0, with which a producer never sends a batch again. */
   readonly isUnacknowledged: boolean;
   /** Whether a fault holds the batch back, and may still let it through. */
@@ -185,6 +187,12 @@ export interface MetadataRequests {
   droppedAtMs: number;
 }
 
+export interface HashedBatch {
+  readonly clientId: string;
+  readonly monotonicMs: number;
+  readonly recordHashes: readonly number[];
+}
+
 /** The hashes of the records that a topic has stored, by which a retry is recognised. */
 export interface StoredRecords {
   readonly topic: string;
@@ -193,7 +201,7 @@ export interface StoredRecords {
    * the retry of any earlier unstored write.
    */
   unhashedWriteAtMs: number;
-  readonly batches: { readonly monotonicMs: number; readonly recordHashes: readonly number[] }[];
+  readonly batches: HashedBatch[];
 }
 
 /** An error after which the client has not asked this broker again. */

@@ -71,7 +71,7 @@ function listAclRefusals({ clientErrors, services }: RunningBroker): readonly Ha
 
 function listLimitRefusals({ clientErrors, services: { clock } }: RunningBroker): readonly Harm[] {
   return clientErrors.recentErrors.flatMap((clientError) => {
-    const { closeReason, errorCode = NaN, clientId, reason, count, firstMs } = clientError;
+    const { closeReason, errorCode = NaN, clientId, reason, mistake, count, firstMs } = clientError;
     if (clientError.isInjected === true) return [];
 
     const error = ERROR_NAMES.get(errorCode);
@@ -84,12 +84,21 @@ function listLimitRefusals({ clientErrors, services: { clock } }: RunningBroker)
     if (advice === undefined) return [];
 
     const name = clientError.groupId ?? clientError.topic ?? clientError.transactionalId;
-    const result = error === undefined ? 'was disconnected' : `got ${error}`;
+    const closeText = closeReason === 'unfinished' ? 'got no response' : 'was disconnected';
+    const result = error === undefined ? closeText : `got ${error}`;
     const evidence = `${formatClient(clientId)} ${result}${name === undefined ? '' : ` for ${name}`}${formatReason(reason)}`;
     const timeMs = Math.round(clock.now() - clock.monotonic() + firstMs);
     return createHarm(
       { ...clientError, timeMs },
-      { kind: 'refusal', isCertain: true, count, error, evidence, ...advice },
+      {
+        kind: 'refusal',
+        isCertain: true,
+        count,
+        error,
+        evidence,
+        ...advice,
+        ...(closeReason && mistake && { mistake }),
+      },
     );
   });
 }

@@ -5,13 +5,14 @@
 import type { AppendResult, Partition } from '../../api/context.ts';
 import { crc32c } from '../../wire/crc32c.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
-import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode, type ErrorName } from '../../wire/generated/errors.ts';
 import { BATCH_HEADER_BYTES, RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import { isErrorOfResource, truncateToLimitMemory } from '../client-errors.ts';
 import type {
   Attempts,
+  HashedBatch,
   MetadataRequests,
   ObservedPeriod,
   StoredBatch,
@@ -48,6 +49,18 @@ const ERRORS_AFTER_APPEND: ReadonlySet<number | undefined> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
   ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
+]);
+
+/**
+ * The errors with which a topic's configs refuse a record. CORRUPT_MESSAGE is how older releases
+ * answer a record without a key in a compacted topic.
+ */
+export const ERRORS_OF_TOPIC_CONFIGS: ReadonlySet<string | undefined> = new Set<ErrorName>([
+  'CORRUPT_MESSAGE',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
 ]);
 
 export class WriteTracker {
@@ -88,6 +101,7 @@ export class WriteTracker {
     partition: Pick<Partition, 'topic'>,
     records: Buffer,
     result: AppendResult & { ok: true },
+    clientId: string,
   ): void {
     const monotonicMs = this.#context.readMonotonicMs();
     const batch = new RecordBatch(records);
@@ -110,15 +124,21 @@ export class WriteTracker {
     // In a cluster, every stored batch is hashed, because it may be the retry of records that
     // another broker has refused.
     if (this.#context.isInCluster || this.#unstoredWrites.has(partition.topic)) {
-      this.#compareWithUnstoredWrites(partition.topic, batch, monotonicMs);
+      this.#compareWithUnstoredWrites(
+        partition.topic,
+        batch,
+        truncateToLimitMemory(clientId),
+        monotonicMs,
+      );
     }
   }
 
-  #compareWithUnstoredWrites(topic: string, batch: RecordBatch, monotonicMs: number): void {
-    const writes = this.#unstoredWrites.get(topic);
-    const sameWrite = writes?.get(batch.crc);
-    if (sameWrite !== undefined && canStillBeStored(sameWrite)) this.#removeWrite(topic, batch.crc);
-
+  #compareWithUnstoredWrites(
+    topic: string,
+    batch: RecordBatch,
+    clientId: string,
+    monotonicMs: number,
+  ): void {
     const storedRecords = this.#storedRecordsByTopic.getOrInsertComputed(topic, () => {
       this.observationCount++;
       return { topic, unhashedWriteAtMs: 0, batches: [] };
@@ -126,27 +146,24 @@ export class WriteTracker {
     const recordHashes = this.#hashRecords(batch, monotonicMs);
     if (recordHashes === undefined) {
       storedRecords.unhashedWriteAtMs = monotonicMs;
-      return;
+    } else if (this.#context.isInCluster) {
+      this.#keepHashes(storedRecords, { clientId, monotonicMs, recordHashes });
     }
-    if (this.#context.isInCluster) this.#keepHashes(storedRecords, recordHashes, monotonicMs);
 
     const storedHashes = new Set(recordHashes);
-    for (const [crc, write] of writes ?? []) {
-      if (!canStillBeStored(write)) continue;
+    for (const [crc, write] of this.#unstoredWrites.get(topic) ?? []) {
+      if (!canStillBeStored(write) || !canBeRetriedBy(write, clientId)) continue;
+
       write.recordHashes = write.recordHashes?.filter((hash) => !storedHashes.has(hash));
-      if (write.recordHashes === undefined) storedRecords.unhashedWriteAtMs = monotonicMs;
-      else if (write.recordHashes.length === 0) this.#removeWrite(topic, crc);
+      if (crc === batch.crc || write.recordHashes?.length === 0) this.#removeWrite(topic, crc);
+      else if (!recordHashes || !write.recordHashes) write.hasUncomparedRetry = true;
     }
   }
 
-  #keepHashes(
-    storedRecords: StoredRecords,
-    recordHashes: readonly number[],
-    monotonicMs: number,
-  ): void {
+  #keepHashes(storedRecords: StoredRecords, batch: HashedBatch): void {
     const { batches } = storedRecords;
-    batches.push({ monotonicMs, recordHashes });
-    this.observationCount += recordHashes.length / HASHES_PER_OBSERVATION;
+    batches.push(batch);
+    this.observationCount += batch.recordHashes.length / HASHES_PER_OBSERVATION;
 
     const evictedBatch =
       batches.length > MAX_HASHED_BATCHES_PER_TOPIC ? batches.shift() : undefined;
@@ -201,7 +218,8 @@ export class WriteTracker {
           hasHeader ? records : Buffer.concat([records], BATCH_HEADER_BYTES),
         );
         const recentBatches = this.listRecentBatches(partitions.find(topic, index));
-        if (recentBatches.some(({ crc }) => crc === batch.crc)) continue;
+        // The checksum of a malformed batch says nothing about its records.
+        if (mistake === undefined && recentBatches.some(({ crc }) => crc === batch.crc)) continue;
 
         const { monotonicMs } = request;
         const hashes = this.#hashRecords(batch, monotonicMs);
@@ -239,17 +257,20 @@ export class WriteTracker {
    * error remains the cause. The same records with another mistake are no retry.
    */
   #addWrite(batchCrc: number, write: UnstoredWrite): void {
-    const { topic, recordHashes, lastError, reason, mistake, timeMs } = write;
+    const { clientId, topic, recordHashes, lastError, reason, mistake, timeMs } = write;
     const writes = [...(this.#unstoredWrites.get(topic) ?? [])];
-    const hasOtherMistake = (earlierWrite: UnstoredWrite | undefined): boolean =>
-      mistake !== undefined && (earlierWrite?.mistake ?? mistake) !== mistake;
+    const isUnrelated = (earlierWrite: UnstoredWrite | undefined): boolean =>
+      earlierWrite !== undefined &&
+      ((mistake !== undefined && (earlierWrite.mistake ?? mistake) !== mistake) ||
+        !canBeRetriedBy(earlierWrite, clientId) ||
+        !canBeRetriedBy(write, earlierWrite.clientId));
     // The checksum covers neither the length nor the magic, so two mistakes may have the same one.
-    const crc = hasOtherMistake(this.#unstoredWrites.get(topic)?.get(batchCrc))
-      ? batchCrc ^ crc32c(Buffer.from(mistake ?? ''))
+    const crc = isUnrelated(this.#unstoredWrites.get(topic)?.get(batchCrc))
+      ? batchCrc ^ crc32c(Buffer.from(`${clientId} ${mistake}`))
       : batchCrc;
     const isRetryOf = (earlierWrite: UnstoredWrite): boolean =>
       !write.isUnacknowledged &&
-      !hasOtherMistake(earlierWrite) &&
+      !isUnrelated(earlierWrite) &&
       recordHashes !== undefined &&
       earlierWrite.recordHashes?.length === recordHashes.length &&
       earlierWrite.recordHashes.every((hash, index) => hash === recordHashes[index]);
@@ -292,7 +313,7 @@ export class WriteTracker {
       });
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#budget.spend(MAX_HASHED_BATCH_BYTES);
+      this.#budget.spend(batch.codec === 0 ? batch.buffer.length : MAX_HASHED_BATCH_BYTES);
       return undefined;
     }
   }
@@ -327,6 +348,17 @@ const countObservations = ({ recordCount }: UnstoredWrite): number =>
  */
 export const canStillBeStored = ({ isUnacknowledged, error }: UnstoredWrite): boolean =>
   !isUnacknowledged || error === undefined;
+
+/** Whether the broker has refused the batch itself, and would do so at any time. */
+export const isRefusedForContent = ({ mistake, lastError, isInjected }: UnstoredWrite): boolean =>
+  mistake !== undefined || (!isInjected && ERRORS_OF_TOPIC_CONFIGS.has(lastError));
+
+/**
+ * After a passing failure, an application may send its records again through a new client. But
+ * another client's equal records do not make up for a batch that is wrong in itself.
+ */
+export const canBeRetriedBy = (write: UnstoredWrite, clientId: string): boolean =>
+  write.clientId === clientId || !isRefusedForContent(write);
 
 const isHeldByFault = ({ annotations: { faults = [] } }: ObservedRequest): boolean =>
   faults.every(

@@ -10,7 +10,7 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { MAGIC_POSITION, NO_TIMESTAMP, RecordBatch } from '../../wire/record-batch.ts';
 import { truncateToLimitMemory } from '../client-errors.ts';
 import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
-import { toClientIdPattern } from './stable-names.ts';
+import { replaceRandomParts, toClientIdPattern } from './stable-names.ts';
 
 export const FUTURE_LIMIT_CONFIG = 'message.timestamp.after.max.ms';
 export const FUTURE_LIMIT_SETTING = `log.${FUTURE_LIMIT_CONFIG}`;
@@ -44,7 +44,7 @@ export interface UsedMessageFormat {
 
 export interface UsedTopicConfig {
   readonly clientId: string;
-  /** The first topic for which the client has asked for this value. */
+  /** Of topics whose names differ only in random parts, the first one. */
   readonly topic: string;
   readonly name: string;
   readonly value: string;
@@ -93,8 +93,8 @@ export class ReleaseUseTracker {
 
     // Most Produce requests are never decoded, but this hook sees every batch.
     const { onClientAppend } = partitions.trafficHooks;
-    partitions.trafficHooks.onClientAppend = (partition, records, result) => {
-      onClientAppend?.(partition, records, result);
+    partitions.trafficHooks.onClientAppend = (partition, records, result, clientId) => {
+      onClientAppend?.(partition, records, result, clientId);
       if (result.logAppendTimeMs !== NO_TIMESTAMP) return;
 
       const { topic } = partition;
@@ -182,7 +182,10 @@ export class ReleaseUseTracker {
       if (value === null || configOperation !== ConfigOperation.SET) continue;
 
       const row = { clientId, topic: truncateToLimitMemory(topic), name, value };
-      this.#topicConfigs.getOrAdd([clientId, name, value], row);
+      this.#topicConfigs.getOrAdd(
+        [clientId, name, value, replaceRandomParts(row.topic, () => '*')],
+        row,
+      );
     }
   }
 

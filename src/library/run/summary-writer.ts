@@ -204,7 +204,12 @@ export class NodeSummaryWriter {
       bootstrapServers: this.#node.addresses.bootstrapServers,
       savedAtMs: this.#clock.now(),
       isFinal: this.#isFinal,
-      isUsed: this.#isUsed,
+      // A malformed request may never reach the layer that notices clients.
+      isUsed:
+        this.#isUsed ||
+        this.#node.runningBroker.clientErrors.recentErrors.some(
+          ({ mistake }) => mistake !== undefined,
+        ),
       setup: this.#setup,
       harmObservations: observeHarms(this.#node.runningBroker).collectRun(),
       reviewNotes: this.#reviewObserver?.getNotes(),

@@ -5,7 +5,9 @@
 import type { ConnectionInfo } from '../../api/context.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
+import type { UnfinishedFrame } from '../../wire/frame.ts';
 import {
+  getServedApi,
   type ParsedRequestHeader,
   parseRequestHeader,
   type ServedApis,
@@ -16,7 +18,7 @@ import {
   ProtocolViolation,
   UnreportedError,
 } from '../../wire/protocol-violation.ts';
-import { findUnreadableField } from '../../wire/unreadable-request.ts';
+import { findOverstatedSize, findUnreadableField } from '../../wire/unreadable-request.ts';
 import { type ClosedConnectionLogger, describeNonKafkaPeer } from '../closed-clients.ts';
 import type { ConnectionCloseReason, Interceptor } from '../interceptor.ts';
 import type { Logger } from '../logger.ts';
@@ -68,11 +70,12 @@ export function reportRejection(
 export function reportFailure(observers: FailureObservers, client: Client, failure: Failure): void {
   const { closedConnectionLogger } = observers;
   const { error, header, frame, isFirstFrame } = failure;
-  const clientId = header?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : '');
+  const unreadable = error instanceof DecodeError ? frame && findUnreadableField(frame) : undefined;
+  const clientId =
+    (header ?? unreadable)?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : '');
   if (clientId !== '') client.clientId = clientId;
 
   const logFields = { ...toLogFields(client), clientId };
-  const unreadable = error instanceof DecodeError ? frame && findUnreadableField(frame) : undefined;
   if (unreadable !== undefined) {
     const { message, mistake } = unreadable;
     closedConnectionLogger.logUnreadable(unreadable, client.remoteHost, logFields);
@@ -97,6 +100,29 @@ export function reportFailure(observers: FailureObservers, client: Client, failu
   } else {
     reportRejection(observers, client, ...classifyFailure(client, failure));
   }
+}
+
+/** Reports the frame that a closed connection has left unfinished, if its size was wrong. */
+export function reportUnfinishedFrame(
+  { apis, closedConnectionLogger, interceptor }: FailureObservers,
+  client: Client,
+  { receivedPart, statedBytes }: UnfinishedFrame,
+): void {
+  const request = findOverstatedSize(receivedPart, statedBytes);
+  if (request === undefined) return;
+
+  // Another version may have further fields, and a raw SASL token is no request at all.
+  const key = receivedPart.readInt16BE(0);
+  const version = receivedPart.readInt16BE(2);
+  const api = apis === undefined ? getServedApi(key) : apis.get(key);
+  if (api === undefined || version < api.minVersion || version > api.maxVersion) return;
+
+  const { clientId, message, mistake } = request;
+  closedConnectionLogger.logUnreadable(request, client.remoteHost, {
+    ...toLogFields(client),
+    clientId,
+  });
+  interceptor?.onConnectionRejected(client, clientId, 'unfinished', message, mistake);
 }
 
 function classifyFailure(
