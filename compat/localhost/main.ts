@@ -14,7 +14,7 @@ import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { type ChildBroker, runCommand } from '../../test/support/child-broker.ts';
+import { runCommand } from '../../test/support/child-broker.ts';
 import { openDockerApi } from '../../test/support/docker-api.ts';
 import { Checks } from '../checks.ts';
 import { until } from '../until.ts';
@@ -36,11 +36,11 @@ async function execute([program = '', ...args]: readonly string[]): Promise<stri
   return stdout + stderr;
 }
 
-async function whileRunning(args: readonly string[], work: (command: ChildBroker) => Promise<unknown>): Promise<void> {
+async function whileRunning(args: readonly string[], work: () => Promise<unknown>): Promise<void> {
   const command = runCommand(args, {}, folder, [], MAIN);
   try {
     await command.ready;
-    await work(command);
+    await work();
   } finally {
     command.process.kill();
     await command.ended;
@@ -79,21 +79,6 @@ const RUNNERS: Readonly<Record<string, { readonly command: readonly string[]; re
 const PYTHON_FIXTURE = `import subprocess, sys, blumfeld
 with blumfeld.Blumfeld(topics="orders") as kafka:
     subprocess.run([sys.argv[1], kafka.bootstrap_servers.split(":")[1]], check=True)`;
-
-async function restartNodeByHand({ process: run }: ChildBroker): Promise<void> {
-  let log = '';
-  run.stderr?.on('data', (chunk: Buffer) => void (log += chunk.toString()));
-  const listListeners = (): Promise<string> => execute(['ss', '-Hltnp', 'sport = 9093']);
-
-  process.kill(Number(/pid=(\d+)/.exec(await listListeners())?.[1]));
-  const restartCommand = await until('the command for a restart', () => /to restart it: blumfeld (.*)\n/.exec(log)?.[1]);
-
-  // The first restart rewrites a file that the second one reads.
-  for (let i = 0; i < 2; i++) {
-    expect(await listListeners(), 'the sockets of a stopped broker').to.equal('');
-    await whileRunning(restartCommand.split(' '), () => execute([CLIENT, '9093']));
-  }
-}
 
 async function publishPort(): Promise<void> {
   const docker = await openDockerApi(folder);
@@ -139,12 +124,6 @@ await check('prove', () =>
   execute([...blumfeld('prove --topic orders --port 9092 --only refused-write --strikes 1 --outage 0'), CLIENT, '9092']),
 );
 await check('run --testcontainers', publishPort);
-await check('a node of run that is restarted by hand', () =>
-  whileRunning(
-    [...`run --brokers 3 ${FIXED_PORTS} -- sh -c`.split(' '), 'echo blumfeld is ready; exec sleep 600'],
-    restartNodeByHand,
-  ),
-);
 await check('start --host 127.0.0.1 leaves ::1 alone', () =>
   whileRunning(['start', '--temporary', '--host', '127.0.0.1'], async () =>
     expect(await execute(['ss', '-Hltn', 'sport = 9092']))

@@ -37,6 +37,8 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
         args,
         await import('./client.ts'),
       );
+    case 'cluster-fixture':
+      return (await import('./cluster/fixture.ts')).CLUSTER_FIXTURE_COMMAND.main('cluster', args);
     case 'fixture':
       return (await import('./fixture.ts')).runFixtureCommand(args);
     case 'kafka-storage':

@@ -32,6 +32,8 @@ export interface BrokerAccess extends MetricsSource {
    */
   setClockOffset(offsetMs: number): void;
   readonly files: Files;
+  /** For a node of a cluster in one process: files that still work once the node is killed. */
+  readonly filesOfCluster?: Files | undefined;
   /** The configs, quotas, ACLs and users that existed after startup, without topic configs. */
   readonly startupAdminRecords: readonly MetadataRecordDraft[];
   /** The end offset of the metadata log when `startupAdminRecords` was taken. */

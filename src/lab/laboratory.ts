@@ -177,7 +177,7 @@ export class Laboratory {
   async sharedCount(name: string): Promise<SharedCallCounter> {
     const { createSharedCallCounter } = await import('./faults/shared-count.ts');
     return createSharedCallCounter(
-      this.#broker.files,
+      this.#broker.filesOfCluster ?? this.#broker.files,
       this.services.logDirectories[0]?.path ?? '',
       name,
     );

@@ -282,7 +282,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         log.warn(message),
       );
 
-      for (const warning of settings.warnings) log.warn(warning);
+      if (!options.repeatsSettings) for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined) {
         const advice = await import('../broker/settings/joining-advice.ts');
         advice.rejectSeveralReplicas(settings, options.sources);
@@ -324,7 +324,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           getControlledBrokers: () => {
             const getLaboratory = () => {
               if (!broker?.isRunning) return undefined;
-              broker.#summaryWriter?.markUsed();
+              broker.markUsed();
               return broker.laboratory;
             };
             const laboratoryGetters = new Map([[settings.int('node.id'), getLaboratory]]);
@@ -468,6 +468,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     return names;
   }
 
+  /** Tells the report of `blumfeld run` that tests use this node. */
+  markUsed(): void {
+    this.#summaryWriter?.markUsed();
+  }
+
   get ids(): Pick<BrokerServices, 'nodeId' | 'clusterId'> {
     return this.runningBroker.services;
   }
@@ -578,6 +583,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     const laboratory = new LaboratoryClass({
       getRunningBroker: () => this.runningBroker,
       ...this.#world,
+      filesOfCluster: this.#options.filesOfCluster,
       faults: this.faults,
       getVirtualClock: () => this.time,
       setClockOffset: (offsetMs) => this.#setClockOffset(offsetMs),

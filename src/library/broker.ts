@@ -180,6 +180,11 @@ export class Broker extends TestKafka {
     return this.#target.requireInProcess('laboratory').laboratory;
   }
 
+  /** @internal */
+  markUsed(): void {
+    this.#target.requireInProcess('markUsed()').markUsed();
+  }
+
   /** @internal The parts of this broker, for the clock and the test functions of its cluster. */
   get timed(): RunningBroker {
     return this.#target.requireInProcess('timed').runningBroker;

@@ -13,11 +13,8 @@ import type { BrokerSources } from './options.ts';
  */
 export const DEFAULT_HOST_VARIABLE = 'BLUMFELD_HAS_DEFAULT_HOST';
 
-/**
- * Part of the warning below. `blumfeld cluster` and Blumfeld's library for Java look for these
- * words in a node's output, and show that line to the user.
- */
-export const IPV6_PORT_IN_USE_TEXT = 'is in use by another process on ::1';
+/** Blumfeld's library for Java looks for these words of the warning, and shows it to the user. */
+const IPV6_PORT_IN_USE_TEXT = 'is in use by another process on ::1';
 
 export function createIpv6LoopbackOption(
   { hasDefaultHost = false, sources }: BrokerSources,

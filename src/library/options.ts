@@ -69,6 +69,10 @@ export interface BrokerSources
    * together, or 0 if this node restarts.
    */
   readonly brokersOfCluster?: number | undefined;
+  /** @internal True if another start of a node in this process has warned of the same settings. */
+  readonly repeatsSettings?: boolean;
+  /** @internal For a node of a cluster in this process: files that outlive a kill, as `faults` do. */
+  readonly filesOfCluster?: World['files'];
   /** For a node of a cluster: the faults injected in this node, which survive a restart. */
   readonly faults?: Faults;
   /** For a node of a cluster in this process: the clock of all nodes. */

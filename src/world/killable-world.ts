@@ -224,7 +224,16 @@ export class KillableWorld implements GivenWorld {
       return socket;
     };
 
-    const { udpStartupNotices } = network;
+    const trackListen =
+      (listen: Network['listen']): Network['listen'] =>
+      (host, port, accept, tls) => {
+        const acceptTracked = (connection: Connection): void =>
+          accept(trackConnection(connection, false));
+        const listening = listen.call(network, host, port, acceptTracked, tls);
+        return this.#trackOperation(listening.then(trackSocket));
+      };
+
+    const { udpStartupNotices, listenForContainers } = network;
     return {
       udpStartupNotices: udpStartupNotices && {
         post: (...notice) =>
@@ -240,12 +249,8 @@ export class KillableWorld implements GivenWorld {
         this.#trackOperation(
           network.connectTo(...args).then((connection) => trackConnection(connection, true)),
         ),
-      listen: (host, port, accept, tls) => {
-        const acceptTracked = (connection: Connection): void =>
-          accept(trackConnection(connection, false));
-        const listening = network.listen(host, port, acceptTracked, tls);
-        return this.#trackOperation(listening.then(trackSocket));
-      },
+      listen: trackListen((...args) => network.listen(...args)),
+      listenForContainers: listenForContainers && trackListen(listenForContainers),
     };
   }
 

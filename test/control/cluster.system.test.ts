@@ -210,3 +210,16 @@ describe('the control interface of a cluster that a test stops or resets', () =>
     ]);
   });
 });
+
+describe('a fault that the brokers of a cluster count together', function () {
+  this.timeout(60_000);
+
+  it('lets a killed broker restart, and stays', async () => {
+    await using cluster = await startCluster();
+    const control = controlOf(() => cluster);
+    await control.ask('POST', 'faults', { api: 'ListGroups', effect: 'disconnect', times: 1 });
+
+    await control.ask('POST', 'brokers/2/restart', { kill: true });
+    expect(cluster.brokers.map(({ faults }) => faults.list().map(({ isOver }) => isOver))).to.deep.equal([[false], [false]]);
+  });
+});

@@ -40,6 +40,13 @@ class TestCluster:
         assert fault.is_over
         assert len(fault.hits) == 2
 
+    def test_has_no_fault_that_was_removed_while_its_broker_was_down(self, blumfeld_cluster: Cluster) -> None:
+        blumfeld_cluster.faults.on("ListGroups").disconnect().once()
+        blumfeld_cluster.brokers[1].kill()
+        blumfeld_cluster.faults.clear()
+        blumfeld_cluster.brokers[1].restart()
+        assert blumfeld_cluster.faults.list() == []
+
     def test_moves_leaders(self, blumfeld_cluster: Cluster) -> None:
         for broker in (1, 2, 3):
             blumfeld_cluster.move_leader("orders", 0, broker)

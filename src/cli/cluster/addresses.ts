@@ -1,4 +1,5 @@
 /** Finds free ports for the nodes of a cluster. */
+import type { NodePlace } from '../../library/cluster/cluster-options.ts';
 import { reserveFreePort } from '../../library/cluster/cluster-ports.ts';
 import {
   getNodeFolderName,
@@ -24,13 +25,9 @@ import type { ClusterCommandOptions } from './options.ts';
 
 const CONTROLLER_HOST = 'localhost';
 
-export interface NodeAddress {
+export interface NodeAddress extends NodePlace {
   /** `host:port` that the node binds. */
   readonly listener: string;
-  /** `host:port` at which clients on this machine reach the node. */
-  readonly address: string;
-  /** With `--for-containers`: the broker's port for containers. */
-  readonly containerPort?: number | undefined;
 }
 
 interface ClusterAddresses {

@@ -119,10 +119,7 @@ export class ClusterControl implements RestorableKafka {
     const file = getPropertiesPath(this.#options, id);
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
-    await writeNodeControlFile(files, file, {
-      token: this.#token,
-      hasDefaultHost: this.#options.hasDefaultHost,
-    });
+    await writeNodeControlFile(files, file, { token: this.#token });
     // An earlier cluster in this directory may have left its clock advanced.
     removeFileUnlessInUse(files, getClockFilePath(file));
     return file;

@@ -9,12 +9,6 @@ export interface NodeControlEndpoint {
   readonly token: string;
   /** The URL of the node's control API. Absent until the node is restarted manually. */
   readonly url?: string | undefined;
-  /**
-   * True if Blumfeld's test library or `blumfeld run` has chosen the listeners' host, and not the
-   * user. It is stored here because the properties file cannot say so, and a manual restart must
-   * keep it.
-   */
-  readonly hasDefaultHost?: boolean | undefined;
 }
 
 const getControlFilePath = (propertiesPath: string): string =>

@@ -1,4 +1,4 @@
-/** Derives a cluster of processes from its description, and validates it before any process starts. */
+/** Derives a cluster from the description of a command, and validates it before any node starts. */
 import { resolve } from 'node:path';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
@@ -15,7 +15,6 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
-import { DEFAULT_HOST_VARIABLE } from '../../library/default-host.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { formatTopicSpec } from '../../library/description/values.ts';
 import {
@@ -35,14 +34,17 @@ import {
 import { shouldUseTemporaryDir } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
+/**
+ * The controller fences a dead broker after this time. The time is longer than with `Cluster.start`,
+ * because a busy machine delays heartbeats.
+ */
+export const BROKER_SESSION_TIMEOUT_MS = 2000;
 
 export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCounts {
   /** The port of the first broker. 0: use free ports. */
   readonly port: number;
   /** An address or name of this machine. The controllers always listen on localhost. */
   readonly host: string;
-  /** True if Blumfeld's test library or `blumfeld run` has set `host`, and not the user. */
-  readonly hasDefaultHost: boolean;
   /** Gives each broker a listener for the containers of this machine, from `HOST:PORT` on if given. */
   readonly forContainers: true | string | undefined;
   readonly dataDir: string;
@@ -127,7 +129,6 @@ export async function toClusterOptions(description: Description): Promise<Descri
     controllers,
     port,
     host,
-    hasDefaultHost: process.env[DEFAULT_HOST_VARIABLE] === 'true',
     forContainers: values.forContainers || undefined,
     dataDir,
     clusterId: values.clusterId,

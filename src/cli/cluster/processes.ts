@@ -23,7 +23,6 @@ import type * as ContainerListener from '../../library/container-listener.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import type { ContainerAddresses } from '../start/container-recipe.ts';
 import { isInsideContainer } from '../start/container.ts';
-import { IPV6_PORT_IN_USE_TEXT } from '../../library/default-host.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { formatLocalCommand } from '../background/local-command.ts';
@@ -44,7 +43,7 @@ import { startDelay } from '../../world/pause.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import { findFreeAddresses, type NodeAddress } from './addresses.ts';
 import { ClusterControl, getForksDirectory } from './control.ts';
-import type { ClusterCommandOptions } from './options.ts';
+import { BROKER_SESSION_TIMEOUT_MS, type ClusterCommandOptions } from './options.ts';
 import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
@@ -66,11 +65,6 @@ import { tryRead } from '../../broker/storage/known-directories.ts';
  * them again after a reset.
  */
 const FIRST_BROKER_ID = 1;
-/**
- * The controller fences a dead broker after this time. The time is longer than in tests, because a
- * busy machine delays heartbeats.
- */
-const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
 const LOCK_CHECK_INTERVAL_MS = 500;
 
@@ -414,11 +408,10 @@ export class ClusterProcesses {
 
         const printNodeLine = (line: string): void =>
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
-        // Of a node's startup log, forward only the lines about its data, its port on ::1 and the
-        // profile file of `--like`. This command reports the settings and the progress itself.
+        // Of a node's startup log, forward only the lines about its data and the profile file of
+        // `--like`. This command reports the settings and the progress itself.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
-          line.includes(IPV6_PORT_IN_USE_TEXT) ||
           line.includes(` profile ${options.nodeOptions.like}: `);
         const start = (brokerCount = 0): ChildHandle =>
           startChild(

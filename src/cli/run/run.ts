@@ -91,8 +91,8 @@ export async function runCommandWithKafka(
   // cannot be taken for that of this run.
   if (reportFile) writeReportFile(reportFile, '');
 
-  // The broker in this process and the nodes of a cluster read from this variable where to write
-  // the summaries of their clients' requests, for the report. Brokers that the tests start use the
+  // The brokers in this process read from this variable where to write the
+  // summaries of their clients' requests, for the report. Brokers that the tests start use the
   // same variable, with another directory.
   process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
 

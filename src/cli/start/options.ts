@@ -168,8 +168,7 @@ export function toStartOptions(
   // A manually restarted node of `blumfeld cluster` takes the access token of its control API from
   // the cluster, so that the cluster's process can still call it.
   const usesClusterToken = control && control.token === undefined && nodeControl !== undefined;
-  const hasDefaultHost =
-    nodeControl?.hasDefaultHost ?? environment[DEFAULT_HOST_VARIABLE] === 'true';
+  const hasDefaultHost = environment[DEFAULT_HOST_VARIABLE] === 'true';
 
   // A restarted broker of `blumfeld cluster` goes on with the time of the other brokers.
   const clock = new NodeClock();

@@ -292,11 +292,7 @@ async function reportReady(
   const { controlUrl: url, controlToken: token } = broker;
   if (clusterNodePropertiesFile !== undefined && token !== undefined) {
     const files = new NodeFiles();
-    await writeNodeControlFile(files, clusterNodePropertiesFile, {
-      token,
-      url,
-      hasDefaultHost: options.hasDefaultHost,
-    });
+    await writeNodeControlFile(files, clusterNodePropertiesFile, { token, url });
     // Until now, the cluster's process could not tell this node of an advance.
     clock.wallClockOffsetMs = readNodeClockOffsetMs(files, clusterNodePropertiesFile);
   }

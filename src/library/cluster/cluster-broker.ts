@@ -139,6 +139,12 @@ export class ClusterBroker {
     return this.#incarnation?.broker?.laboratory;
   }
 
+  /** @internal Like `laboratory`, and tells the report of `blumfeld run` that tests use this broker. */
+  useLaboratory(): Promise<Laboratory> | undefined {
+    this.#incarnation?.broker?.markUsed();
+    return this.laboratory;
+  }
+
   /** Yields each client request when it is answered, until this broker stops. */
   async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
     const broker = this.#incarnation?.broker;

@@ -25,8 +25,24 @@ export interface ClusterOptions
   readonly clock?: 'virtual' | { readonly virtual: Date | number };
 }
 
+export interface NodePlace {
+  /** `host:port` at which clients on this machine reach the node. */
+  readonly address: string;
+  /** With `--for-containers`: the broker's port for containers. */
+  readonly containerPort?: number | undefined;
+}
+
 export interface ClusterSources extends NodeCounts {
   readonly sharedSources: BrokerSources;
+  /** Where the brokers listen, followed by the controllers. Default: on free ports. */
+  readonly places?: readonly NodePlace[] | undefined;
+  /** Replaces the default of `broker.session.timeout.ms`, unless `kafkaDefaults` is set. */
+  readonly sessionTimeoutMs?: number;
+  /**
+   * For tests that have only the control interface, which cannot remove a fault from a node that
+   * is down.
+   */
+  readonly dropsFaultsOfStoppedNodes?: boolean;
 }
 
 export function parseClusterOptions(

@@ -29,6 +29,7 @@ import type { Clock } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';
 import { type CancellableDelay, startDelay } from '../../world/pause.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
+import type { Network } from '../../world/network.ts';
 import { NodeNetwork } from '../../world/node/node-network.ts';
 import { NodeRandom } from '../../world/node/node-random.ts';
 import {
@@ -46,13 +47,13 @@ import { inspectClusterDirectory } from './cluster-directory.ts';
 import {
   type ClusterOptions,
   type ClusterSources,
+  type NodePlace,
   parseClusterOptions,
 } from './cluster-options.ts';
 import { findFreePorts } from './cluster-ports.ts';
 import {
   listBrokerIds,
   buildClusterDefaults,
-  FIRST_CONTROLLER_ID,
   listControllerIds,
   getNodeFolderName,
   isController,
@@ -69,6 +70,8 @@ import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { resolveClockOption } from '../laboratory/clock-option.ts';
 import { SlowStopReporter } from '../../broker/slow-stop.ts';
 import { createLoggers } from '../setup.ts';
+import { buildContainerListenerSettings, resolveContainerAddress } from '../container-listener.ts';
+import { createIpv6LoopbackOption } from '../default-host.ts';
 import { createLogger, type Logger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
@@ -124,10 +127,10 @@ export async function startCluster(options: ClusterOptions): Promise<RunningClus
   return startGuarded(resolve(sharedSources.dataDir), sharedSources, start);
 }
 
-async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {
+export async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {
   const {
     brokers: brokerCount,
-    sharedSources: { tls, users, ...sharedSources },
+    sharedSources: { tls, users, forContainers, ...sharedSources },
   } = sources;
   const { control, schemaRegistry: _registry, ...nodeSources } = sharedSources;
 
@@ -181,12 +184,19 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   const world = {
     clock,
     files,
-    network: new NodeNetwork(),
+    network: new NodeNetwork({
+      warn,
+      ipv6Loopback: sharedSources.hasDefaultHost
+        ? createIpv6LoopbackOption(sharedSources, log)
+        : undefined,
+    }),
     random,
     threads: createWorkerThreads(),
   };
 
-  const sessionTimeoutMs = sharedSources.kafkaDefaults ? undefined : SESSION_TIMEOUT_MS;
+  const sessionTimeoutMs = sharedSources.kafkaDefaults
+    ? undefined
+    : (sources.sessionTimeoutMs ?? SESSION_TIMEOUT_MS);
   const defaults = {
     origin: 'default',
     values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),
@@ -198,25 +208,30 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   ].flat();
   const commonSettings = new Map(commonSources.flatMap(({ values }) => [...values]));
 
+  const containerHost = forContainers && resolveContainerAddress(forContainers).host;
   let security: ClusterSecurity | undefined;
   if (hasTlsUsersOrAuthorizer({ tls, users }, commonSettings)) {
     const { createClusterSecurity } = await import('./cluster-security.ts');
-    const location = { files, random, folder: directory.path, host: HOST };
+    const location = { files, random, folder: directory.path, host: HOST, containerHost };
     security = await createClusterSecurity({ tls, users }, location);
   }
 
-  const hasMultipleControllers = sources.controllers > 1;
-  const voterPorts = hasMultipleControllers
-    ? await findFreePorts(world.network, HOST, sources.controllers)
-    : [];
+  const places = sources.places ?? (await choosePlaces(sources, world.network));
+  const nodeIds = [...listBrokerIds(sources), ...listControllerIds(sources)];
   let hasStarted = false;
 
   const createNode = (id: number): ClusterBroker => {
     const dataDir = directory.reserveFolder(getNodeFolderName(id));
+    const { address: firstAddress, containerPort } = places[nodeIds.indexOf(id)] as NodePlace;
 
     const buildNodeSource = (address: string): SettingsSource => {
       const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
-      const values = buildNodeSettings(id, address, addresses);
+      const ownValues = buildNodeSettings(id, address, addresses);
+      const containerValues =
+        containerHost === undefined || containerPort === undefined
+          ? []
+          : buildContainerListenerSettings(ownValues, containerHost, containerPort);
+      const values = new Map([...ownValues, ...containerValues]);
       const securitySettings =
         security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
       return { origin: 'cluster', values: new Map([...values, ...securitySettings]) };
@@ -228,19 +243,20 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       dataDir,
       topics: [],
       topicsOfCluster: sharedSources.topics,
+      filesOfCluster: files,
       brokersOfCluster: hasStarted ? 0 : brokerCount,
+      repeatsSettings: hasStarted || id !== nodeIds[0],
       sources: [...commonSources, buildNodeSource(address)],
     });
 
     const advanceClockDuring = <T>(work: Promise<T>): Promise<T> =>
       virtualClock?.advanceUntilSettled(work) ?? work;
-    const isVoter = hasMultipleControllers && isController(id);
-    const port = isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0;
+    const isVoter = sources.controllers > 1 && isController(id);
     const newNode = new ClusterBroker({
       id,
       world,
       connectionTracker,
-      address: `${HOST}:${port}`,
+      address: firstAddress,
       isMajorityRunning: isVoter ? () => isMajorityRunning(controllers) : undefined,
       faults,
       time,
@@ -284,7 +300,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
         getEmbeddedRegistryClient: async () => cluster.registry?.createClient(),
         getControlledBrokers: () =>
           createControlledBrokers(
-            new Map(brokers.map((broker) => [broker.id, () => broker.laboratory])),
+            new Map(brokers.map((broker) => [broker.id, () => broker.useLaboratory()])),
           ),
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
@@ -320,6 +336,16 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     await cluster.stop().catch(() => undefined);
     throw error;
   }
+}
+
+/** Only several controllers have to know their ports before they start. */
+async function choosePlaces(
+  { brokers, controllers }: ClusterSources,
+  network: Network,
+): Promise<NodePlace[]> {
+  const controllerPorts = controllers > 1 ? await findFreePorts(network, HOST, controllers) : [0];
+  const ports = [...Array.from({ length: brokers }, () => 0), ...controllerPorts];
+  return ports.map((port) => ({ address: `${HOST}:${port}` }));
 }
 
 /**
@@ -448,6 +474,7 @@ export class RunningCluster implements RestorableKafka {
   ): Promise<void> {
     const node = this.getNode(nodeId);
     await (kill ? node.kill() : node.stop());
+    if (this.components.sources.dropsFaultsOfStoppedNodes) node.faults.clear();
   }
 
   async restart(nodeId: number, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {

@@ -47,6 +47,7 @@ export function buildClusterForkStartOptions(
   rejectPerNodeSettings(Object.keys(options.settings ?? {}), 'settings');
   return {
     ...parentSources,
+    places: undefined,
     sharedSources: inheritSources(parentSources.sharedSources, clock, options),
   };
 }

@@ -17,7 +17,7 @@ __tracebackhide__ = True  # pytest shows the line of the caller instead
 
 class Cluster(Blumfeld):
     """
-    Several brokers, each in a process of its own. Everything that `Blumfeld` offers acts on all of them.
+    Several brokers, which share one process. Everything that `Blumfeld` offers acts on all of them.
 
         with Cluster(brokers=3, topics={"orders": 6}) as kafka:
             kafka.brokers[0].kill()
@@ -49,8 +49,8 @@ class Cluster(Blumfeld):
         self._options = Options(
             topics, settings, users, tls, kafka_defaults, data_dir, requests, like, schemas, worst_case
         )
-        arguments = ["cluster", "--brokers", str(brokers), "--controllers", str(controllers), *self._options.flags()]
-        self._launch(arguments)
+        counts = ["--brokers", str(brokers), "--controllers", str(controllers)]
+        self._launch(["cluster-fixture", *counts, *self._options.flags()])
 
     @property
     def brokers(self) -> list[ClusterBroker]:
@@ -116,7 +116,7 @@ class ClusterNode:
         self._cluster.call("POST", f"brokers/{self.id}/stop", body={})
 
     def kill(self) -> None:
-        """Ends the process at once, like `kill -9`: without a flush or a controlled shutdown."""
+        """Ends the node at once, like `kill -9`: without a flush or a controlled shutdown."""
         self._cluster.call("POST", f"brokers/{self.id}/stop", body={"kill": True})
 
     def restart(self, pause: Duration = 0) -> None:
@@ -160,6 +160,6 @@ class ClusterController(ClusterNode):
 
     @property
     def is_running(self) -> bool:
-        """Whether the process runs, even if it waits for a majority."""
+        """Whether the controller runs, even if it waits for a majority."""
         states = self._cluster.get("controllers")["controllers"]
         return any(one["nodeId"] == self.id and one["isRunning"] for one in states)

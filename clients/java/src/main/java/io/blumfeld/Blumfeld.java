@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Kafka broker for tests, or a cluster of brokers, in processes of its own.
+ * A Kafka broker for tests, or a cluster of brokers, in a process of its own.
  *
  * <pre>{@code
  * try (Blumfeld kafka = Blumfeld.broker().topic("orders", 3).start()) {
@@ -46,7 +46,7 @@ public class Blumfeld implements AutoCloseable {
 
     /** Configures a cluster with this number of brokers. All methods of this class act on the whole cluster. */
     public static BlumfeldBuilder cluster(int brokers) {
-        return new BlumfeldBuilder("cluster", "--brokers", String.valueOf(brokers));
+        return new BlumfeldBuilder("cluster-fixture", "--brokers", String.valueOf(brokers));
     }
 
     Server server() {

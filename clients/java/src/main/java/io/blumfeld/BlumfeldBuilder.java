@@ -58,7 +58,7 @@ public final class BlumfeldBuilder {
     }
 
     boolean isCluster() {
-        return command.get(0).equals("cluster");
+        return command.get(0).equals("cluster-fixture");
     }
 
     /** The number of controllers of a cluster, 1 by default. With 3, the cluster survives the loss of any one node. */

@@ -20,7 +20,7 @@ public final class ClusterController extends ClusterNode {
         return address;
     }
 
-    /** Returns whether the process runs, even if it waits for a majority. */
+    /** Returns whether the controller runs, even if it waits for a majority. */
     @Override
     public boolean isRunning() {
         for (Map<String, Object> state : Answer.list(cluster.get("controllers"), "controllers", one -> one))

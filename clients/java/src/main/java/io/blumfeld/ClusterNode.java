@@ -25,7 +25,7 @@ public abstract class ClusterNode {
         cluster.post("brokers/" + id + "/stop", "kill", false);
     }
 
-    /** Kills the process, as {@code kill -9} does: without a flush or a controlled shutdown. */
+    /** Kills the node, as {@code kill -9} does: without a flush or a controlled shutdown. */
     public void kill() {
         cluster.post("brokers/" + id + "/stop", "kill", true);
     }
