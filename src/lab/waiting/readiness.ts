@@ -120,8 +120,9 @@ function indexByPartitionName<T extends ClientPartitions>(
 ): ReadonlyMap<string, T[]> {
   const eventsByName = new Map<string, T[]>();
   for (const event of events) {
-    for (const name of event.partitionNames)
+    for (const name of event.partitionNames) {
       eventsByName.getOrInsertComputed(name, () => []).push(event);
+    }
   }
   return eventsByName;
 }

@@ -280,8 +280,9 @@ function collectUncheckedKinds(
     records: readonly OutputRecord[],
   ): void => {
     for (const { topic } of records) {
-      for (const kind of kinds)
+      for (const kind of kinds) {
         uncheckedKindsByTopic.getOrInsertComputed(topic, () => new Set()).add(kind);
+      }
     }
   };
 
