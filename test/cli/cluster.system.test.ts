@@ -214,7 +214,9 @@ describe('blumfeld cluster', function () {
     const single = runCommand(['start', '--port', '0', '--data-dir', folder]);
     const port = await single.port();
     const second = runCommand(['cluster', '--port', String(port - 1), '--data-dir', join(folder, '../none')]);
-    expect((await second.ended).stderr).to.match(/^blumfeld: Port \d+ \(of a broker\) is in use by another process; .*\n$/);
+    expect((await second.ended).stderr).to.match(
+      /^blumfeld: Port \d+ \(of a broker\) is in use by another process, the Blumfeld broker of .*\n$/,
+    );
     const other = runCommand(['cluster', '--port', '0', '--data-dir', folder]);
     const { code, stderr } = await other.ended;
     expect([code, stderr]).to.deep.equal([
