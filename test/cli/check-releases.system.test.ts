@@ -192,7 +192,7 @@ describe('The report on releases', function () {
     expect(code).to.equal(1);
   });
 
-  it('fails for a topic config that the release refuses, unless all do or the topic is of the tests', async () => {
+  it('fails for a topic config that the release refuses, unless production does too or the topic is of the tests', async () => {
     const set = (resourceName: string, name: string, value: string): string =>
       send('alterConfigs', 1, {
         resources: [{ resourceType: 2, resourceName, configs: [{ name, value }] }],
@@ -200,7 +200,7 @@ describe('The report on releases', function () {
       });
     const file = writeProfile({ release: 'kafka:3.9', topics: { orders: 1 } });
     const args = ['check', '--worst-case=0', '--like', file, '--like', 'kafka:4.4', '--test-only', 'scratch'];
-    const harmless = `await write('orders'); ${set('orders', 'misspelt', '1')} ${set('orders', 'segment.bytes', '1')} ${set('scratch', 'segment.bytes', '10000')}`;
+    const harmless = `await write('orders'); ${set('orders', 'misspelt', '1')} ${set('orders', 'retention.ms', '-5')} ${set('scratch', 'segment.bytes', '10000')}`;
     expect((await runScript(args, harmless)).code).to.equal(0);
 
     const { code, stderr } = await runScript(

@@ -118,6 +118,7 @@ export const CHECK_COMMAND = defineCommand({
       usage: collectUsage(directories, broker.like),
       production,
       release: release && parseOlderRelease(release).name,
+      formerRelease: moved && savedProfile.release,
       releaseNotes: moved?.notes ?? [],
       hasWorstCase: broker.worstCase !== undefined,
       containerDelays: endedRun.containerDelays ?? [],

@@ -26,6 +26,8 @@ export interface CheckedRun {
    * patch release only if that is imitated itself.
    */
   readonly release: string | undefined;
+  /** The release of the profile, if a second `--like` has moved it to `release`. */
+  readonly formerRelease?: string | undefined;
   /** Sentences on what has changed in the profile for the release of a second `--like`. */
   readonly releaseNotes: readonly string[];
   readonly hasWorstCase: boolean;
@@ -53,13 +55,17 @@ function listReleaseReasons({
   usage,
   malformedRequests,
   release,
+  formerRelease,
   testOnlyPatterns,
 }: CheckedRun): string[] {
   if (release === undefined) return [];
 
   const isTestOnly = createTestOnlyMatcher(testOnlyPatterns);
-  const refusals = listReleaseRefusals(usage, malformedRequests, release, (topic) =>
-    isTestOnly(topic, 'ALTER_CONFIGS'),
+  const refusals = listReleaseRefusals(
+    usage,
+    malformedRequests,
+    { release, formerRelease },
+    (topic) => isTestOnly(topic, 'ALTER_CONFIGS'),
   );
   return refusals.length === 0 ? [] : [`${release} refuses ${formatNames(refusals)}`];
 }

@@ -7,6 +7,7 @@ import { listReleases, parseOlderRelease } from '../../api/older/release.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
 import { ERRORS_OF_TOPIC_CONFIGS } from '../../lab/harm/write-tracker.ts';
 import type { RefusedVersion } from '../../lab/needs-and-risks/client-requests.ts';
+import { RELEASE } from '../../wire/generated/release.ts';
 import { buildRunReport } from '../run/report.ts';
 import type { RunDirectories } from '../run/summaries.ts';
 import type { TestOnlyMatcher } from './test-only.ts';
@@ -72,16 +73,24 @@ const formatVersion = ({ api, version }: RefusedVersion): string => `${api} vers
 export function listReleaseRefusals(
   { refusedVersions, topicConfigs }: RunUsage,
   malformedRequests: readonly Harm[],
-  release: string,
+  {
+    release,
+    formerRelease,
+  }: { readonly release: string; readonly formerRelease: string | undefined },
   isTestTopic: (topic: string) => boolean,
 ): string[] {
   const checkedRelease = parseOlderRelease(release);
+  // A test may send an invalid config on purpose, so one counts only if another release accepts it.
+  // In an upgrade, those are production's and the newest, and not ones that it has left behind.
+  const otherReleases =
+    formerRelease === undefined
+      ? listReleases()
+      : [formerRelease, RELEASE].map((name) => parseOlderRelease(name));
   const refusedConfigs = topicConfigs.filter(
     (config) =>
       !isTestTopic(config.topic) &&
       findTopicConfigProblem(config, checkedRelease) !== undefined &&
-      // A test may send a config that every release refuses on purpose.
-      listReleases().some((other) => findTopicConfigProblem(config, other) === undefined),
+      otherReleases.some((other) => findTopicConfigProblem(config, other) === undefined),
   );
 
   return [
