@@ -1,4 +1,4 @@
-/** Compiles the lz4 decoder in AssemblyScript to build/. This file is JavaScript, because it runs before the compiler. */
+/** Compiles the files in AssemblyScript to build/. This file is JavaScript, because it runs before the compiler. */
 /// <reference types="node" />
 import { setFlagsFromString } from 'node:v8';
 
@@ -6,6 +6,10 @@ import { setFlagsFromString } from 'node:v8';
 setFlagsFromString('--no-wasm-tier-up --no-wasm-dynamic-tiering');
 const { main } = await import('assemblyscript/asc');
 
-const args = ['src/wire/compression/lz4-block.as.ts', '--outFile', 'build/lz4-block.wasm'];
-const { error } = await main(args, { stdout: process.stdout, stderr: process.stderr });
-if (error) process.exitCode = 1;
+for (const args of [
+  ['src/wire/compression/lz4-block.as.ts', '--outFile', 'build/lz4-block.wasm'],
+  ['packaging/checksum.as.ts', '--outFile', 'build/checksum.wasm', '--initialMemory', '1', '--maximumMemory', '1'],
+]) {
+  const { error } = await main(args, { stdout: process.stdout, stderr: process.stderr });
+  if (error) process.exitCode = 1;
+}

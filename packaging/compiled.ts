@@ -3,6 +3,7 @@ import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { prependChecksum } from './checksum.ts';
 import { cacheOf, type Compiled } from './launcher.ts';
 
 /** Stores V8's code caches of the parts that ran. Keeps existing caches that V8 has accepted. */
@@ -11,7 +12,7 @@ export function storeCompiled(parts: readonly Compiled[], target: string): void 
     if (script.cachedDataRejected === false) continue;
     const path = join(target, basename(cacheOf(filename)));
     const temporary = `${path}.${process.pid}.tmp`;
-    writeFileSync(temporary, Buffer.concat([Buffer.from(mark), script.createCachedData()]));
+    writeFileSync(temporary, prependChecksum(Buffer.concat([Buffer.from(mark), script.createCachedData()])));
     renameSync(temporary, path);
   }
 }

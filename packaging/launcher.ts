@@ -4,15 +4,16 @@
  *
  * A cache is valid only for the source that it was made from, and for the same build of Node.js. V8 itself compares only the
  * length of the source and its own version, and crashes on the cache of another release of Node.js with that version. So the
- * launcher also compares a mark. If the package's caches do not fit, it looks for the user's (`user-caches/lookup.ts`). Without a
- * valid cache, V8 compiles the source as usual.
+ * launcher also compares a mark, and a checksum. If the package's caches do not fit, it looks for the user's
+ * (`user-caches/lookup.ts`). Without a valid cache, V8 compiles the source as usual.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { Script } from 'node:vm';
+import { verifyChecksum } from './checksum.ts';
 import { type Run, requireFrom } from './part-registry.ts';
 
-/** Length of a hexadecimal SHA-256 hash. A source ends with its hash, and its code cache begins with the same hash. */
+/** Length of a hexadecimal SHA-256 hash. A source ends with its hash, and the mark of its code cache begins with it. */
 const HASH_LENGTH = 64;
 const NODE_BUILD = `${process.platform} ${process.arch} ${Object.values(process.versions).join()}`;
 /**
@@ -43,7 +44,7 @@ export function runCompiled(
   findOtherCaches?: (folder: string, mark: string) => CacheReader | undefined,
 ): readonly Compiled[] {
   const compiled: Compiled[] = [];
-  let readCache: CacheReader = read;
+  let readCache: CacheReader = (path, use) => read(path, (stored) => use(verifyChecksum(stored)));
 
   const required = requireFrom(folder, require, (id) => {
     const filename = join(folder, id);

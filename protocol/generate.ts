@@ -36,3 +36,4 @@ generateErrors();
 generateRelease();
 generateFacts();
 generateWebAssembly('lz4-block');
+generateWebAssembly('checksum');

@@ -77,7 +77,7 @@ describe("the code caches in the user's cache folder", function () {
 
     // To the launcher, these caches come from another Node.js.
     for (const file of readdirSync(parts).filter((one) => one.endsWith('.cache'))) {
-      writeFileSync(join(parts, file), readFileSync(join(parts, file)).fill('?', 64, 69));
+      writeFileSync(join(parts, file), readFileSync(join(parts, file)).fill('?', 72, 77));
     }
     return join(parts, '../main.cjs');
   }
@@ -192,6 +192,25 @@ describe("the code caches in the user's cache folder", function () {
     if (compiled.includes('command.cjs')) await awaitMaker();
     expect((await startAndStop({ main, flags })).cached).to.include(findPart('start'));
   });
+
+  const packageDamages: Readonly<Record<string, (content: Buffer) => Buffer>> = {
+    'overwritten bytes': (content) => content.fill(0xff, 400_000, 500_000),
+    'a zeroed page': (content) => content.fill(0, 409_600, 413_696),
+    'one changed bit at its end': (content) => content.fill((content.at(-1) ?? 0) ^ 0x80, content.length - 1),
+    'a missing end': (content) => content.subarray(0, 500_000),
+    'no content': (content) => content.subarray(0, 0),
+  };
+  for (const [damage, apply] of Object.entries(packageDamages)) {
+    it(`are not needed if a cache of the package has ${damage}: that part is compiled`, async () => {
+      for (const path of ['package.json', 'build/bin']) copyFileOrFolder(path, join(home, 'package', path));
+      const cache = join(home, 'package/build/bin/parts', findPart('start').replace('.cjs', '.cache'));
+      writeFileSync(cache, apply(readFileSync(cache)));
+
+      const { cached, compiled } = await startAndStop({ main: join(home, 'package/build/bin/main.cjs') });
+      expect(compiled).to.include(findPart('start'));
+      expect(cached).to.include(findPart('shared'));
+    });
+  }
 
   it('are made once for several starts at once', async () => {
     const starts = await Promise.all([1, 2, 3].map(() => printVersion()));

@@ -1,14 +1,14 @@
 /**
- * The file with the code caches of one package for one build of Node.js. It has the length and the checksum of its index, the
- * index as JSON, and the caches. V8 crashes on a damaged cache, so each has a checksum, too.
+ * The file with the code caches of one package for one build of Node.js. It has the length of its index, the index as JSON, and the
+ * caches. The index and each cache begin with a checksum.
  */
 import { closeSync, constants, fstatSync, openSync, type Stats } from 'node:fs';
 import { Script } from 'node:vm';
-import { crc32 } from 'node:zlib';
 import { isWritableByOthers } from '../cache-folder.ts';
+import { computeChecksum, prependChecksum, verifyChecksum } from '../checksum.ts';
 import { readRange } from '../launcher.ts';
 
-const HEADER_BYTES = 8;
+const HEADER_BYTES = 4;
 /** The beginning of every cache has hashes of V8's version and flags. */
 const V8_HEADER_BYTES = 16;
 
@@ -19,7 +19,6 @@ interface Entry {
   /** Counts from the end of the index. */
   readonly position: number;
   readonly length: number;
-  readonly checksum: number;
 }
 
 interface Index {
@@ -41,7 +40,8 @@ export interface CacheFile {
  */
 export function getCacheFileName(mark: string): string {
   const v8Header = new Script('').createCachedData().subarray(0, V8_HEADER_BYTES);
-  const runtimeHash = crc32(v8Header, crc32(mark)).toString(16).padStart(8, '0');
+  const checksum = computeChecksum(Buffer.concat([Buffer.from(mark), v8Header]));
+  const runtimeHash = BigInt.asUintN(32, checksum >> 32n).toString(16).padStart(8, '0');
   return `node-${process.versions.node}-${mark.slice(0, 16)}${runtimeHash}.caches`;
 }
 
@@ -51,25 +51,21 @@ export function encodeCacheFile(caches: ReadonlyMap<string, Buffer>, isComplete:
   const entries: Record<string, Entry> = {};
   let position = 0;
   for (const [name, cache] of caches) {
-    entries[name] = { position, length: cache.length, checksum: crc32(cache) };
+    entries[name] = { position, length: cache.length };
     position += cache.length;
   }
 
-  const index = Buffer.from(JSON.stringify({ isComplete, entries } satisfies Index));
+  const index = prependChecksum(Buffer.from(JSON.stringify({ isComplete, entries } satisfies Index)));
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32BE(index.length, 0);
-  header.writeUInt32BE(crc32(index), 4);
   return Buffer.concat([header, index, ...caches.values()]);
 }
 
 /** Throws if the file is missing, if its index is damaged, or if another user could have written it. */
 export function loadCacheFile(path: string): CacheFile {
   const { index, cachesPosition, modifiedMs } = withPrivateFile(path, (file, { size, mtimeMs }) => {
-    const { length, checksum } = readRange(file, 0, HEADER_BYTES, (header) => ({
-      length: Math.min(header.readUInt32BE(0), size),
-      checksum: header.readUInt32BE(4),
-    }));
-    const text = readChecked(file, { position: HEADER_BYTES, length, checksum }, (bytes) => bytes.toString());
+    const length = readRange(file, 0, HEADER_BYTES, (header) => Math.min(header.readUInt32BE(0), size));
+    const text = readChecked(file, { position: HEADER_BYTES, length }, (bytes) => bytes.toString());
     return { index: JSON.parse(text) as Index, cachesPosition: HEADER_BYTES + length, modifiedMs: mtimeMs };
   });
 
@@ -87,11 +83,8 @@ export function loadCacheFile(path: string): CacheFile {
   };
 }
 
-function readChecked<T>(file: number, { position, length, checksum }: Entry, use: (bytes: Buffer) => T): T {
-  return readRange(file, position, length, (bytes) => {
-    if (crc32(bytes) !== checksum) throw new Error(`the code cache at position ${position} is damaged`);
-    return use(bytes);
-  });
+function readChecked<T>(file: number, { position, length }: Entry, use: (bytes: Buffer) => T): T {
+  return readRange(file, position, length, (stored) => use(verifyChecksum(stored)));
 }
 
 /** Checks the open file instead of its path, so that nobody can exchange it after the check. */

@@ -4,6 +4,7 @@
  */
 import { utimesSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { tryOrUndefined } from '../../src/basics/thrown.ts';
 import { READY_EVENT } from '../../src/cli/client-commands.ts';
 import { checkPrivateFolder, listUserCacheFolders } from '../cache-folder.ts';
 import type { CacheReader } from '../launcher.ts';
@@ -24,7 +25,11 @@ export function findUserCaches(partsFolder: string, mark: string): CacheReader |
   const [folder] = listUserCacheFolders({ platform, env, home: env['HOME'] ?? '' });
   if (folder === undefined || env['NODE_DISABLE_COMPILE_CACHE']) return undefined;
 
-  const path = join(folder, 'code-caches', getCacheFileName(mark));
+  // The checksums need WebAssembly, which `--jitless` switches off.
+  const fileName = tryOrUndefined(() => getCacheFileName(mark));
+  if (fileName === undefined) return undefined;
+
+  const path = join(folder, 'code-caches', fileName);
   const file = tryToLoad(path);
   let needsMaker = file?.isComplete !== true;
   let unreadableName: string | undefined;
