@@ -33,6 +33,12 @@ import {
   trackSocketDescriptor,
 } from './node-descriptors.ts';
 import { listenTcp } from './node-listening.ts';
+import { preferReno } from './node-system-calls.ts';
+
+/** A closed server has no handle. */
+interface ServerInternals {
+  readonly _handle?: { readonly fd?: number } | null;
+}
 
 const createPlaintextConnection = (
   socket: Socket,
@@ -184,11 +190,18 @@ export class NodeNetwork implements Network {
   ): Server {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
     const publishedAddress = this.#publishedAddress;
-    return createServer({ pauseOnConnect: true }, (socket) => {
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
       if (admitSocketWithinDescriptorLimit(socket)) {
         accept(socket, getConnectionAddresses(socket, { isWildcardListener, publishedAddress }));
       }
     });
+
+    // Other listeners keep the system's congestion control, which was chosen for their network.
+    if (address === IPV6_LOOPBACK || address.startsWith('127.')) {
+      const getDescriptor = () => (server as ServerInternals)._handle?.fd;
+      server.once('listening', () => server.once('close', preferReno(getDescriptor)));
+    }
+    return server;
   }
 
   lookUp(host: string): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 /**
  * Linux system calls that Node.js does not offer: sending a file from the page cache, loading it
- * into the page cache, checking whether it is there, and locking a file.
+ * into the page cache, checking whether it is there, locking a file, and choosing the congestion
+ * control of a socket.
  *
  * The package koffi makes these calls. For each architecture, an optional package contains koffi's
  * binary, which is loaded on first use. No call waits for a socket or a lock. No call waits for the
@@ -155,6 +156,36 @@ export function returnFreedMemory(): void {
   tryOrUndefined<unknown>(() => cachedKoffi?.load(null).func('int malloc_trim(size_t padding)')(0));
 }
 
+/** The listening sockets that get Reno when koffi is loaded. */
+const socketsAwaitingKoffi = new Set<() => number | undefined>();
+
+/**
+ * Gives a listening socket the congestion control Reno, which its later connections inherit. BBR
+ * paces its packets with timers, which doubles the system time of a large read over loopback. It is
+ * too late to change an accepted socket, which keeps its pacing.
+ *
+ * A broker with temporary data starts without koffi, and must not grow by it. So the change waits
+ * until a read or a large write has loaded koffi. Returns a function that ends the wait.
+ */
+export function preferReno(getDescriptor: () => number | undefined): () => void {
+  if (cachedKoffi === undefined) socketsAwaitingKoffi.add(getDescriptor);
+  else setReno(getDescriptor());
+  return () => void socketsAwaitingKoffi.delete(getDescriptor);
+}
+
+let setsockopt: NativeFunction | undefined;
+
+/** If the system refuses, the socket keeps its congestion control. */
+function setReno(socketDescriptor: number | undefined): void {
+  if (socketDescriptor === undefined) return;
+
+  setsockopt ??= cachedKoffi?.load(null).func('int setsockopt(int, int, int, void *, uint32)');
+  const name = Buffer.from('reno');
+  setsockopt?.(socketDescriptor, IPPROTO_TCP, TCP_CONGESTION, name, name.length);
+}
+
+const IPPROTO_TCP = 6;
+const TCP_CONGESTION = 13;
 const F_OFD_GETLK = 36;
 const F_OFD_SETLK = 37;
 const F_WRLCK = 1;
@@ -179,6 +210,9 @@ function getKoffi(): Koffi | null {
   } catch {
     cachedKoffi = null;
   }
+
+  for (const getDescriptor of socketsAwaitingKoffi) setReno(getDescriptor());
+  socketsAwaitingKoffi.clear();
   return cachedKoffi;
 }
 
