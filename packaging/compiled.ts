@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { prependChecksum } from './checksum.ts';
-import { cacheOf, type Compiled } from './launcher.ts';
+import { cacheOf, type Compiled, LIBRARY_PART } from './launcher.ts';
 
 /** Stores V8's code caches of the parts that ran. Keeps existing caches that V8 has accepted. */
 export function storeCompiled(parts: readonly Compiled[], target: string): void {
@@ -42,6 +42,7 @@ export function compileParts(folder: string, node: string | undefined): void {
 export const listCompiledCommands = (node: string, scratch: string): string[][] => [
   ['run', '--project', 'none', '--report', '--', node, '--version'],
   ['topic', '--help'],
+  [LIBRARY_PART],
   [
     'start',
     '--project',

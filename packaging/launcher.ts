@@ -1,6 +1,6 @@
 /**
- * The entry point of the package's `bin`: runs the command's parts from the code caches made at build time, because compiling
- * takes longer than the rest of the startup.
+ * Runs the parts of the command and of the library from the code caches made at build time, because compiling takes longer than
+ * the rest of the startup.
  *
  * A cache is valid only for the source that it was made from, and for the same build of Node.js. V8 itself compares only the
  * length of the source and its own version, and crashes on the cache of another release of Node.js with that version. So the
@@ -33,16 +33,24 @@ export interface Compiled {
 export type CacheReader = (path: string, use: (cache: Buffer) => Script | undefined) => Script | undefined;
 
 export const FIRST_PART = 'command.cjs';
+export const LIBRARY_PART = 'library.cjs';
+
+type CacheFinder = (folder: string, mark: string) => CacheReader | undefined;
+
+/** Runs the command in `folder`, which reads its arguments from `process.argv`. */
+export const runCompiled = (folder: string, require: NodeJS.Require, findOtherCaches?: CacheFinder): readonly Compiled[] =>
+  loadCompiled(folder, FIRST_PART, require, findOtherCaches).parts;
 
 /**
- * Runs the command in `folder`, which reads its arguments from `process.argv`. `require` loads modules that are not parts. The
- * returned list grows as parts are loaded. `findOtherCaches` is called if the first part has no cache that fits.
+ * Runs a part in `folder`. `require` loads modules that are not parts. The list `parts` grows as parts are loaded.
+ * `findOtherCaches` is called if this first part has no cache that fits.
  */
-export function runCompiled(
+export function loadCompiled(
   folder: string,
+  firstPart: string,
   require: NodeJS.Require,
-  findOtherCaches?: (folder: string, mark: string) => CacheReader | undefined,
-): readonly Compiled[] {
+  findOtherCaches?: CacheFinder,
+): { readonly exports: unknown; readonly parts: readonly Compiled[] } {
   const compiled: Compiled[] = [];
   let readCache: CacheReader = (path, use) => read(path, (stored) => use(verifyChecksum(stored)));
 
@@ -62,8 +70,7 @@ export function runCompiled(
     compiled.push({ filename, mark, script });
     return script.runInThisContext() as Run;
   });
-  required(`./${FIRST_PART}`);
-  return compiled;
+  return { exports: required(`./${firstPart}`), parts: compiled };
 }
 
 export const cacheOf = (filename: string): string => `${filename.slice(0, -'.cjs'.length)}.cache`;

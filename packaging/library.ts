@@ -13,13 +13,21 @@ import { inputsOf } from './notices.ts';
 const here = fileURLToPath(new URL('.', import.meta.url));
 
 /**
- * Loads the classes from the parts. Bundlers also find the parts, because the path has a fixed beginning and end.
+ * Loads the classes from the parts, with code caches if Node.js itself has loaded this file. Otherwise, all parts come through
+ * `require`: Jest runs them in its own context, and bundlers find them because the path has a fixed beginning and end.
  */
-const LOADED = `import { requireFrom } from './part-registry.js';
-const library = requireFrom(\`\${__dirname}/parts\`, require, codeOf)('./library.cjs');
+const LOADED = `import { LIBRARY_PART, loadCompiled } from './launcher.js';
+import { requireFrom } from './part-registry.js';
+const folder = \`\${__dirname}/parts\`;
+const library = isLoadedByNode
+  ? loadCompiled(folder, LIBRARY_PART, require, () => require('./user-caches.cjs').findUserCachesOfLibrary(folder)).exports
+  : requireFrom(folder, require, codeOf)(\`./\${LIBRARY_PART}\`);
 export const { Broker, Cluster } = library;
 `;
-const CODE_OF = 'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`);';
+/** The bundler would rewrite these uses of `require` and `module`. */
+const UNBUNDLED =
+  'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`),' +
+  'isLoadedByNode=module instanceof process.getBuiltinModule("node:module");';
 
 /** Returns the paths of the bundled files. */
 export async function bundleLibrary(options: BuildOptions, bin: string, hasTypes: boolean): Promise<string[]> {
@@ -28,7 +36,8 @@ export async function bundleLibrary(options: BuildOptions, bin: string, hasTypes
     ...options,
     metafile: true,
     stdin: { contents: LOADED, resolveDir: here },
-    banner: { js: formatReleaseCheck('throw new Error(message)') + CODE_OF },
+    banner: { js: formatReleaseCheck('throw new Error(message)') + UNBUNDLED },
+    external: ['./user-caches.cjs'],
     outfile: join(bin, 'broker.cjs'),
   });
   writeFileSync(join(bin, 'broker.js'), "export { Broker, Cluster } from './broker.cjs';\n");

@@ -32,10 +32,10 @@ const BROKERLESS_MODULES = [
 
 /**
  * A part is only a function, which `requireFrom` runs. `require` returns the function. The launcher defines no `module`, so there
- * the file evaluates to the function.
+ * the file evaluates to the function. The global `module` of `node --eval` is not the part's.
  */
 const BEGIN =
-  '(typeof module==="object"?run=>{module.exports=run}:run=>run)((function(exports,require,module,__filename,__dirname){';
+  '(typeof module==="object"&&module!==globalThis.module?run=>{module.exports=run}:run=>run)((function(exports,require,module,__filename,__dirname){';
 const END = '}))';
 
 /** `origin` is the text that `blumfeld --version` adds. */

@@ -21,11 +21,12 @@ const APART = ['StandardAuthorizer', 'RegistryState', 'KeySet', 'ControllerListe
 
 const load = createRequire(import.meta.url);
 
-/** Loads the package anew, so that `load.cache` has no part that an earlier test needed. */
+/** Loads the parts anew and as Jest does, so that `load.cache` has those that this test needs. */
 function loadBundledBroker(): typeof BrokerClass {
   const folder = resolve('build/bin');
   for (const path of Object.keys(load.cache)) if (path.startsWith(folder)) Reflect.deleteProperty(load.cache, path);
-  return (load(join(folder, 'broker.cjs')) as { readonly Broker: typeof BrokerClass }).Broker;
+  const requirePart = requireFrom(resolve(PARTS), load, (id) => load(resolve(PARTS, id)) as Run);
+  return (requirePart('./library.cjs') as { readonly Broker: typeof BrokerClass }).Broker;
 }
 
 describe('the parts of the package', function () {

@@ -82,6 +82,11 @@ describe("the code caches in the user's cache folder", function () {
     return join(parts, '../main.cjs');
   }
 
+  function copyWholePackage(): string {
+    for (const path of ['package.json', 'build/bin']) copyFileOrFolder(path, join(home, 'package', path));
+    return join(home, 'package/build/bin/main.cjs');
+  }
+
   function launch(args: readonly string[], { env = {}, flags = [], main = foreignMain }: Launch = {}): ChildBroker {
     const variables = { XDG_CACHE_HOME: join(home, '.cache'), HOME: home, NODE_DISABLE_COMPILE_CACHE: '', NODE_OPTIONS: '' };
     return runCommand(args, { ...variables, ...env }, undefined, ['--require', join(root, 'observer.cjs'), ...flags], main);
@@ -193,6 +198,41 @@ describe("the code caches in the user's cache folder", function () {
     expect((await startAndStop({ main, flags })).cached).to.include(findPart('start'));
   });
 
+  /** Returns a program that writes a record with the library beside `main`. */
+  function writeLibraryProgram(main: string): string {
+    const path = join(main, '../program.cjs');
+    writeFileSync(
+      path,
+      `require('./broker.cjs').Broker.start({ port: 0, topics: { orders: 1 } }).then(async (broker) => {
+        await broker.produce('orders', 'one');
+        await broker.stop();
+      });`,
+    );
+    return path;
+  }
+
+  it('are made for a program that loads the library, and serve the next one and the command', async () => {
+    const main = writeLibraryProgram(foreignMain);
+    expect(await observe(launch([], { main }))).to.deep.include({ cached: [], processCount: 1 });
+    await awaitMaker();
+
+    const second = await observe(launch([], { main }));
+    expect(second.cached).to.include.members(['library.cjs', findPart('start')]);
+    expect(second).to.deep.include({ compiled: [], processCount: 0 });
+    expect((await startAndStop()).cached).to.include(findPart('start'));
+  });
+
+  it("are not needed by the library if the package's own fit", async () => {
+    const seen = await observe(launch([], { main: writeLibraryProgram(copyWholePackage()) }));
+    expect(seen.cached).to.include.members(['library.cjs', findPart('start')]);
+    expect(seen).to.deep.include({ compiled: [], processCount: 0 });
+  });
+
+  it('are not used without WebAssembly', async () => {
+    const flags = ['--import', 'data:text/javascript,delete globalThis.WebAssembly'];
+    expect(await printVersion({ main: copyWholePackage(), flags })).to.deep.include({ cached: [], processCount: 0 });
+  });
+
   const packageDamages: Readonly<Record<string, (content: Buffer) => Buffer>> = {
     'overwritten bytes': (content) => content.fill(0xff, 400_000, 500_000),
     'a zeroed page': (content) => content.fill(0, 409_600, 413_696),
@@ -202,11 +242,11 @@ describe("the code caches in the user's cache folder", function () {
   };
   for (const [damage, apply] of Object.entries(packageDamages)) {
     it(`are not needed if a cache of the package has ${damage}: that part is compiled`, async () => {
-      for (const path of ['package.json', 'build/bin']) copyFileOrFolder(path, join(home, 'package', path));
-      const cache = join(home, 'package/build/bin/parts', findPart('start').replace('.cjs', '.cache'));
+      const main = copyWholePackage();
+      const cache = join(main, '../parts', findPart('start').replace('.cjs', '.cache'));
       writeFileSync(cache, apply(readFileSync(cache)));
 
-      const { cached, compiled } = await startAndStop({ main: join(home, 'package/build/bin/main.cjs') });
+      const { cached, compiled } = await startAndStop({ main });
       expect(compiled).to.include(findPart('start'));
       expect(cached).to.include(findPart('shared'));
     });

@@ -41,7 +41,9 @@ export interface CacheFile {
 export function getCacheFileName(mark: string): string {
   const v8Header = new Script('').createCachedData().subarray(0, V8_HEADER_BYTES);
   const checksum = computeChecksum(Buffer.concat([Buffer.from(mark), v8Header]));
-  const runtimeHash = BigInt.asUintN(32, checksum >> 32n).toString(16).padStart(8, '0');
+  const runtimeHash = BigInt.asUintN(32, checksum >> 32n)
+    .toString(16)
+    .padStart(8, '0');
   return `node-${process.versions.node}-${mark.slice(0, 16)}${runtimeHash}.caches`;
 }
 

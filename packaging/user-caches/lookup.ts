@@ -1,13 +1,13 @@
 /**
  * Finds code caches in the user's cache folder, and has missing ones made. The launcher loads this file only if the package's own
- * caches do not fit. Caches only save time, so no failure here reaches the command.
+ * caches do not fit. Caches only save time, so no failure here reaches the command or the library.
  */
-import { utimesSync } from 'node:fs';
+import { readFileSync, utimesSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { tryOrUndefined } from '../../src/basics/thrown.ts';
 import { READY_EVENT } from '../../src/cli/client-commands.ts';
 import { checkPrivateFolder, listUserCacheFolders } from '../cache-folder.ts';
-import type { CacheReader } from '../launcher.ts';
+import { type CacheReader, FIRST_PART, getMark } from '../launcher.ts';
 import { type CacheFile, getCacheFileName, loadCacheFile } from './cache-file.ts';
 import { startMaker } from './start-maker.ts';
 
@@ -19,8 +19,42 @@ import { startMaker } from './start-maker.ts';
 const MAKER_DELAY_MS = 100;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** `mark` is that of the first part in `partsFolder`. Returns undefined if the user has no caches for it. */
+/** In Electron or a single executable, `process.execPath` would start the user's application instead of the maker. */
+const NODE_EXECUTABLES = ['node', 'nodejs', 'node.exe'];
+
+interface UserCaches {
+  readonly read: CacheReader;
+  readonly needsMaker: () => boolean;
+  readonly startMakerIfNeeded: () => void;
+}
+
+/** `mark` is that of the first part in `partsFolder`. Returns undefined if the user can have no caches. */
 export function findUserCaches(partsFolder: string, mark: string): CacheReader | undefined {
+  const caches = openUserCaches(partsFolder, mark);
+  if (caches === undefined) return undefined;
+
+  process.once(READY_EVENT, () => {
+    if (caches.needsMaker()) setTimeout(caches.startMakerIfNeeded, MAKER_DELAY_MS).unref();
+  });
+  process.once('exit', caches.startMakerIfNeeded);
+  return caches.read;
+}
+
+/** Starts the maker at once, because test runners fake the timers, and kill their processes without an `exit` event. */
+export function findUserCachesOfLibrary(partsFolder: string): CacheReader | undefined {
+  const mark = tryOrUndefined(() => getMark(readFileSync(join(partsFolder, FIRST_PART), 'latin1')));
+  const caches = mark === undefined ? undefined : openUserCaches(partsFolder, mark);
+  if (caches === undefined || !NODE_EXECUTABLES.includes(basename(process.execPath))) return caches?.read;
+
+  caches.startMakerIfNeeded();
+  return (path, use) => {
+    const script = caches.read(path, use);
+    caches.startMakerIfNeeded();
+    return script;
+  };
+}
+
+function openUserCaches(partsFolder: string, mark: string): UserCaches | undefined {
   const { platform, env } = process;
   const [folder] = listUserCacheFolders({ platform, env, home: env['HOME'] ?? '' });
   if (folder === undefined || env['NODE_DISABLE_COMPILE_CACHE']) return undefined;
@@ -40,22 +74,18 @@ export function findUserCaches(partsFolder: string, mark: string): CacheReader |
     if (needsMaker && !isWhole(tryToLoad(path), unreadableName)) startMaker(partsFolder, path);
     needsMaker = false;
   };
-  process.once(READY_EVENT, () => {
-    if (needsMaker) setTimeout(startMakerIfNeeded, MAKER_DELAY_MS).unref();
-  });
-  process.once('exit', startMakerIfNeeded);
-  if (file === undefined) return undefined;
-
-  recordUse(path, file);
-  return (cachePath, use) => {
+  const read: CacheReader = (cachePath, use) => {
     try {
-      return file.read(basename(cachePath), use);
+      return file?.read(basename(cachePath), use);
     } catch {
       needsMaker = true;
       unreadableName = basename(cachePath);
       return undefined;
     }
   };
+
+  if (file !== undefined) recordUse(path, file);
+  return { read, needsMaker: () => needsMaker, startMakerIfNeeded };
 }
 
 function isWhole(file: CacheFile | undefined, doubtfulName: string | undefined): boolean {

@@ -696,7 +696,9 @@ describe('The code for older releases', () => {
     const [file = ''] = listFolder(PARTS).filter((name) => readPart(name).includes('function withOlderVersions('));
     const listLoadedFiles = (options: object): string => {
       const start = `require('./build/bin/broker.cjs').Broker.start(${JSON.stringify(options)})`;
-      const program = `${start}.then((broker) => broker.stop()).then(() => console.log(Object.keys(require.cache).join()))`;
+      const printParts =
+        'vm.Script = class extends vm.Script { constructor(...args) { super(...args); console.log(args[1]?.filename); } }';
+      const program = `${printParts}; ${start}.then((broker) => broker.stop())`;
       return execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' });
     };
 
