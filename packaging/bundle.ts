@@ -50,9 +50,9 @@ const launcher = buildSync({
   metafile: true,
   stdin: {
     contents:
-      "import { getArgsWithKafkaToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\n" +
+      "import { getArgsWithKafkaToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\nimport { sep } from 'node:path';\n" +
       'process.argv = getArgsWithKafkaToolName(process.argv, process.argv0);\n' +
-      "runCompiled(`${__dirname}/parts`, require, (...args) => require('./user-caches.cjs').findUserCaches(...args));\n",
+      "runCompiled(`${__dirname}${sep}parts`, require, (...args) => require('./user-caches.cjs').findUserCaches(...args));\n",
     resolveDir: here,
   },
   external: ['./user-caches.cjs'],

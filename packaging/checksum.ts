@@ -1,6 +1,6 @@
 /**
  * The checksum before a code cache. V8 checks none, and crashes on a damaged cache or runs its wrong code. `crc32` of node:zlib
- * would add a twentieth to the instructions of a start, which is ten times as much as this WebAssembly.
+ * would add a twentieth to the instructions of a start, several times as much as this WebAssembly.
  */
 import { CHECKSUM } from '../src/wire/generated/checksum.ts';
 

@@ -8,7 +8,7 @@ const { main } = await import('assemblyscript/asc');
 
 for (const args of [
   ['src/wire/compression/lz4-block.as.ts', '--outFile', 'build/lz4-block.wasm'],
-  ['packaging/checksum.as.ts', '--outFile', 'build/checksum.wasm', '--initialMemory', '1', '--maximumMemory', '1'],
+  ['packaging/checksum.as.ts', '--outFile', 'build/checksum.wasm', '--enable', 'simd', '--initialMemory', '1', '--maximumMemory', '1'],
 ]) {
   const { error } = await main(args, { stdout: process.stdout, stderr: process.stderr });
   if (error) process.exitCode = 1;

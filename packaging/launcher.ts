@@ -8,10 +8,9 @@
  * (`user-caches/lookup.ts`). Without a valid cache, V8 compiles the source as usual.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { verifyChecksum } from './checksum.ts';
-import { type Run, requireFrom } from './part-registry.ts';
+import { getPartPath, type Run, requireFrom } from './part-registry.ts';
 
 /** Length of a hexadecimal SHA-256 hash. A source ends with its hash, and the mark of its code cache begins with it. */
 const HASH_LENGTH = 64;
@@ -55,7 +54,7 @@ export function loadCompiled(
   let readCache: CacheReader = (path, use) => read(path, (stored) => use(verifyChecksum(stored)));
 
   const required = requireFrom(folder, require, (id) => {
-    const filename = join(folder, id);
+    const filename = getPartPath(folder, id);
     const source = read(filename, (bytes) => bytes.toString('latin1'));
     const mark = getMark(source);
     const scriptOf = (cachedData?: Buffer): Script => new Script(source, { filename, ...(cachedData && { cachedData }) });
@@ -114,6 +113,7 @@ export function readRange<T>(file: number, position: number, length: number, use
   }
 
   const result = use(bytes);
-  memory.resize(0);
+  // Unlike `resize(0)`, this does not fill the memory with zeros first.
+  memory.transfer(0);
   return result;
 }

@@ -18,7 +18,8 @@ const here = fileURLToPath(new URL('.', import.meta.url));
  */
 const LOADED = `import { LIBRARY_PART, loadCompiled } from './launcher.js';
 import { requireFrom } from './part-registry.js';
-const folder = \`\${__dirname}/parts\`;
+import { join } from 'node:path';
+const folder = join(__dirname, 'parts');
 const library = isLoadedByNode
   ? loadCompiled(folder, LIBRARY_PART, require, () => require('./user-caches.cjs').findUserCachesOfLibrary(folder)).exports
   : requireFrom(folder, require, codeOf)(\`./\${LIBRARY_PART}\`);

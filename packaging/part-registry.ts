@@ -1,7 +1,10 @@
-import { join } from 'node:path';
+import { sep } from 'node:path';
 
 /** The code of a part. */
 export type Run = (exports: unknown, require: NodeJS.Require, module: object, filename: string, folder: string) => void;
+
+/** `id` begins with `./`. `join` would look at each character, until V8 starts its optimizing compiler for that. */
+export const getPartPath = (folder: string, id: string): string => folder + sep + id.slice(2);
 
 /**
  * Returns a `require` function that runs each part of `folder` once, and loads other modules with `require`. The parts need their
@@ -15,7 +18,7 @@ export function requireFrom(folder: string, require: NodeJS.Require, codeOf: (id
     if (!loaded.has(id)) {
       const module = { exports: {} };
       const run = explainFailure(id, () => codeOf(id));
-      run(module.exports, required, module, join(folder, id), folder);
+      run(module.exports, required, module, getPartPath(folder, id), folder);
       loaded.set(id, module.exports);
     }
     return loaded.get(id);
