@@ -10,8 +10,8 @@
  * eight bytes. That is a fifth of the broker's CPU time for large batches. Measure a newer release
  * before upgrading.
  */
-import castagnoli from 'crc-32/crc32c.js';
 import { createNativeModuleLoader } from './compression/native-module.ts';
+import { computeWithTables } from './crc32c-tables.ts';
 
 /** Below this size the tables are faster than a native call. */
 const MIN_NATIVE_BYTES = 300;
@@ -22,8 +22,6 @@ const MIN_NATIVE_BYTES = 300;
  * startup.
  */
 let bytesUntilNativeLoad = 16 * 1024;
-
-const computeWithTables = (bytes: Buffer): number => castagnoli.buf(bytes, 0) >>> 0;
 
 const loadNativeCrc = createNativeModuleLoader<{ crc32c(bytes: Buffer): number }>(
   '@node-rs/crc32',

@@ -28,6 +28,15 @@ describe('crc32c', () => {
     }
   });
 
+  it('agrees with the package crc-32 for each length, before and after it has filled all tables', async () => {
+    const url = new URL(`../../src/wire/crc32c-tables.${import.meta.url.split('.').at(-1)}?unused`, import.meta.url);
+    const { computeWithTables } = (await import(url.href)) as typeof import('../../src/wire/crc32c-tables.ts');
+    for (let size = 0; size < 1000; size++) {
+      const bytes = Buffer.from(Array.from({ length: size }, (_, index) => size * 31 + index * index));
+      expect(computeWithTables(bytes), `${size} bytes`).to.equal(castagnoli.buf(bytes, 0) >>> 0);
+    }
+  });
+
   it('depends on a release of the native package that is known to be fast', () => {
     const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as { optionalDependencies: Record<string, string> };
     expect(manifest.optionalDependencies['@node-rs/crc32'], 'read src/wire/crc32c.ts before upgrading').to.equal('1.10.7');
