@@ -32,6 +32,8 @@ export const SINGLE_AIMS: readonly Aim[] = [
   { row: /\| time to (?:the reply|create|delete)/, limit: 1 },
 ];
 
+export const CONGESTION_AIMS: readonly Aim[] = [{ row: /\| CPU/, limit: 0.5 }];
+
 export const PAUSE_AIMS: readonly Aim[] = [{ row: /^(?!no heavy load)/, limit: 20, unit: 'ms' }];
 
 export const CLUSTER_AIMS: readonly Aim[] = [

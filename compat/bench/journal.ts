@@ -2,7 +2,7 @@
  * Runs the loads of one part. Saves each sample and writes the report at once, so that a failure or an interruption loses
  * nothing else.
  */
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { type Benched, machineCpuSeconds, ownCpuSeconds } from './brokers.ts';
 import { IS_WHOLE, isSelected, LIMIT_MINUTES, ROUND_COUNT } from './options.ts';
@@ -13,9 +13,11 @@ import { type Measured, minuteNow, rawPath, readRaw, type Run, type Sample, writ
 /** A load that has failed after this time is not repeated with that broker. */
 const SLOW_FAILURE_SECONDS = 20;
 
+const readCongestionControl = (): string => readFileSync('/proc/sys/net/ipv4/tcp_congestion_control', 'utf8').trim();
+
 const newRun = (): Run => ({
   begun: minuteNow(),
-  machine: `${availableParallelism()} cores (${cpus()[0]?.model ?? 'unknown'}), ${Math.round(totalmem() / 1e9)} GB of memory and Node.js ${process.version}`,
+  machine: `${availableParallelism()} cores (${cpus()[0]?.model ?? 'unknown'}), ${Math.round(totalmem() / 1e9)} GB of memory, the congestion control ${readCongestionControl()} and Node.js ${process.version}`,
   rounds: ROUND_COUNT,
   isWhole: IS_WHOLE,
   minutes: 0,

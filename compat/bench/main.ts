@@ -9,7 +9,7 @@ import { type Benched, type BenchedBroker, createTunedContender, remove, startBa
 import { franzGo, type Installed } from './clients.ts';
 import { Journal } from './journal.ts';
 import { type Filled, type Load, LOADS } from './loads.ts';
-import { emptyFigures, isCompiled, newName, sampled, SETTLE_MS, withPartitions } from './measures.ts';
+import { emptyFigures, fillTopic, isCompiled, newName, sampled, SETTLE_MS, withPartitions } from './measures.ts';
 import { withMemoryAtHand } from './memory.ts';
 import { inTurn, ROUNDS, scaled, SECONDS } from './options.ts';
 import type { Measured } from './samples.ts';
@@ -69,16 +69,14 @@ async function onNewTopic(load: Load, broker: BenchedBroker): Promise<Measured> 
   }
 }
 
-async function onFilledTopic(load: Load, { size, records, from }: Filled, name: Kept): Promise<Measured> {
+async function onFilledTopic(load: Load, reads: Filled, name: Kept): Promise<Measured> {
+  const { size, from } = reads;
   const broker = await brokerOf(name);
   const { address, dataDir } = broker;
   const topic = `filled-${size}`;
   const filled = running.get(name)?.filled;
   if (filled?.has(topic) !== true) {
-    await franzGo(installed, address, 'create', { topic, partitions: 1 });
-    await franzGo(installed, address, 'fill', { topic, size, records });
-    // Both runtimes compile the code for fetches during this pass.
-    await franzGo(installed, address, 'consume', { topic, records });
+    journal.say(await fillTopic(installed, broker, topic, reads));
     filled?.add(topic);
   }
   if (dataDir !== undefined)

@@ -4,9 +4,10 @@ import { pause } from '../until.ts';
 import { type BenchedBroker, ownCpuSeconds } from './brokers.ts';
 import { type Figures, franzGo, type Installed } from './clients.ts';
 import { watchOthers } from './journal.ts';
-import type { Load } from './loads.ts';
+import type { Filled, Load } from './loads.ts';
 import { scaled } from './options.ts';
 import type { Measured } from './samples.ts';
+import { warmUp } from './warm-up.ts';
 
 export const SETTLE_MS = 2000;
 
@@ -40,6 +41,19 @@ export async function sampled(
 }
 
 export const isCompiled = ({ client }: Pick<Load, 'client'>): boolean => client === 'franz-go' || client === 'librdkafka';
+
+/** Creates a topic for consumers, and reads it until the broker is warm. Returns a sentence about that. */
+export async function fillTopic(
+  installed: Installed,
+  broker: BenchedBroker,
+  topic: string,
+  { size, records }: Filled,
+): Promise<string> {
+  const { address } = broker;
+  await franzGo(installed, address, 'create', { topic, partitions: 1 });
+  await franzGo(installed, address, 'fill', { topic, size, records });
+  return warmUp(broker, () => franzGo(installed, address, 'consume', { topic, records }));
+}
 
 type Flags = Readonly<Record<string, string | number>>;
 

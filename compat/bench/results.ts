@@ -1,7 +1,7 @@
 /** Writes RESULTS.md with its chart, CLUSTER.md, GROUPS.md, SHARES.md and TUNED.md from the raw results. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CLUSTER_AIMS, GROUP_AIMS, PAUSE_AIMS, SHARE_AIMS, SINGLE_AIMS } from './aims.ts';
+import { CLUSTER_AIMS, CONGESTION_AIMS, GROUP_AIMS, PAUSE_AIMS, SHARE_AIMS, SINGLE_AIMS } from './aims.ts';
 import { IS_QUICK, SECONDS } from './options.ts';
 import { type ReleaseRun, releaseReport } from './release-report.ts';
 import { aboutCells } from './report.ts';
@@ -11,7 +11,7 @@ import { CHART, chartOf, summaryOf } from './summary.ts';
 import { caveats, table, tunedTable } from './table.ts';
 import { TUNINGS } from './tunings.ts';
 
-export type Part = 'single' | 'pauses' | 'cluster' | 'groups' | 'shares' | 'tuned';
+export type Part = 'single' | 'congestion' | 'pauses' | 'cluster' | 'groups' | 'shares' | 'tuned';
 
 const origin = (part: Part, { begun, machine, rounds, minutes }: Run): string =>
   `\`${IS_QUICK ? 'QUICK=1 ' : ''}compat/bench/run ${part}\` measured ${rounds === 1 ? 'one round' : `${rounds} rounds`} in ${minutes.toFixed(1)} minutes, from ${begun}. The brokers and the clients shared one machine with ${machine}.`;
@@ -34,6 +34,13 @@ const SECTIONS: Readonly<Record<Part, (run: Run) => readonly string[]>> = {
       '- `bare` is the ratio of a server that only responds, from a single run. If it misses an aim too, the client or the kernel is the limit.',
     ].join('\n'),
     table(run, SINGLE_AIMS, true),
+    ...caveats(run),
+  ],
+  congestion: (run) => [
+    '## Reads with BBR and with CUBIC',
+    'Each socket of a broker begins with the named congestion control, as if it were the default of the machine. Blumfeld then chooses Reno for its loopback listener.',
+    `${origin('congestion', run)} ${aboutCells(run.rounds)}`,
+    table(run, CONGESTION_AIMS),
     ...caveats(run),
   ],
   pauses: (run) => [
@@ -109,7 +116,7 @@ function write(name: string, textFor: (earlier: string) => string): string {
 export function writeReports(): string[] {
   const single = readRaw<Run>('single');
   const reports = {
-    'RESULTS.md': [...wholeSection('single'), ...wholeSection('pauses'), ...releaseSection()],
+    'RESULTS.md': [...wholeSection('single'), ...wholeSection('congestion'), ...wholeSection('pauses'), ...releaseSection()],
     'CLUSTER.md': wholeSection('cluster'),
     'GROUPS.md': wholeSection('groups'),
     'SHARES.md': wholeSection('shares'),
